@@ -91,7 +91,7 @@ class Authorizer:
         self.on_hold: list[Callable[[Holder], object]] = []
         #: Called when a server of a machine is shown a capability signed with an unknown key.
         self.on_unknown_key: dict[str, Callable[[], object]] = {}
-        sim.final_probes.append(self._tell_totals)
+        sim.final_probes.append(self._emit_totals)
         if sim.facts.wants(RulesSet):
             sim.emit(RulesSet(CELL, config.skew, config.lifetime, config.overlap))
 
@@ -123,8 +123,8 @@ class Authorizer:
 
     def hold(self, holder: Holder) -> None:
         """Register a process that starts to communicate."""
-        for told in self.on_hold:
-            told(holder)
+        for reported in self.on_hold:
+            reported(holder)
 
     def know(self, machine: str, credential: Any) -> None:
         """A machine has verified the capabilities of this credential before time 0."""
@@ -166,13 +166,13 @@ class Authorizer:
                 if self._sim.facts.wants(Allowed):
                     self._sim.emit(Allowed(machine, subject, permission, resource))
                 return self._allowed
-            return self._refuse(machine, subject, permission, resource, reason, self._config.check_cpu)
+            return self._reject(machine, subject, permission, resource, reason, self._config.check_cpu)
         return self._first_sight(trust, machine, subject, capability, permission, resource)
 
     def _for_anybody(self, machine: str, subject: str, resource: str) -> Verdict:
         """Check a call without a capability: an authenticated process may only request its own capabilities."""
         if resource != RENEWAL:
-            return self._refuse(machine, subject, "", resource, Reason.NOT_PERMITTED, self._config.check_cpu)
+            return self._reject(machine, subject, "", resource, Reason.NOT_PERMITTED, self._config.check_cpu)
         self.cpu_ns += self._config.check_cpu
         if self._sim.facts.wants(Allowed):
             self._sim.emit(Allowed(machine, subject, "", resource))
@@ -183,34 +183,34 @@ class Authorizer:
     ) -> Verdict:
         config = self._config
         if not isinstance(capability, Capability):
-            return self._refuse(machine, subject, permission, resource, Reason.NONE_SHOWN, config.check_cpu)
+            return self._reject(machine, subject, permission, resource, Reason.NONE_SHOWN, config.check_cpu)
         cpu_ns = config.check_cpu
         is_old = not capability.grant.not_before_ns and capability.subject in trust.known_before
         if capability not in trust.known and not is_old:
             cpu_ns += config.verify_cpu * len(capability.chain)
             self.verified += len(capability.chain)
         now_ns = self._sim.now if trust.clock is None else trust.clock.wall_ns
-        news = trust.keyring.version, trust.revocations.version
+        updates = trust.keyring.version, trust.revocations.version
         found, known = self._valid.get(capability, (None, None))
         reason = None
-        if known is None or found != news or not known.from_ns <= now_ns <= known.until_ns:
+        if known is None or found != updates or not known.from_ns <= now_ns <= known.until_ns:
             known = None
             reason = verify(capability, self.signatures, trust.keyring, trust.revocations, CELL, now_ns, config.skew)
         if reason is Reason.KEY_UNKNOWN and machine in self.on_unknown_key:
             self.on_unknown_key[machine]()
         if self._sim.facts.wants(CapabilityLookedAt):
             root = capability.chain[0]
-            looked = (machine, capability.subject, root.serial, root.key_id, now_ns)
-            self._sim.emit(CapabilityLookedAt(*looked, reason.value if reason is not None else ""))
+            checked = (machine, capability.subject, root.serial, root.key_id, now_ns)
+            self._sim.emit(CapabilityLookedAt(*checked, reason.value if reason is not None else ""))
         if reason is None:
             if known is None:
                 known = Known(capability, self._from_ns(capability), self._until_ns(trust, capability))
-                self._valid[capability] = news, known
+                self._valid[capability] = updates, known
             trust.known[capability] = known
             reason = Reason.OTHER_SUBJECT if subject != capability.subject else None
             reason = reason or known.permits(permission, resource)
         if reason is not None:
-            return self._refuse(machine, subject, permission, resource, reason, cpu_ns)
+            return self._reject(machine, subject, permission, resource, reason, cpu_ns)
         self.cpu_ns += cpu_ns
         if self._sim.facts.wants(Allowed):
             self._sim.emit(Allowed(machine, subject, permission, resource))
@@ -218,8 +218,8 @@ class Authorizer:
 
     def _from_ns(self, capability: Capability) -> int:
         """Start of the period in which a cached verification is valid; needed since a clock can be set back."""
-        begins_ns = max(link.grant.not_before_ns for link in capability.chain)
-        return begins_ns - self._config.skew if begins_ns else _LONG_AGO_NS
+        starts_ns = max(link.grant.not_before_ns for link in capability.chain)
+        return starts_ns - self._config.skew if starts_ns else _LONG_AGO_NS
 
     def _until_ns(self, trust: MachineTrust, capability: Capability) -> int:
         """End of the period in which a cached verification is valid."""
@@ -229,7 +229,7 @@ class Authorizer:
             ends.append(key.good_until_ns)
         return min(ends) + self._config.skew
 
-    def _refuse(self, machine: str, subject: str, permission: str, resource: str, reason: Reason, cpu_ns: int) -> Verdict:
+    def _reject(self, machine: str, subject: str, permission: str, resource: str, reason: Reason, cpu_ns: int) -> Verdict:
         self.cpu_ns += cpu_ns
         self._deny(machine, subject, permission, resource, reason)
         return Verdict(reason.value, cpu_ns)
@@ -238,5 +238,5 @@ class Authorizer:
         self.denied += 1
         self._sim.emit(Denied(machine, subject, permission, resource, reason.value))
 
-    def _tell_totals(self) -> None:
+    def _emit_totals(self) -> None:
         self._sim.emit(Totals(self.checked, self.denied, self.verified, self.logins, self.cpu_ns))

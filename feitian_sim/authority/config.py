@@ -32,8 +32,8 @@ class ZhongkuiConfig(StrictModel):
     renew_before: Duration = Field(
         default=written("1d"),
         gt=0,
-        description="A process renews its capabilities this long before they expire, in time units; default 1d. Source: the "
-        "renewal interval of HDFS' delegation tokens, so that an authority may be down for hours.",
+        description="A process renews its capabilities this long before they expire, in time units; default 1d. "
+        "Source: the renewal interval of HDFS' delegation tokens, so that an authority may be down for hours.",
     )
     overlap: Duration = Field(
         default=written("14d"),

@@ -151,9 +151,11 @@ class CredentialIssuer:
         Nothing is checked. The signature is emitted, so checkers can distinguish the link from a forged one.
         """
         key = self.key_of(signer)
-        return self._told(delegated(above, key, self._next_serial(), subject, self.key_of(subject).public, grant), key)
+        return self._reported(
+            delegated(above, key, self._next_serial(), subject, self.key_of(subject).public, grant), key
+        )
 
-    def _told(self, capability: Capability, signer: KeyPair) -> Capability:
+    def _reported(self, capability: Capability, signer: KeyPair) -> Capability:
         if self._sim.facts.wants(CapabilitySigned):
             self._sim.emit(CapabilitySigned(str(capability), signer.key_id))
         return capability
@@ -169,8 +171,8 @@ class CredentialIssuer:
         return self._signed(f"{subject}@{now_ns}", subject, grant, epoch, key)
 
     def _signed(self, serial: str, subject: str, grant: Grant, epoch: int, key: KeyPair, cell: str = CELL) -> Capability:
-        said = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
-        return self._told(Capability(*said, self.signatures.made(key, Capability(*said, b"").body)), key)
+        reported = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
+        return self._reported(Capability(*reported, self.signatures.made(key, Capability(*reported, b"").body)), key)
 
     # Initial credentials
 

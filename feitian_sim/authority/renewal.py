@@ -48,7 +48,7 @@ class Renewals:
             if self.config.lifetime - self.config.renew_before < self.until_ns and self.sim.facts.wants(RenewalDue):
                 self._holders.append((holder, holder.credential))
 
-    def tell_due(self) -> None:
+    def emit_due(self) -> None:
         """Emit, for checkers, which live processes are overdue with their renewal."""
         self._holders = [entry for entry in self._holders if entry[0].alive]
         retry_ns = self.deadline_ns + self.pause_ns

@@ -16,7 +16,7 @@ from feitian_sim.authority.credentials import CredentialIssuer
 from feitian_sim.authority.facts import ChangeProposed, Issued, KeyProposed, KeyRotated, Revoked
 from feitian_sim.authority.messages import NEEDS, AskNews, Done, News, Renew, Renewed, Revoke, Rotate
 from feitian_sim.authority.state import AuthorityState, from_bytes, to_bytes
-from feitian_sim.authority.trust_agent import NEWS_PORT
+from feitian_sim.authority.trust_agent import UPDATES_PORT
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import IncomingCall, Kuafu
@@ -62,7 +62,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._learn = learn
         self._is_changing = False
         self.serve(Renew, self._renew, NEEDS[Renew])
-        self.serve(AskNews, self._ask_news, NEEDS[AskNews])
+        self.serve(AskNews, self._request_updates, NEEDS[AskNews])
         self.serve(Rotate, self._rotate, NEEDS[Rotate], once=True)
         self.serve(Revoke, self._revoke, NEEDS[Revoke], once=True)
 
@@ -92,14 +92,14 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         if subject in state.barred:
             call.fail(f"{subject} is barred")
             return
-        epoch = state.revocations.least_epoch(subject)
+        epoch = state.revocations.min_epoch(subject)
         key = self._issuing.signing_key(len(state.keyring.keys) - 1)
         capability = self._issuing.renewed(subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(subject, capability.serial, key.key_id))
         self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, Renewed((capability,)))
 
-    def _ask_news(self, state: AuthorityState, call: IncomingCall) -> None:
-        call.reply(_news(state))
+    def _request_updates(self, state: AuthorityState, call: IncomingCall) -> None:
+        call.reply(_updates(state))
 
     def _rotate(self, state: AuthorityState, call: IncomingCall) -> None:
         key = self._issuing.signing_key(len(state.keyring.keys))
@@ -110,24 +110,24 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._change(call, after, KeyRotated(key.key_id))
 
     def _revoke(self, state: AuthorityState, call: IncomingCall) -> None:
-        asked: Revoke = call.message
-        if bool(asked.subject) is bool(asked.serial) or (asked.bar and not asked.subject):
+        requested: Revoke = call.message
+        if bool(requested.subject) is bool(requested.serial) or (requested.bar and not requested.subject):
             call.fail("revoke names either a subject or a serial, and only a subject can be barred")
             return
-        after = state.revoked(asked.subject, asked.serial, asked.bar)
-        self._change(call, after, Revoked(asked.subject, asked.serial))
+        after = state.revoked(requested.subject, requested.serial, requested.bar)
+        self._change(call, after, Revoked(requested.subject, requested.serial))
 
     def _change(self, call: IncomingCall, after: AuthorityState, fact: KeyRotated | Revoked) -> None:
         if self._is_changing:
             call.fail("another change is under way, try again")
             return
         self._is_changing = True
-        before, asked_ns = self.term, self._sim.now
+        before, requested_ns = self.term, self._sim.now
         what = (fact.subject, fact.serial, "") if isinstance(fact, Revoked) else ("", "", after.keyring.keys[-2].key_id)
 
-        def tell(is_kept: bool) -> None:
+        def notify(is_kept: bool) -> None:
             if self._sim.facts.wants(ChangeProposed):
-                self._sim.emit(ChangeProposed(after.version, asked_ns, is_kept, *what))
+                self._sim.emit(ChangeProposed(after.version, requested_ns, is_kept, *what))
 
         def written(answer: Answer) -> None:
             # If it was deposed meanwhile, the next authority reads the change and publishes it.
@@ -141,13 +141,13 @@ class AuthorityServer(ElectedServer[AuthorityState]):
                 call.fail(f"the change was not kept: {answer.error}")
                 return
             self._sim.emit(fact)
-            tell(is_kept=True)
+            notify(is_kept=True)
             if serves:
                 self.term = after
                 self._publish(after)
             call.reply(Done(after.version))
 
-        tell(is_kept=False)
+        notify(is_kept=False)
         self._file.write(to_bytes(after), written)
 
     # Key and revocation updates
@@ -158,12 +158,14 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         for machine in self._everybody:
             send_until_answered(
                 self.process.owner,
-                partial(self.process.endpoint.call, f"tcp://{machine.name}:{NEWS_PORT}", _news(state), _PUSH_DEADLINE_NS),
+                partial(
+                    self.process.endpoint.call, f"tcp://{machine.name}:{UPDATES_PORT}", _updates(state), _PUSH_DEADLINE_NS
+                ),
                 SECOND,
                 is_needed=lambda: self.term is state,
                 longest_pause_ns=_LONGEST_PAUSE_NS,
             )
 
 
-def _news(state: AuthorityState) -> News:
+def _updates(state: AuthorityState) -> News:
     return News(state.version, state.keyring, state.revocations)

@@ -21,16 +21,16 @@ from feitian_sim.kuafu import CallError, IncomingCall, Kuafu, NameResolver, Serv
 from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
 
-NEWS_ROLE = "zhongkui.agent"
-NEWS_PORT = 5301
+UPDATES_ROLE = "zhongkui.agent"
+UPDATES_PORT = 5301
 AUTHORITY = "nuwa://cell/zhongkui"
 _DEADLINE_NS = 5 * SECOND
 _AGAIN_NS = 30 * SECOND
 #: Minimum interval between queries about unknown keys: an attacker's key is unknown too.
-_LOOK_EVERY_NS = SECOND
+_CHECK_EVERY_NS = SECOND
 
 
-class NewsAgent:
+class KeyUpdateAgent:
     """The trust agent of one machine through all its restarts. ``authorities``: addresses of the authority."""
 
     def __init__(
@@ -49,42 +49,42 @@ class NewsAgent:
         self._authorizer = authorizer
         self._resolver = resolver
         self._known = 0
-        self.process = ServerProcess(kuafu, issuing, machine, NEWS_ROLE, NEWS_PORT)
-        self.process.serve(News, self._told, NEEDS[News])
+        self.process = ServerProcess(kuafu, issuing, machine, UPDATES_ROLE, UPDATES_PORT)
+        self.process.serve(News, self._reported, NEEDS[News])
         self.process.on_start.append(self._start)
         self.daemon = self.process.daemon
 
     def _start(self) -> None:
         self._caller: ServiceCaller | None = None
-        self._looked_ns = -_LOOK_EVERY_NS
-        self._authorizer.on_unknown_key[self._machine.name] = self._look
+        self._checked_ns = -_CHECK_EVERY_NS
+        self._authorizer.on_unknown_key[self._machine.name] = self._refresh
         if self._sim.now:
-            send_until_answered(self.process.owner, self._ask, _AGAIN_NS, self._heard)
+            send_until_answered(self.process.owner, self._request, _AGAIN_NS, self._received)
 
-    def _look(self) -> None:
+    def _refresh(self) -> None:
         """Query the authority after a server was shown an unknown key: this machine may have missed a rotation."""
-        if self.process.alive and self._sim.now - self._looked_ns >= _LOOK_EVERY_NS:
-            self._looked_ns = self._sim.now
+        if self.process.alive and self._sim.now - self._checked_ns >= _CHECK_EVERY_NS:
+            self._checked_ns = self._sim.now
             # Deferred, since that server is in the middle of rejecting the key. A failed call is retried at the next
             # unknown key.
-            self.process.owner.call_later(0, self._ask, self._heard, self._ask_each)
+            self.process.owner.call_later(0, self._request, self._received, self._query_each)
 
-    def _ask_each(self, _: CallError) -> None:
+    def _query_each(self, _: CallError) -> None:
         for address in self._authorities:
-            self.process.endpoint.call(address, AskNews(), _DEADLINE_NS, self._heard, lambda _: None)
+            self.process.endpoint.call(address, AskNews(), _DEADLINE_NS, self._received, lambda _: None)
 
-    def _ask(self, on_reply: OnReply, on_error: OnError) -> None:
+    def _request(self, on_reply: OnReply, on_error: OnError) -> None:
         if self._caller is None:
             stream = self._sim.stream("zhongkui.agent", self._machine.name)
             self._caller = ServiceCaller(self.process.endpoint, self._resolver(self._machine), stream)
         self._caller.call(AUTHORITY, AskNews(), _DEADLINE_NS, on_reply, on_error, repeatable=True)
 
-    def _told(self, call: IncomingCall) -> None:
-        self._heard(call.message)
+    def _reported(self, call: IncomingCall) -> None:
+        self._received(call.message)
         call.reply(Done(self._known))
 
-    def _heard(self, news: News) -> None:
-        if news.version > self._known:
-            self._known = news.version
-            self._authorizer.learn(self._machine.name, news.keyring, news.revocations)
-            self._sim.emit(NewsHeard(self._machine.name, news.version))
+    def _received(self, updates: News) -> None:
+        if updates.version > self._known:
+            self._known = updates.version
+            self._authorizer.learn(self._machine.name, updates.keyring, updates.revocations)
+            self._sim.emit(NewsHeard(self._machine.name, updates.version))

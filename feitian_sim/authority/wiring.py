@@ -7,7 +7,7 @@ from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CredentialIssuer
 from feitian_sim.authority.server import AUTHORITY_PORT, AUTHORITY_ROLE, ELECTION, SERVICE, STATE_PATH, AuthorityServer
 from feitian_sim.authority.state import AuthorityState, to_bytes
-from feitian_sim.authority.trust_agent import NewsAgent
+from feitian_sim.authority.trust_agent import KeyUpdateAgent
 from feitian_sim.hardware import Machine
 from feitian_sim.kuafu import NameResolver
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -29,7 +29,7 @@ class AuthorityCell:
         addresses = [f"tcp://{machine.name}:{AUTHORITY_PORT}" for machine in context.machines(AUTHORITY_ROLE)]
         # The agents first: a machine that restarts starts its processes in the order in which they were made.
         self.agents = [
-            NewsAgent(sim, kuafu, machine, issuer, authorizer, self.resolver, addresses) for machine in machines
+            KeyUpdateAgent(sim, kuafu, machine, issuer, authorizer, self.resolver, addresses) for machine in machines
         ]
         self.servers = context.servers(
             AUTHORITY_ROLE,

@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.determinism_guard import PortsOnly
+from feitian_sim.checking.determinism_guard import DeterminismGuard
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.probes import Probes
 from feitian_sim.kernel import FactBus
@@ -27,27 +27,27 @@ class Checker:
         self._parts = parts
         self._probes = Probes(facts, parts)
         for invariant in self.invariants:
-            invariant.is_judging = self._wanted is None or invariant.is_among(self._wanted)
+            invariant.is_evaluating = self._wanted is None or invariant.is_among(self._wanted)
             # The end of a run must not depend on which invariants are enabled, so that a shrunk failure keeps its time.
             is_awaited = config.end_early is not None and invariant.when == "liveness"
-            if not invariant.is_judging and not invariant.is_built_on and not is_awaited:
+            if not invariant.is_evaluating and not invariant.is_built_on and not is_awaited:
                 continue
-            for kind, hear in invariant.hears().items():
-                facts.subscribe(kind, hear)
+            for kind, subscribe in invariant.subscriptions().items():
+                facts.subscribe(kind, subscribe)
 
     @contextmanager
     def watching(self, now: Callable[[], int]) -> Iterator[None]:
         """Guards the host's clock and randomness while the block runs (:mod:`.determinism_guard`)."""
         with ExitStack() as guards:
             for invariant in self.invariants:
-                if isinstance(invariant, PortsOnly):
+                if isinstance(invariant, DeterminismGuard):
                     guards.enter_context(invariant.watching(now))
             yield
 
     def finish(self, now_ns: int) -> None:
         """The run is over. Raises InvariantViolated."""
         for invariant in self.invariants:
-            if invariant.is_judging:
+            if invariant.is_evaluating:
                 invariant.at_end(now_ns)
 
     def settled(self, now_ns: int) -> bool:
@@ -57,11 +57,11 @@ class Checker:
     @property
     def evaluated(self) -> Mapping[str, int]:
         """Number of evaluations of each enabled invariant; optional ones that were never evaluated are omitted."""
-        judging = [invariant for invariant in self.invariants if invariant.is_judging]
+        evaluating = [invariant for invariant in self.invariants if invariant.is_evaluating]
         return {
             invariant.id: invariant.evaluated
-            for invariant in judging
-            if invariant.evaluated or self._must_judge(invariant)
+            for invariant in evaluating
+            if invariant.evaluated or self._must_evaluate(invariant)
         }
 
     def evaluated_under(self, fault_kinds: Collection[str]) -> dict[str, int]:
@@ -76,9 +76,9 @@ class Checker:
     @property
     def applicable(self) -> Mapping[str, int]:
         """Number of evaluations of each enabled invariant, optional ones included."""
-        return {invariant.id: invariant.evaluated for invariant in self.invariants if invariant.is_judging}
+        return {invariant.id: invariant.evaluated for invariant in self.invariants if invariant.is_evaluating}
 
-    def _must_judge(self, invariant: Invariant) -> bool:
+    def _must_evaluate(self, invariant: Invariant) -> bool:
         return not invariant.surely_with or any(part in self._parts for part in invariant.surely_with)
 
     @property

@@ -33,7 +33,7 @@ class Linearizable(Invariant, ABC):
             return
         op = self.operations.get(fact.op)
         if op is not None:
-            key, argument = self.asked(fact, op)
+            key, argument = self.requested(fact, op)
             self._open[fact.client, fact.number] = self.history.invoke(fact.client, key, op, argument, now_ns)
 
     @on("history.returned")
@@ -49,7 +49,7 @@ class Linearizable(Invariant, ABC):
             self.history.unknown(operation)
 
     @abstractmethod
-    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """The object of the operation, and its argument."""
 
     @abstractmethod
@@ -65,7 +65,7 @@ class Linearizable(Invariant, ABC):
             failed = verdict.failed
             what = "" if failed is None else f": {failed.op} {failed.argument or ''} of {failed.client} = {failed.result}"
             if verdict.verdict == "unknown":
-                self.broken(
+                self.violate(
                     now_ns, f"the history of {verdict.name} could not be decided within the budget of steps{what}"
                 )
-            self.broken(now_ns, f"no order explains the history of {verdict.name}{what}")
+            self.violate(now_ns, f"no order explains the history of {verdict.name}{what}")

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.liveness import Recoverable
-from feitian_sim.checking.promises import Core
 
 
 class InvariantContext:

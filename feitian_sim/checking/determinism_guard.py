@@ -40,7 +40,7 @@ _OUTSIDE = ("feitian_sim.cli", "feitian_sim.experiments", "feitian_sim.report", 
 _STANDARD_LIBRARY = os.path.dirname(os.__file__)
 
 
-class PortsOnly(Invariant):
+class DeterminismGuard(Invariant):
     """G7: determinism."""
 
     id = "G7"
@@ -50,7 +50,7 @@ class PortsOnly(Invariant):
     @contextmanager
     def watching(self, now: Callable[[], int]) -> Iterator[None]:
         """Guard the functions while the block runs, and restore them afterwards; ``now()`` is the simulated time."""
-        if not self.is_judging:
+        if not self.is_evaluating:
             yield
             return
         self.evaluated += 1
@@ -75,7 +75,7 @@ class PortsOnly(Invariant):
             if _is_library(caller.f_globals.get("__name__", ""), caller.f_code.co_filename):
                 return itself(*args, **named)
             where = f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno} in {caller.f_code.co_name}"
-            return self.broken(now(), f"{door} was called at {where}")
+            return self.violate(now(), f"{door} was called at {where}")
 
         return guarded
 

@@ -1,7 +1,7 @@
 """Invariants: small named classes that watch facts and know nothing of the code that emits them.
 
 An invariant marks its handlers with the kinds of facts that they take (:func:`on`). It counts its evaluations, since an
-invariant that was never evaluated proves nothing. It reports a violation with :meth:`Invariant.broken`.
+invariant that was never evaluated proves nothing. It reports a violation with :meth:`Invariant.violate`.
 """
 
 from __future__ import annotations
@@ -89,9 +89,9 @@ class Invariant:
         #: Number of evaluations.
         self.evaluated = 0
         #: Whether it may stop a run.
-        self.is_judging = True
+        self.is_evaluating = True
 
-    def hears(self) -> Mapping[str, Handler]:
+    def subscriptions(self) -> Mapping[str, Handler]:
         """The kinds of facts that it needs, each with its handler."""
         return {kind: getattr(self, name) for kind, name in self._handlers.items()}
 
@@ -106,7 +106,7 @@ class Invariant:
         of = f" of {' or '.join(self.needs)}" if self.needs else ""
         if self.when == "liveness":
             return f"work{of} must start after check.faults_until + check.converge: add a load that starts then"
-        return f"more work{of} must happen within the run: it checks the facts {', '.join(self.hears())}"
+        return f"more work{of} must happen within the run: it checks the facts {', '.join(self.subscriptions())}"
 
     def at_end(self, now_ns: int) -> None:
         """Do the checks that are possible only at the end of the run."""
@@ -118,8 +118,8 @@ class Invariant:
         """
         return self.when != "liveness"
 
-    def broken(self, now_ns: int, text: str) -> None:
+    def violate(self, now_ns: int, text: str) -> None:
         """Report a violation. Raises InvariantViolated."""
-        if not self.is_judging:
+        if not self.is_evaluating:
             return
         raise InvariantViolated(Violation(self.id, self.name, self.claim, now_ns, text))

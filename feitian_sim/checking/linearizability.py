@@ -39,7 +39,7 @@ from itertools import pairwise
 from typing import Literal, NamedTuple
 
 from feitian_sim.checking.history import MULTI, UNKNOWN, Group, History, Operation
-from feitian_sim.checking.models import Deterministic, Model, Refusal, Register, State, Together
+from feitian_sim.checking.models import Deterministic, Model, Register, Rejection, State, Together
 from feitian_sim.checking.register_zones import first_failure, spans_of
 
 #: Default budget of a search, in steps of the model: some seconds of CPU time.
@@ -74,7 +74,7 @@ def check(operations: Sequence[Operation], model: Model, budget_steps: int = BUD
         found = _by_zones(operations, model, budget_steps)
         if found is not None:
             return found
-    return _judge([_entry(operation, model) for operation in operations], model, budget_steps)
+    return _evaluate([_entry(operation, model) for operation in operations], model, budget_steps)
 
 
 def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: int) -> Verdict | None:
@@ -85,7 +85,7 @@ def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: in
         return None
     failed = first_failure(spans, initial)
     if failed is None:
-        found = _judge([_entry(operation, model) for operation in operations], model, budget_steps)
+        found = _evaluate([_entry(operation, model) for operation in operations], model, budget_steps)
         return replace(found, verdict="legal", failed=None)
     assert failed.returned_ns is not None
     originals: dict[Operation, Operation] = {}
@@ -95,7 +95,7 @@ def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: in
             if operation.returned_ns is not None and operation.returned_ns >= failed.returned_ns:
                 seen = replace(operation, result=UNKNOWN, returned_ns=None, outcome="unknown")
             originals[seen] = operation
-    longest = _judge([_entry(operation, model) for operation in originals], model, budget_steps)
+    longest = _evaluate([_entry(operation, model) for operation in originals], model, budget_steps)
     return Verdict("illegal", tuple(originals[operation] for operation in longest.order), failed, longest.steps)
 
 
@@ -117,7 +117,7 @@ def _check_group(group: Group, model_of_key: Callable[[str], Deterministic], bud
         found = check(group.operations, models[group.keys[0]], budget_steps)
     else:
         entries = [_shared_entry(operation, models) for operation in group.operations if operation.outcome != "fail"]
-        found = _judge(entries, Together(group.keys, models.__getitem__), budget_steps)
+        found = _evaluate(entries, Together(group.keys, models.__getitem__), budget_steps)
     return replace(found, name=group.name)
 
 
@@ -125,7 +125,7 @@ def _shared_entry(operation: Operation, models: dict[str, Deterministic]) -> _En
     """An operation in the form of one on several keys."""
     parts, result = operation.parts, operation.result
     observes = all(models[part.key].observes(part.op, result) for part in parts)
-    if operation.op != MULTI and result is not UNKNOWN and not isinstance(result, Refusal):
+    if operation.op != MULTI and result is not UNKNOWN and not isinstance(result, Rejection):
         result = (result,)
     return _Entry(operation, MULTI, parts, result, observes)
 
@@ -140,7 +140,7 @@ class _Entry(NamedTuple):
     observes: bool
 
 
-def _judge(entries: list[_Entry], model: Model, budget_steps: int) -> Verdict:
+def _evaluate(entries: list[_Entry], model: Model, budget_steps: int) -> Verdict:
     """Search. Failed operations are left out, and unknown ones that change no state."""
     known = [entry for entry in entries if entry.operation.outcome == "ok"]
     maybe = [entry for entry in entries if entry.operation.outcome == "unknown" and not entry.observes]

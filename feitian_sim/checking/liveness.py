@@ -42,7 +42,7 @@ class Recoverable(KnowsMembers):
     def _lost(self, now_ns: int, fact: protocols.MemberBlank) -> None:
         self._blank.setdefault(fact.group, {})[fact.member] = None
 
-    def why_not(self) -> str:
+    def rejection_reason(self) -> str:
         """Why some group cannot recover; empty when all can."""
         for group, blank in self._blank.items():
             members, lost = len(self.members_for(group)), self.members_for(group).intersection(blank)
@@ -82,18 +82,18 @@ class AnsweredAgain(Invariant):
         opened = self._open.pop((fact.client, fact.number), None)
         if opened is None:
             return
-        begun_ns, asked = opened
+        started_ns, requested = opened
         if fact.outcome == "ok":
             # Within the bound an operation may fail; one that succeeds shows that the core works again.
-            self.evaluated += begun_ns >= self._healed_ns
-            self._is_served |= begun_ns >= self._healed_ns
+            self.evaluated += started_ns >= self._healed_ns
+            self._is_served |= started_ns >= self._healed_ns
             return
-        if begun_ns < self._from_ns:
+        if started_ns < self._from_ns:
             return
         self.evaluated += 1
-        if not self._recoverable.why_not():
-            text = f"{asked.op} {asked.key} of {fact.client}, started in a healthy core, ended as {fact.outcome}"
-            self.broken(now_ns, f"{text}: {fact.result}")
+        if not self._recoverable.rejection_reason():
+            text = f"{requested.op} {requested.key} of {fact.client}, started in a healthy core, ended as {fact.outcome}"
+            self.violate(now_ns, f"{text}: {fact.result}")
 
     def settled(self, now_ns: int) -> bool:
         """Whether an operation started in the healthy core has succeeded, and none is open."""
@@ -101,11 +101,13 @@ class AnsweredAgain(Invariant):
 
     def at_end(self, now_ns: int) -> None:
         """Check the open operations: those open for longer than the bound are stuck."""
-        for (client, _), (begun_ns, asked) in self._open.items():
-            since_ns = max(begun_ns, self._from_ns - self._bound_ns)
+        for (client, _), (started_ns, requested) in self._open.items():
+            since_ns = max(started_ns, self._from_ns - self._bound_ns)
             if now_ns - since_ns < self._bound_ns:
                 continue
             self.evaluated += 1
-            if not self._recoverable.why_not():
+            if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - since_ns) / 1e9
-                self.broken(now_ns, f"{asked.op} {asked.key} of {client} has waited {waited_s:.1f} s in a healthy core")
+                self.violate(
+                    now_ns, f"{requested.op} {requested.key} of {client} has waited {waited_s:.1f} s in a healthy core"
+                )

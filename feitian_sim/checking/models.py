@@ -27,8 +27,8 @@ from feitian_sim.checking.history import UNKNOWN, Part
 State = Hashable
 
 
-class Refusal(Enum):
-    """The error code with which a service rejected an operation; by value: ``Refusal("no-node")``."""
+class Rejection(Enum):
+    """The error code with which a service rejected an operation; by value: ``Rejection("no-node")``."""
 
     NO_NODE = "no-node"
     EXISTS = "exists"
@@ -84,7 +84,7 @@ class Deterministic(ABC):
 
     def observes(self, op: str, result: object) -> bool:
         """Reads and rejected operations change nothing."""
-        return op in self.reads or isinstance(result, Refusal)
+        return op in self.reads or isinstance(result, Rejection)
 
 
 class Register(Deterministic):
@@ -113,7 +113,7 @@ class Register(Deterministic):
                 return version, state
             case "cas":
                 new, expected = argument
-                return (version + 1, (new, version + 1)) if expected == version else (Refusal.BAD_VERSION, state)
+                return (version + 1, (new, version + 1)) if expected == version else (Rejection.BAD_VERSION, state)
         raise ValueError(f"a register has no operation {op}")
 
 
@@ -134,14 +134,14 @@ class Directory(Deterministic):
         there = at < len(state) and state[at] == argument
         match op:
             case "create":
-                return (Refusal.EXISTS, state) if there else (None, (*state[:at], argument, *state[at:]))
+                return (Rejection.EXISTS, state) if there else (None, (*state[:at], argument, *state[at:]))
             case "delete":
-                return (None, state[:at] + state[at + 1 :]) if there else (Refusal.NO_NODE, state)
+                return (None, state[:at] + state[at + 1 :]) if there else (Rejection.NO_NODE, state)
         raise ValueError(f"a directory has no operation {op}")
 
     def step(self, state: tuple[str, ...], op: str, argument: Any, result: Any) -> tuple[bool, State]:
         """Whether this is the result. "not-empty" is accepted for any name that exists: its content is unknown."""
-        if op == "delete" and result is Refusal.NOT_EMPTY:
+        if op == "delete" and result is Rejection.NOT_EMPTY:
             return argument in state, state
         return super().step(state, op, argument, result)
 
@@ -159,13 +159,13 @@ class TokenFile(Deterministic):
         """See the table above."""
         match op:
             case "append":
-                return (Refusal.NO_NODE, None) if state is None else (len(state), (*state, argument))
+                return (Rejection.NO_NODE, None) if state is None else (len(state), (*state, argument))
             case "read":
-                return (Refusal.NO_NODE if state is None else state), state
+                return (Rejection.NO_NODE if state is None else state), state
             case "create":
-                return (None, ()) if state is None else (Refusal.EXISTS, state)
+                return (None, ()) if state is None else (Rejection.EXISTS, state)
             case "delete":
-                return (Refusal.NO_NODE if state is None else None), None
+                return (Rejection.NO_NODE if state is None else None), None
         raise ValueError(f"a file has no operation {op}")
 
     def step(self, state: tuple[Hashable, ...] | None, op: str, argument: Any, result: Any) -> tuple[bool, State]:
@@ -193,7 +193,7 @@ class Together(Deterministic):
         for key, part, detail in argument:
             place = self._places[key]
             result, after[place] = self._models[key].apply(after[place], part, detail)
-            if isinstance(result, Refusal):
+            if isinstance(result, Rejection):
                 return result, state
             results.append(result)
         return tuple(results), tuple(after)
@@ -202,26 +202,26 @@ class Together(Deterministic):
         """Whether this is the result. Checked part by part, since a model may accept more results than it returns."""
         if result is UNKNOWN:
             return True, self.apply(state, op, argument)[1]
-        if isinstance(result, Refusal):
-            return self._refuses(state, argument, result), state
+        if isinstance(result, Rejection):
+            return self._rejects(state, argument, result), state
         if not isinstance(result, tuple) or len(result) != len(argument):
             return False, state
         after = list(state)
         for (key, part, detail), given in zip(argument, result, strict=True):
             place = self._places[key]
             legal, after[place] = self._models[key].step(after[place], part, detail, given)
-            if not legal or isinstance(given, Refusal):
+            if not legal or isinstance(given, Rejection):
                 return False, state
         return True, tuple(after)
 
-    def _refuses(self, state: tuple[State, ...], argument: tuple[Part, ...], refusal: Refusal) -> bool:
+    def _rejects(self, state: tuple[State, ...], argument: tuple[Part, ...], rejection: Rejection) -> bool:
         """Whether a part may return this error code after the parts before it have succeeded."""
         after = list(state)
         for key, part, detail in argument:
             place = self._places[key]
-            if self._models[key].step(after[place], part, detail, refusal)[0]:
+            if self._models[key].step(after[place], part, detail, rejection)[0]:
                 return True
             result, after[place] = self._models[key].apply(after[place], part, detail)
-            if isinstance(result, Refusal):
+            if isinstance(result, Rejection):
                 return False
         return False

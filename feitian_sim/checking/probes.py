@@ -164,11 +164,13 @@ class _Orders:
     """The commands that Tubos have accepted for each worker."""
 
     def __init__(self) -> None:
-        self._began_with_stop: dict[tuple[str, str, int], bool] = {}
+        self._started_with_stop: dict[tuple[str, str, int], bool] = {}
 
     def is_overtaken(self, fact: Any) -> bool:
         """Whether this is a start command for a worker whose first command was a stop."""
-        return self._began_with_stop.setdefault((fact.machine, fact.app, fact.worker), fact.to_stop) and not fact.to_stop
+        return (
+            self._started_with_stop.setdefault((fact.machine, fact.app, fact.worker), fact.to_stop) and not fact.to_stop
+        )
 
 
 def probes_of_a_run() -> list[tuple[str, str, Predicate]]:

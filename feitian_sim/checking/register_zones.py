@@ -84,8 +84,8 @@ def _ranks(operations: Iterable[Operation]) -> tuple[dict[Operation, int], dict[
 
 def _follow(event: _Event, other: _Event) -> bool:
     """Whether at one instant a client's operation returns and its next one is called."""
-    ends, begins = event[1] == 1, other[1] == 0
-    return ends and begins and event[2].client == other[2].client and event[2].number < other[2].number
+    ends, starts = event[1] == 1, other[1] == 0
+    return ends and starts and event[2].client == other[2].client and event[2].number < other[2].number
 
 
 def first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:

@@ -24,11 +24,11 @@ class TimeNeverGoesBack(Invariant):
     def _next(self, now_ns: int, _: Fact) -> None:
         self.evaluated += 1
         if now_ns < self._last_ns:
-            self.broken(now_ns, f"a fact of {now_ns} ns came after one of {self._last_ns} ns")
+            self.violate(now_ns, f"a fact of {now_ns} ns came after one of {self._last_ns} ns")
         self._last_ns = now_ns
 
 
-class TimeGoesOn(Invariant):
+class TimeAdvances(Invariant):
     """G8: a livelock without any delay would keep a check in one seed for ever."""
 
     id = "G8"
@@ -37,10 +37,10 @@ class TimeGoesOn(Invariant):
     claim = "no loop of events runs for ever within one instant"
 
     @on("kernel.time_stood_still")
-    def _stood(self, now_ns: int, fact: kernel_simulation.TimeStoodStill) -> None:
+    def _on_stalled(self, now_ns: int, fact: kernel_simulation.TimeStoodStill) -> None:
         # Enabled even if only other invariants are selected: the run could not reach them.
-        self.is_judging = True
-        self.broken(now_ns, f"{fact.events:,} events have run at this instant, and time does not advance")
+        self.is_evaluating = True
+        self.violate(now_ns, f"{fact.events:,} events have run at this instant, and time does not advance")
 
     def at_end(self, now_ns: int) -> None:
         """The run has come to its end."""
@@ -65,7 +65,7 @@ class DeadIsDead(Invariant):
     def _started(self, now_ns: int, fact: protocols.ProcessStarted) -> None:
         self.evaluated += 1
         if fact.machine in self._down:
-            self.broken(now_ns, f"{fact.role} began on {fact.machine}, which is down")
+            self.violate(now_ns, f"{fact.role} began on {fact.machine}, which is down")
         self._dead.pop((fact.machine, fact.role), None)
 
     @on("hardware.process_ended")
@@ -84,13 +84,13 @@ class DeadIsDead(Invariant):
     def _spoke(self, now_ns: int, fact: protocols.MasterReady) -> None:
         self.evaluated += 1
         if fact.machine in self._down or (fact.machine, "pangu.master") in self._dead:
-            self.broken(now_ns, f"a dead master on {fact.machine} began to lead")
+            self.violate(now_ns, f"a dead master on {fact.machine} began to lead")
 
     @on("pangu.stored")
     def _stored(self, now_ns: int, fact: protocols.ReplicaExtended) -> None:
         self.evaluated += 1
         if fact.server in self._down or (fact.server, "pangu.chunkserver") in self._dead:
-            self.broken(now_ns, f"a dead chunk server on {fact.server} stored version {fact.version} of {fact.chunk}")
+            self.violate(now_ns, f"a dead chunk server on {fact.server} stored version {fact.version} of {fact.chunk}")
 
 
 class EverythingEnds(Invariant):
@@ -109,7 +109,7 @@ class EverythingEnds(Invariant):
         self._has_pangu = False
 
     @on("faults.started")
-    def _struck(self, now_ns: int, fact: Fact) -> None:
+    def _on_injected(self, now_ns: int, fact: Fact) -> None:
         self._is_faulty = True
 
     @on("pangu.master_ready")
@@ -117,7 +117,7 @@ class EverythingEnds(Invariant):
         self._has_pangu = True
 
     @on("history.invoked")
-    def _begun(self, now_ns: int, fact: protocols.Invoked) -> None:
+    def _on_started(self, now_ns: int, fact: protocols.Invoked) -> None:
         self._open[fact.client, fact.number] = self._has_pangu or fact.service != "pangu"
 
     @on("history.returned")
@@ -125,6 +125,6 @@ class EverythingEnds(Invariant):
         self.evaluated += 1
         was_served = self._open.pop((fact.client, fact.number), None)
         if was_served is None:
-            self.broken(now_ns, f"operation {fact.number} of {fact.client} ended twice")
+            self.violate(now_ns, f"operation {fact.number} of {fact.client} ended twice")
         if fact.outcome == "unknown" and was_served and not self._is_faulty:
-            self.broken(now_ns, f"operation {fact.number} of {fact.client} is unknown ({fact.result}) without a fault")
+            self.violate(now_ns, f"operation {fact.number} of {fact.client} is unknown ({fact.result}) without a fault")

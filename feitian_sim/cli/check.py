@@ -19,8 +19,8 @@ from feitian_sim.cli.progress import bar_or_lines
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.coverage import Coverage
     from feitian_sim.experiments.check.failure_scenario import Kept
-    from feitian_sim.experiments.check.seed_search import Hunt, Told
-    from feitian_sim.experiments.check.trial import Arena
+    from feitian_sim.experiments.check.seed_search import Hunt, SearchProgress
+    from feitian_sim.experiments.check.trial import TrialGenerator
 
 _DEFAULT = Path("scenarios/check/platform.yaml")
 #: Number of failing seeds that are shrunk; the others are only named.
@@ -33,7 +33,7 @@ _LINES = 8
 class _Checked:
     """Result of one scenario: the search, its shrunk failures, and the seeds that were not repeatable."""
 
-    arena: Arena
+    arena: TrialGenerator
     found: Hunt
     kept: list[Kept]
     leaks: list[str]
@@ -41,7 +41,7 @@ class _Checked:
     @property
     def failed(self) -> bool:
         """Whether an invariant was violated or never evaluated in many seeds, or a seed was not repeatable."""
-        return bool(self.found.failed or self.leaks or _unjudged(self.found))
+        return bool(self.found.failed or self.leaks or _unevaluated(self.found))
 
 
 @click.command("check", short_help="Search for failures under random faults, with many seeds.")
@@ -86,37 +86,39 @@ def check_command(
     A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE,
     scenarios/check/platform.yaml is checked. `feitian explain ID` explains an invariant.
     """
-    from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt, refuse_idle_invariants
-    from feitian_sim.experiments.check.trial import Arena
+    from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt, reject_idle_invariants
+    from feitian_sim.experiments.check.trial import TrialGenerator
     from feitian_sim.experiments.results.signals import interruptible
-    from feitian_sim.experiments.results.store import probe, refusing
+    from feitian_sim.experiments.results.store import probe, wrapping_os_errors
     from feitian_sim.scenario import load
 
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
-    arenas = [Arena(load(file, overrides), profile) for file in _scenarios(files or (_DEFAULT,))]
-    for arena in arenas:
-        for warning in arena.loaded.warnings:
+    generators = [TrialGenerator(load(file, overrides), profile) for file in _scenarios(files or (_DEFAULT,))]
+    for generator in generators:
+        for warning in generator.loaded.warnings:
             click.echo(f"warning: {warning}", err=True)
     if not no_shrink:
-        with refusing(output):
+        with wrapping_os_errors(output):
             probe(output)
     with interruptible():
-        for arena in arenas:
-            refuse_idle_invariants(arena)
-            fails_by_itself(arena)
+        for generator in generators:
+            reject_idle_invariants(generator)
+            fails_by_itself(generator)
     results: list[_Checked] = []
-    for arena in arenas:
-        if len(arenas) > 1 and not as_json:
-            click.echo(f"\n{arena.loaded.path}" if results else arena.loaded.path)
+    for generator in generators:
+        if len(generators) > 1 and not as_json:
+            click.echo(f"\n{generator.loaded.path}" if results else generator.loaded.path)
         with interruptible():
-            with _shown(quiet) as told:
+            with _shown(quiet) as reported:
                 try:
-                    found = hunt(arena, first, seeds, jobs, told, None if keep_going else _SHRUNK, coverage=coverage)
+                    found = hunt(
+                        generator, first, seeds, jobs, reported, None if keep_going else _SHRUNK, coverage=coverage
+                    )
                 except KeyboardInterrupt as error:
-                    _say_interrupted(getattr(error, "found", None))
+                    _print_interrupted(getattr(error, "found", None))
                     raise
-            leaks = _leaks(arena, first, min(double, seeds), found)
-            results.append(_Checked(arena, found, [] if no_shrink else _kept(arena, found, output), leaks))
+            leaks = _leaks(generator, first, min(double, seeds), found)
+            results.append(_Checked(generator, found, [] if no_shrink else _kept(generator, found, output), leaks))
         if not as_json:
             _print(results[-1], first, overrides)
     _finish(results, coverage, as_json)
@@ -182,34 +184,36 @@ def _coverage_document(coverage: Coverage) -> dict[str, Any]:
     return {"coverage": counts, "never_exercised": {group: coverage.never(group) for group in GROUPS}}
 
 
-def _unjudged(found: Hunt) -> tuple[str, ...]:
+def _unevaluated(found: Hunt) -> tuple[str, ...]:
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS
 
-    return found.unjudged if found.seeds >= ENOUGH_SEEDS else ()
+    return found.unevaluated if found.seeds >= ENOUGH_SEEDS else ()
 
 
-def _leaks(arena: Arena, first: int, double: int, found: Hunt) -> list[str]:
+def _leaks(generator: TrialGenerator, first: int, double: int, found: Hunt) -> list[str]:
     """Seeds whose repetition gives another digest."""
     from feitian_sim.experiments.check.repeatability import repeated
 
-    return [where for seed in range(first, first + double) if seed in found.digests for where in repeated(arena, seed)]
+    return [
+        where for seed in range(first, first + double) if seed in found.digests for where in repeated(generator, seed)
+    ]
 
 
-def _kept(arena: Arena, found: Hunt, output: Path) -> list[Kept]:
+def _kept(generator: TrialGenerator, found: Hunt, output: Path) -> list[Kept]:
     from feitian_sim.experiments.check.failure_scenario import keep
     from feitian_sim.experiments.check.shrink import Shrinker
 
     kept = []
     for finding in found.failed[:_SHRUNK]:
         click.echo(f"seed {finding.seed} violates {finding.label}; shrinking it ...", err=True)
-        shrinker = Shrinker(arena, arena.trial(finding.seed), finding)
+        shrinker = Shrinker(generator, generator.trial(finding.seed), finding)
         try:
             shrunk = shrinker.run()
         except KeyboardInterrupt as error:
-            best = keep(arena, shrinker.best, finding, output)
+            best = keep(generator, shrinker.best, finding, output)
             error.add_note(f"the smallest failure so far is in {best.path}")
             raise
-        kept.append(keep(arena, shrunk, finding, output))
+        kept.append(keep(generator, shrunk, finding, output))
     return kept
 
 
@@ -217,8 +221,8 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
     from feitian_sim.scenario.invariants import known_invariants
 
-    arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
-    path = arena.loaded.path
+    generator, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
+    path = generator.loaded.path
     for saved in kept:
         shrunk = saved.shrunk
         click.echo(f"\nseed {saved.finding.seed} violates {saved.finding.label}: {saved.finding.claim}")
@@ -237,42 +241,42 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     )
     for finding in rest[:5]:
         click.echo(f"seed {finding.seed} violates {finding.label} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
-        click.echo(f"  replay it: {command} --profile {arena.profile} --seed {finding.seed} --seeds 1")
+        click.echo(f"  replay it: {command} --profile {generator.profile} --seed {finding.seed} --seeds 1")
     if found.failed:
         failed = [finding.invariant for finding in found.failed]
         if slow := [
             invariant.id for invariant in known_invariants() if invariant.when == "liveness" and invariant.id in failed
         ]:
             click.echo(f"note: if {', '.join(slow)} held with a longer check.converge, recovery was slow and not stalled")
-    if arena.note:
-        click.echo(f"note: {arena.note}")
+    if generator.note:
+        click.echo(f"note: {generator.note}")
     for leak in leaks:
         click.echo(f"not repeatable: {leak}")
     # A violation ends its run, so many invariants go unevaluated for that reason alone.
     is_cut_short = len(found.failed) * 2 > found.seeds
-    for name, (claim, remedy) in remedies(arena, () if is_cut_short else found.unjudged).items():
+    for name, (claim, remedy) in remedies(generator, () if is_cut_short else found.unevaluated).items():
         click.echo(f"never judged: {name}: {claim}")
-        click.echo(f"  to have it judged: {'' if _unjudged(found) else 'run more seeds, or '}{remedy}")
+        click.echo(f"  to have it judged: {'' if _unevaluated(found) else 'run more seeds, or '}{remedy}")
     if unreached := found.unreached:
         more = f"; {len(unreached) - _LINES} more with --json" if len(unreached) > _LINES else ""
         click.echo(f"never reached (situations that no seed met): {'; '.join(unreached[:_LINES])}{more}")
     rows = [
-        ("seeds run", str(found.seeds), f"from {first}, profile {arena.profile}"),
+        ("seeds run", str(found.seeds), f"from {first}, profile {generator.profile}"),
         ("seeds that failed", str(len(found.failed)), ""),
         ("checks", f"{sum(found.evaluated.values()):,}", f"by {len(found.evaluated)} invariants"),
         ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
     ]
-    if unjudged := _unjudged(found):
-        rows.append(("never judged", str(len(unjudged)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
+    if unevaluated := _unevaluated(found):
+        rows.append(("never judged", str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
     click.echo("")
-    print_table((arena.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
+    print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
 
 
 def _document(checked: _Checked) -> dict[str, Any]:
     from feitian_sim.experiments.check.seed_search import remedies
     from feitian_sim.experiments.results.manifest import total_digest
 
-    arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
+    generator, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
     paths = {saved.finding.seed: (str(saved.path), saved) for saved in kept}
     failed = []
     for finding in found.failed:
@@ -290,37 +294,37 @@ def _document(checked: _Checked) -> dict[str, Any]:
         failed.append(row)
     return {
         "schema_version": 1,
-        "scenario": arena.loaded.scenario.name,
-        "profile": arena.profile,
+        "scenario": generator.loaded.scenario.name,
+        "profile": generator.profile,
         "seeds": found.seeds,
         "digest": total_digest([found.digests[seed] for seed in sorted(found.digests)]),
         "failed": failed,
-        "note": arena.note,
+        "note": generator.note,
         "not_repeatable": leaks,
         "judged": dict(sorted(found.evaluated.items())),
-        "never_judged": list(found.unjudged),
-        "remedies": {name: remedy for name, (_, remedy) in remedies(arena, found.unjudged).items()},
+        "never_judged": list(found.unevaluated),
+        "remedies": {name: remedy for name, (_, remedy) in remedies(generator, found.unevaluated).items()},
         "reached": dict(sorted(found.reached.items())),
         "never_reached": list(found.unreached),
     }
 
 
-def _say_interrupted(found: Hunt | None) -> None:
+def _print_interrupted(found: Hunt | None) -> None:
     for finding in found.failed if found is not None else ():
         click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
 
 
 @contextmanager
-def _shown(quiet: bool) -> Iterator[Callable[[Told], None] | None]:
+def _shown(quiet: bool) -> Iterator[Callable[[SearchProgress], None] | None]:
     with bar_or_lines(quiet) as show:
         if show is None:
             yield None
         else:
-            yield lambda told: show(told.done / told.seeds, _words(told), told.elapsed_s)
+            yield lambda reported: show(reported.done / reported.seeds, _format(reported), reported.elapsed_s)
 
 
-def _words(told: Told) -> str:
-    left_s = told.elapsed_s * (told.seeds - told.done) / max(told.done, 1)
-    left = f", {quantity(max(left_s, 1.0), 's')} left" if told.done < told.seeds else ""
-    failed = f", {told.failed} failed" if told.failed else ""
-    return f"{told.done} of {told.seeds} seeds{failed}{left}"
+def _format(reported: SearchProgress) -> str:
+    left_s = reported.elapsed_s * (reported.seeds - reported.done) / max(reported.done, 1)
+    left = f", {quantity(max(left_s, 1.0), 's')} left" if reported.done < reported.seeds else ""
+    failed = f", {reported.failed} failed" if reported.failed else ""
+    return f"{reported.done} of {reported.seeds} seeds{failed}{left}"

@@ -14,7 +14,7 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table
-from feitian_sim.cli.progress import told_of_runs
+from feitian_sim.cli.progress import run_progress_listener
 from feitian_sim.cli.summary import shown_path
 from feitian_sim.cli.untrusted_input import print_message, reading_results
 
@@ -77,7 +77,7 @@ def compare_command(paths: tuple[Path, ...], as_json: bool, metrics: tuple[str, 
             for label, path in zip(comparison.labels, paths, strict=True):
                 for warning in Results(path).manifest.get("warnings", ()):
                     print_message(f"warning: {label}: {warning}")
-            _say(comparison, None, metrics, as_json)
+            _print(comparison, None, metrics, as_json)
         return ExitCode.DONE
     return _compare_file(paths[0], metrics, as_json, **given)
 
@@ -101,10 +101,10 @@ def _compare_file(
         render=None if no_figures else sweep_figures,
     )  # fmt: skip
     if dry_run:
-        return dry_run_of(path, options, jobs, least_runs=RUNS)
+        return dry_run_of(path, options, jobs, min_runs=RUNS)
     warn_of(path, options)
     wanted = None if precision is None else Precision(_share(precision), precise, max_runs)
-    with interruptible(), told_of_runs(quiet) as listener:
+    with interruptible(), run_progress_listener(quiet) as listener:
         done = compare(path, options, baseline, wanted, listener)
     return answer_compared(done, metrics, as_json)
 
@@ -117,7 +117,7 @@ def answer_compared(done: Compared, metrics: tuple[str, ...], as_json: bool) -> 
     print_broken(done.swept)
     for failed in done.swept.failed:
         print_message(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}")
-    _say(done.comparison, done, metrics, as_json)
+    _print(done.comparison, done, metrics, as_json)
     if done.swept.failed:
         return ExitCode.SOME_FAILED
     return ExitCode.DONE if done.swept.held else ExitCode.FAILED
@@ -133,7 +133,7 @@ def _share(text: str) -> float:
     return share
 
 
-def _say(comparison: Comparison, done: Compared | None, metrics: tuple[str, ...], as_json: bool) -> None:
+def _print(comparison: Comparison, done: Compared | None, metrics: tuple[str, ...], as_json: bool) -> None:
     from feitian_sim.experiments.studies.comparison_table import main_rows
 
     if metrics:

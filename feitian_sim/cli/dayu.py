@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, cast
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import LINES_MOST, print_json, print_table, quantity
+from feitian_sim.cli.output import MAX_LINES, print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, trusting
@@ -97,8 +97,8 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: Path | None, as_j
     for rollout in rollouts:
         _print_plan(rollout)
     alarm = " and Shennong has no alarm about them" if loaded.scenario.shennong is not None else ""
-    asked = ", and the operator says so" if config.manual_approval else ""
-    click.echo(f"A gate opens when the processes before it have run for their time{alarm}{asked}.")
+    requested = ", and the operator says so" if config.manual_approval else ""
+    click.echo(f"A gate opens when the processes before it have run for their time{alarm}{requested}.")
     click.echo(f"Next     feitian dayu apply {file}")
 
 
@@ -107,10 +107,10 @@ def _print_plan(rollout: PlannedRollout) -> None:
     from feitian_sim.dayu.plan import PACKAGE, rack_of
 
     processes = [batch for batch in rollout.batches if not batch.role.endswith(PACKAGE)]
-    at, least = quantity(rollout.at_ns / 1e9, "s"), quantity(rollout.least_ns / 1e9, "s")
+    at, minimum = quantity(rollout.at_ns / 1e9, "s"), quantity(rollout.min_ns / 1e9, "s")
     versions = ", ".join(f"{module} {version}" for module, version in rollout.versions.items())
     name = f"order {rollout.order}" if rollout.order >= 0 else "deployment of the platform"
-    click.echo(f"{name} at {at}: {versions}; {len(processes)} batches, {least} at least")
+    click.echo(f"{name} at {at}: {versions}; {len(processes)} batches, {minimum} at least")
     rows = []
     for (role, version), found in groupby(processes, key=lambda batch: (batch.role, batch.version)):
         batches = list(found)
@@ -125,19 +125,19 @@ def _batches(batches: Sequence[Batch]) -> str:
     """``6 x up to 4 machines, 30 s each``."""
     if not batches:
         return ""
-    most = max(batch.count for batch in batches)
+    maximum = max(batch.count for batch in batches)
     times = f"{len(batches)} x " if len(batches) > 1 else ""
-    up_to = "up to " if any(batch.count < most for batch in batches) else ""
+    up_to = "up to " if any(batch.count < maximum for batch in batches) else ""
     soak_ns = batches[0].soak_ns
     lasts = f", {quantity(soak_ns / 1e9, 's')}{' each' if times else ''}" if soak_ns else ""
-    return f"{times}{up_to}{most} machine{'s' if most > 1 else ''}{lasts}"
+    return f"{times}{up_to}{maximum} machine{'s' if maximum > 1 else ''}{lasts}"
 
 
 def _planned_document(rollout: PlannedRollout) -> dict[str, Any]:
     return {
         "order": rollout.order,
         "at_s": rollout.at_ns / 1e9,
-        "least_s": rollout.least_ns / 1e9,
+        "least_s": rollout.min_ns / 1e9,
         "versions": dict(rollout.versions),
         "batches": [
             {
@@ -175,15 +175,15 @@ def apply_command(
 
     source, render = Source(file, overrides, data, output), _render(no_figures)
     given = cast("tuple[Answer, ...]", answers)
-    found = _simulated(quiet, partial(apply, source, given, render, ask=step or bool(answers)))
+    found = _simulated(quiet, partial(apply, source, given, render, request=step or bool(answers)))
     while found.kept.gate is not None and not as_json and sys.stdin.isatty():
         _print_rollout(found, source)
-        said = cast("Answer", _asked())
-        found = _simulated(quiet, partial(apply, source, (said,), render, ask=True))
+        reported = cast("Answer", _requested())
+        found = _simulated(quiet, partial(apply, source, (reported,), render, request=True))
     return _answered(found, source, as_json)
 
 
-def _asked() -> str:
+def _requested() -> str:
     """The operator's answer on the terminal."""
     return str(click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go"))
 
@@ -310,7 +310,7 @@ def _print_rollout(found: Steered, source: Source) -> int:
     for rollout in kept.rollouts:
         click.echo(_outcome(rollout))
         rows += _history_rows(rollout)
-    room = LINES_MOST // 2
+    room = MAX_LINES // 2
     if rows:
         print_table(_ROW, rows[-room:], fold=False)
     lines = len(kept.rollouts) + min(len(rows), room) + 2
@@ -343,8 +343,8 @@ def _outcome(rollout: RolloutHistory) -> str:
         how += f" after {quantity(rollout.ended_s - rollout.began_s, 's')}"
     elif rollout.paused_s is not None:
         how += f" since {quantity(rollout.paused_s, 's')}"
-    why = f": {rollout.reason}" if rollout.reason else ""
-    return f"{rollout.what}, begun at {quantity(rollout.began_s, 's')}: {how}{why}"
+    reason = f": {rollout.reason}" if rollout.reason else ""
+    return f"{rollout.what}, begun at {quantity(rollout.began_s, 's')}: {how}{reason}"
 
 
 def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:

@@ -16,7 +16,7 @@ from feitian_sim.cli.untrusted_input import ResultsCommand
 if TYPE_CHECKING:
     from feitian_sim.experiments.replay.diff import Diff
 
-_REMARKS_MOST = 6
+_MAX_REMARKS = 6
 
 
 @click.command("diff", cls=ResultsCommand, short_help="Find the first event that differs between two runs.")
@@ -33,7 +33,7 @@ def diff_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) -> E
     """
     pairs = _pairs(directories)
     one_for_json(pairs, as_json)
-    return max(_told(first, second, as_json, quiet) for first, second in pairs)
+    return max(_reported(first, second, as_json, quiet) for first, second in pairs)
 
 
 def _pairs(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
@@ -49,7 +49,7 @@ def _pairs(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
     return pairs
 
 
-def _told(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
+def _reported(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
     from feitian_sim.experiments.replay.diff import diff
     from feitian_sim.experiments.results.signals import interruptible
 
@@ -63,20 +63,20 @@ def _told(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
 
 
 def _print(found: Diff) -> None:
-    from feitian_sim.experiments.replay.divergence import divergence_words, fact_words
+    from feitian_sim.experiments.replay.divergence import format_divergence, format_fact
 
     click.echo(f"A  {found.directories[0]}\nB  {found.directories[1]}")
-    for remark in found.remarks[:_REMARKS_MOST]:
+    for remark in found.remarks[:_MAX_REMARKS]:
         click.echo(f"note: {remark}")
     if found.equal:
         click.echo(f"the same, event by event, in {found.runs} run{'s' if found.runs > 1 else ''}")
         return
     click.echo(f"run {found.run} differs")
     if found.divergence is not None:
-        for line in divergence_words(found.divergence):
+        for line in format_divergence(found.divergence):
             click.echo(line)
     if found.fact is None:
         click.echo("no canonical fact differs: only the events or their order do")
     else:
-        click.echo(f"first fact in A    {fact_words(found.fact.first)}")
-        click.echo(f"first fact in B    {fact_words(found.fact.second)}")
+        click.echo(f"first fact in A    {format_fact(found.fact.first)}")
+        click.echo(f"first fact in B    {format_fact(found.fact.second)}")

@@ -54,7 +54,7 @@ def durability_command(
     overrides, axes = split_axes((*settings, *varied, *named))
     options = Options(overrides, axes, seed, runs, target, (data,) if data else ())
     with interruptible():
-        document, directory = study(file, options, output, None if no_figures else _render, _Steps(quiet).tell)
+        document, directory = study(file, options, output, None if no_figures else _render, _Steps(quiet).notify)
     if as_json:
         print_json({**document, "directory": str(directory)})
     else:
@@ -76,14 +76,14 @@ class _Steps:
 
         self._quiet, self._clock, self._last_s = quiet, monotonic, monotonic()
 
-    def tell(self, words: str) -> None:
+    def notify(self, text: str) -> None:
         if not self._quiet and self._clock() - self._last_s >= 2:
             self._last_s = self._clock()
-            click.echo(f"{words} ...", err=True)
+            click.echo(f"{text} ...", err=True)
 
 
 def _print(document: dict[str, Any], directory: Path) -> None:
-    from feitian_sim.experiments.durability.words import answer_lines, remarks, table_rows
+    from feitian_sim.experiments.durability.formatting import answer_lines, remarks, table_rows
 
     click.echo("\n".join(answer_lines(document)) + "\n")
     variants = document["variants"]
@@ -103,7 +103,7 @@ def _print(document: dict[str, Any], directory: Path) -> None:
 
 
 def _exit_code(document: dict[str, Any], as_json: bool) -> ExitCode:
-    from feitian_sim.experiments.durability.words import remarks
+    from feitian_sim.experiments.durability.formatting import remarks
 
     if as_json:
         for line in remarks(document):

@@ -54,25 +54,27 @@ def explained(error: Exception) -> ExitCode:
     from feitian_sim.kernel.errors import EnvironmentRefusal, FeitianError, InvariantError, ScenarioError
 
     if isinstance(error, InvariantError):
-        say("; ".join([f"an invariant of the simulator was violated: {error}", *getattr(error, "__notes__", ())]))
+        print_stderr(
+            "; ".join([f"an invariant of the simulator was violated: {error}", *getattr(error, "__notes__", ())])
+        )
         return ExitCode.FAILED
     if isinstance(error, ScenarioError):
         print_message(str(error))
         return ExitCode.REFUSED
     if isinstance(error, EnvironmentRefusal):
-        say(str(error))
+        print_stderr(str(error))
         return ExitCode.REFUSED
     if isinstance(error, MemoryError):
-        say("not enough memory for this scenario: make it smaller, and see `feitian estimate FILE`")
+        print_stderr("not enough memory for this scenario: make it smaller, and see `feitian estimate FILE`")
         return ExitCode.REFUSED
     if isinstance(error, FeitianError):
-        say(str(error))
+        print_stderr(str(error))
         return ExitCode.INTERNAL
     _report_bug(error)
     return ExitCode.INTERNAL
 
 
-def say(message: str) -> None:
+def print_stderr(message: str) -> None:
     """Print a message to the user on stderr."""
     print_message(f"feitian: {message}")
 
@@ -100,7 +102,7 @@ def _report_bug(error: Exception) -> None:
 def _interrupted(error: KeyboardInterrupt) -> ExitCode:
     terminated = type(error).__name__ == "Terminated"
     words = [str(note) for note in getattr(error, "__notes__", ())]
-    say("; ".join(["stopped by SIGTERM" if terminated else "interrupted", *words]))
+    print_stderr("; ".join(["stopped by SIGTERM" if terminated else "interrupted", *words]))
     return ExitCode.TERMINATED if terminated else ExitCode.INTERRUPTED
 
 

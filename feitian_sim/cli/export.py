@@ -29,11 +29,11 @@ def export_command() -> None:
 def wfformat_command(directory: Path, job: str | None, output: Path | None) -> None:
     """Write a job from the results folder DIR as a WfFormat document."""
     from feitian_sim.cli.summary import shown_path
-    from feitian_sim.experiments.results.store import locate, refusing
+    from feitian_sim.experiments.results.store import locate, wrapping_os_errors
     from feitian_sim.report.wfformat import write_job
 
     folder = locate(directory)
-    with refusing(folder):
+    with wrapping_os_errors(folder):
         path = write_job(folder, job, output)
     click.echo(shown_path(path))
 

@@ -49,9 +49,9 @@ def init_command(place: Path, template: str) -> None:
     if there is not None:
         raise click.UsageError(f"{there} exists already and is not overwritten: choose another name, or move it away")
     from feitian_sim.experiments.results.confinement import make_folder, write_file
-    from feitian_sim.experiments.results.store import refusing
+    from feitian_sim.experiments.results.store import wrapping_os_errors
 
-    with refusing(paths[0].parent):
+    with wrapping_os_errors(paths[0].parent):
         make_folder(paths[0].parent)
         for name, path in zip(files, paths, strict=True):
             write_file(path.parent, path.name, (_FOLDER / name).read_bytes())

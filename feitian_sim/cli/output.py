@@ -11,7 +11,7 @@ from typing import Literal
 import click
 
 #: Maximum number of lines of a result, so that it fits on a screen.
-LINES_MOST = 25
+MAX_LINES = 25
 
 
 def print_json(document: object) -> None:

@@ -13,7 +13,7 @@ from feitian_sim.cli.output import quantity
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.runs.progress import Listener, Progress
-    from feitian_sim.experiments.studies.sweep import Told
+    from feitian_sim.experiments.studies.sweep import StudyProgress
 
 #: Shortest time between two lines without a terminal, so that logs of CI systems stay short.
 _LINE_EVERY_S = 15.0
@@ -27,24 +27,24 @@ def shown_progress(quiet: bool) -> Iterator[Listener | None]:
     elif sys.stderr.isatty():
         with _bar() as (bar, task):
             yield lambda progress: bar.update(
-                task, completed=progress.done_ratio, description=_words(progress), refresh=True
+                task, completed=progress.done_ratio, description=_format(progress), refresh=True
             )
     else:
-        yield _Lines().tell
+        yield _Lines().notify
 
 
 @contextmanager
-def told_of_runs(quiet: bool) -> Iterator[Callable[[Told], None] | None]:
+def run_progress_listener(quiet: bool) -> Iterator[Callable[[StudyProgress], None] | None]:
     """A listener that shows the finished runs of a study: a bar on a terminal, otherwise a line for each run."""
     if quiet:
         yield None
     elif sys.stderr.isatty():
         with _bar() as (bar, task):
-            yield lambda told: bar.update(
-                task, completed=told.done / told.runs, description=_words_of_runs(told), refresh=True
+            yield lambda reported: bar.update(
+                task, completed=reported.done / reported.runs, description=_format_runs(reported), refresh=True
             )
     else:
-        yield lambda told: click.echo(_words_of_runs(told), err=True)
+        yield lambda reported: click.echo(_format_runs(reported), err=True)
 
 
 @contextmanager
@@ -58,28 +58,28 @@ def bar_or_lines(quiet: bool) -> Iterator[Callable[[float, str, float], None] | 
     else:
         last_s = [0.0]
 
-        def line(share: float, words: str, elapsed_s: float) -> None:
+        def line(share: float, text: str, elapsed_s: float) -> None:
             if elapsed_s - last_s[0] >= _LINE_EVERY_S:
                 last_s[0] = elapsed_s
-                click.echo(f"{share:4.0%}  {words}", err=True)
+                click.echo(f"{share:4.0%}  {text}", err=True)
 
         yield line
 
 
-def _words_of_runs(told: Told) -> str:
-    left = f", {quantity(max(told.left_s, 1.0), 's')} left" if told.done < told.runs else ""
-    return f"{told.done} of {told.runs} runs{left}"
+def _format_runs(reported: StudyProgress) -> str:
+    left = f", {quantity(max(reported.left_s, 1.0), 's')} left" if reported.done < reported.runs else ""
+    return f"{reported.done} of {reported.runs} runs{left}"
 
 
 class _Lines:
     def __init__(self) -> None:
         self._last_s = 0.0
 
-    def tell(self, progress: Progress) -> None:
+    def notify(self, progress: Progress) -> None:
         if progress.elapsed_s - self._last_s < _LINE_EVERY_S:
             return
         self._last_s = progress.elapsed_s
-        click.echo(f"{progress.done_ratio:4.0%}  {_words(progress)}", err=True)
+        click.echo(f"{progress.done_ratio:4.0%}  {_format(progress)}", err=True)
 
 
 @contextmanager
@@ -93,7 +93,7 @@ def _bar() -> Iterator[Any]:
         yield bar, bar.add_task("", total=1.0)
 
 
-def _words(progress: Progress) -> str:
+def _format(progress: Progress) -> str:
     run = f"run {progress.run + 1} of {progress.runs}, " if progress.runs > 1 else ""
     left = "" if progress.remaining_s is None else f", {quantity(max(progress.remaining_s, 1.0), 's')} left"
     return (

@@ -46,9 +46,9 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
         return [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in library()]
     if kind == "figures":
         from feitian_sim.scenario.subsystems import GAUGES
-        from feitian_sim.shennong.figures import FIGURES
+        from feitian_sim.shennong.metric_catalogue import METRICS
 
-        return [(name, entry.unit, entry.definition) for table in (FIGURES, GAUGES) for name, entry in table.items()]
+        return [(name, entry.unit, entry.definition) for table in (METRICS, GAUGES) for name, entry in table.items()]
     if kind == "invariants":
         from feitian_sim.scenario.invariants import known_invariants
 

@@ -36,11 +36,11 @@ def report_command(directories: tuple[Path, ...], figures_only: bool, formats: t
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
     from feitian_sim.cli.summary import shown_path
-    from feitian_sim.experiments.results.store import locate, refusing
+    from feitian_sim.experiments.results.store import locate, wrapping_os_errors
     from feitian_sim.report import why_nothing
 
     folder = locate(directory)
-    with refusing(folder):
+    with wrapping_os_errors(folder):
         paths = draw(folder)
     for path in paths:
         if path.suffix in (".html", ".svg"):

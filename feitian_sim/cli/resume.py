@@ -8,7 +8,7 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json, print_table, quantity
-from feitian_sim.cli.progress import told_of_runs
+from feitian_sim.cli.progress import run_progress_listener
 from feitian_sim.cli.trust_option import trust_option
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
@@ -56,7 +56,7 @@ def _resumed(
     from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume
 
     options = SweepOptions(engine=engine_of(engine, jobs, scheduler), render=None if no_figures else sweep_figures)
-    with interruptible(), told_of_runs(quiet) as listener:
+    with interruptible(), run_progress_listener(quiet) as listener:
         done = resume(directory, options, listener)
     if done.study.kind == "compare":
         from feitian_sim.cli.compare import answer_compared
@@ -73,10 +73,10 @@ def status_command(directories: tuple[Path, ...], as_json: bool) -> None:
     """Show for each DIR how many runs are finished, whether a process is running, and what is left to do."""
     one_for_json(directories, as_json)
     for directory in directories:
-        _tell_status(directory, as_json)
+        _print_status(directory, as_json)
 
 
-def _tell_status(directory: Path, as_json: bool) -> None:
+def _print_status(directory: Path, as_json: bool) -> None:
     from feitian_sim.experiments.studies.status import status_of
 
     found = status_of(directory)

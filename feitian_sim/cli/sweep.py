@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import LINES_MOST, print_json, print_table, quantity
-from feitian_sim.cli.progress import told_of_runs
+from feitian_sim.cli.output import MAX_LINES, print_json, print_table, quantity
+from feitian_sim.cli.progress import run_progress_listener
 from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
@@ -82,7 +82,7 @@ def sweep_command(
     if dry_run:
         return dry_run_of(file, options, jobs)
     warn_of(file, options)
-    with interruptible(), told_of_runs(quiet) as listener:
+    with interruptible(), run_progress_listener(quiet) as listener:
         done = sweep(file, options, listener)
     return answer(done, as_json)
 
@@ -133,13 +133,13 @@ def warn_of(file: Path, options: SweepOptions) -> None:
 
     data = (options.data,) if options.data else ()
     base = load(file, options.overrides, options.seed, options.runs, data)
-    said: dict[str, None] = {}
+    reported: dict[str, None] = {}
     if base.scenario.baseline:
-        said["baseline has no effect in a sweep or comparison: only `feitian run` adds a fault-free run"] = None
+        reported["baseline has no effect in a sweep or comparison: only `feitian run` adds a fault-free run"] = None
     for point in points_of(axes_of(base, options.axes)):
         loaded = load(file, (*options.overrides, *point.overrides), options.seed, options.runs, data)
-        said.update(dict.fromkeys(str(warning) for warning in loaded.warnings))
-    for words in said:
+        reported.update(dict.fromkeys(str(warning) for warning in loaded.warnings))
+    for words in reported:
         print_message(f"warning: {words}")
 
 
@@ -153,8 +153,8 @@ def sweep_figures(folder: Path) -> list[Path]:
     return paths
 
 
-def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1) -> ExitCode:
-    """Print the plan and its estimated cost; ``least_runs`` per point if neither file nor command gives a number."""
+def dry_run_of(file: Path, options: SweepOptions, jobs: int, min_runs: int = 1) -> ExitCode:
+    """Print the plan and its estimated cost; ``min_runs`` per point if neither file nor command gives a number."""
     from dataclasses import replace
 
     from feitian_sim.experiments.estimate.estimate import PILOT_S, estimate
@@ -164,7 +164,7 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1
     data = (options.data,) if options.data else ()
     base = load(file, options.overrides, options.seed, options.runs, data)
     if options.runs is None and base.scenario.runs == 1:
-        options = replace(options, runs=least_runs)
+        options = replace(options, runs=min_runs)
     points = points_of(axes_of(base, options.axes))
     all_loaded = [load(file, (*options.overrides, *point.overrides), None, options.runs, data) for point in points]
     # Each pilot run builds a platform, so a large sweep is estimated from a sample of its points.
@@ -239,11 +239,11 @@ def _print(done: Swept) -> None:
     head = [line for text in texts for line in textwrap.wrap(text, _WIDTH, subsequent_indent="  ")]
     if head:
         click.echo("\n".join((*head, "")))
-    most = LINES_MOST - 5
+    maximum = MAX_LINES - 5
     columns = (*done.axes, *map(library().label, shown))
-    print_table(columns, rows[:most], right=range(len(done.axes), len(columns)))
-    if len(rows) > most:
-        click.echo(f"... {len(rows) - most} more points in summary.csv")
+    print_table(columns, rows[:maximum], right=range(len(done.axes), len(columns)))
+    if len(rows) > maximum:
+        click.echo(f"... {len(rows) - maximum} more points in summary.csv")
     click.echo(f"digest {done.digest}")
     click.echo(f"results in {done.directory}")
 

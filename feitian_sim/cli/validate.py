@@ -85,8 +85,8 @@ def _print(all_rows: list[Validated]) -> None:
         ],
         right=(3, 4, 5),
     )
-    for name, why in dict.fromkeys((row.name, row.left_out) for row in rows if row.left_out is not None):
-        click.echo(f"left out: {name}: {why}")
+    for name, reason in dict.fromkeys((row.name, row.left_out) for row in rows if row.left_out is not None):
+        click.echo(f"left out: {name}: {reason}")
     for row in rows:
         if row.known_gap is not None and row.left_out is None:
             click.echo(f"{_gap_status(row)}: {row.name}, {row.quantity}: {row.known_gap}")

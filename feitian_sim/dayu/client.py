@@ -25,7 +25,7 @@ class DayuClient:
         self._masters = tuple(masters)
         self._address = self._masters[0]
 
-    def ask_leader(self, message: object, done: Callable[[Any], object], *, is_redirected: bool = False) -> None:
+    def query_leader(self, message: object, done: Callable[[Any], object], *, is_redirected: bool = False) -> None:
         """Send a command or query, retrying until the leader has answered it; ``done(reply)``.
 
         Only one redirect in a row is followed without a pause: during an election, masters may redirect to each other.
@@ -36,12 +36,12 @@ class DayuClient:
                 done(reply)
             elif reply.address and reply.address != self._address and not is_redirected:
                 self._address = reply.address
-                self.ask_leader(message, done, is_redirected=True)
+                self.query_leader(message, done, is_redirected=True)
             else:
-                self._try_next(partial(self.ask_leader, message, done))
+                self._try_next(partial(self.query_leader, message, done))
 
         def failed(_: CallError) -> None:
-            self._try_next(partial(self.ask_leader, message, done))
+            self._try_next(partial(self.query_leader, message, done))
 
         self._endpoint.call(self._address, message, _CALL_NS, replied, failed)
 

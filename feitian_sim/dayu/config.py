@@ -31,8 +31,8 @@ class PackageConfig(ReleaseConfig):
     healthy_within: Duration = Field(
         default=written("2m"),
         gt=0,
-        description="A process that does not serve this long after its start counts as failed, in time units; default 2m. "
-        "Source: own assumption, more than a recovery takes.",
+        description="A process that does not serve this long after its start counts as failed, in time units; "
+        "default 2m. Source: own assumption, more than a recovery takes.",
     )
     can_roll_back: bool = Field(
         default=True, description="Whether it can be rolled back to the previous version; default true."

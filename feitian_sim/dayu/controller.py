@@ -24,21 +24,21 @@ from feitian_sim.dayu.database import (
     Rollout,
     Steer,
 )
+from feitian_sim.dayu.disruption_budget import DisruptionBudget
 from feitian_sim.dayu.facts import BatchWaits, GateBlocked, GateJudged, GateWaits
 from feitian_sim.dayu.gates import Evidence, Gate, Soak, concerning
 from feitian_sim.dayu.messages import Action, AskProcess, Install, InstallEnded, ProcessState
 from feitian_sim.dayu.moves import MachineMoves, Operators
-from feitian_sim.dayu.plan import PACKAGE, Role, most_at_once
+from feitian_sim.dayu.plan import PACKAGE, Role, max_concurrent
 from feitian_sim.dayu.ports import node_at
 from feitian_sim.dayu.rollback import decide_gate
-from feitian_sim.dayu.turns import Turns
 from feitian_sim.kernel import HOUR, SECOND, noop
 from feitian_sim.kuafu import CallError
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.shennong.messages import AlarmsFiring
 
-_ASK_NS = 2 * SECOND
+_REQUEST_NS = 2 * SECOND
 #: How often Shennong is polled for alarms while a batch runs its new version.
 _ALARMS_NS = 10 * SECOND
 #: Timeout of an install command, which is answered only at its end; then it is retried.
@@ -77,33 +77,33 @@ class Controller:
         self._config = config
         self._is_over = False
         # Machines that are being reconciled.
-        self._told: dict[str, None] = {}
+        self._reported: dict[str, None] = {}
         # Joining machines, each with the callback for when it is up to date.
         self._joining: dict[str, Callable[[], object]] = {}
         self._operators = operators
-        self._moves = MachineMoves(database, operators, log.propose, self._equip, self._remove)
-        self._turns = Turns(self._most_at_once)
+        self._moves = MachineMoves(database, operators, log.propose, self._provision, self._remove)
+        self._budget = DisruptionBudget(self._max_concurrent)
         # The batch that waits for a majority, so that the fact is emitted once.
         self._waits = (0, 0)
         # The batch and step last started, so that each step starts once.
-        self._begun: tuple[int, int, str] | None = None
+        self._started: tuple[int, int, str] | None = None
 
-    def begin(self) -> None:
+    def start(self) -> None:
         """Resume the work of the previous controller."""
         for machine in self._database.waiting:
-            self._tell(machine)
-        self.look()
+            self._emit(machine)
+        self.check()
 
     def end(self) -> None:
         """End the term: another master leads, or may."""
         self._is_over = True
         self._moves.end()
 
-    def look(self) -> None:
+    def check(self) -> None:
         """Reconcile: start the next step of the rollout, if it is due."""
         if self._is_over:
             return
-        self._moves.look()
+        self._moves.check()
         rollout = self._database.rollout
         if rollout is None or rollout.is_paused:
             return
@@ -111,14 +111,14 @@ class Controller:
             self._once(rollout, "order", self._choose)
         elif self._database.is_batch_done():
             self._once(rollout, "gate", self._soak)
-        elif rollout.failures and not rollout.back_because and rollout.what != "deploy":
-            self._once(rollout, "failed", self._judge_failures)
+        elif rollout.failures and not rollout.rollback_reason and rollout.what != "deploy":
+            self._once(rollout, "failed", self._evaluate_failures)
 
-    def _once(self, rollout: Rollout, step: str, begin: Callable[[Rollout], object]) -> None:
+    def _once(self, rollout: Rollout, step: str, start: Callable[[Rollout], object]) -> None:
         this = rollout.number, rollout.place, step
-        if self._begun != this:
-            self._begun = this
-            begin(rollout)
+        if self._started != this:
+            self._started = this
+            start(rollout)
 
     def _is_at(self, rollout: Rollout, place: int) -> bool:
         """Whether the rollout is still at this batch, and this is still the controller."""
@@ -143,106 +143,106 @@ class Controller:
             return
         role = self._database.role(batch.role)
 
-        def heard(states: dict[str, ProcessState]) -> None:
+        def record_contact(states: dict[str, ProcessState]) -> None:
             if self._is_at(rollout, place):
                 old = [server for server in batch.machines if self._database.wanted(server, role.name) != batch.version]
                 old.sort(key=lambda machine: (states[machine].serves, states[machine].leads))
-                if rollout.verified_role != role.name and not rollout.back_because:
+                if rollout.verified_role != role.name and not rollout.rollback_reason:
                     old.sort(key=lambda machine: states[machine] is _SILENT or not database.is_in_service(machine))
                 self._order(rollout, tuple(old[: batch.count]))
 
-        self._ask_all(role, heard)
+        self._query_all(role, record_contact)
 
-    def _canary_replaced(self, refusal: str) -> None:
-        if not refusal:
-            self._begun = None
-            self.look()
+    def _canary_replaced(self, rejection: str) -> None:
+        if not rejection:
+            self._started = None
+            self.check()
 
-    def _ask_all(self, role: Role, then: Callable[[dict[str, ProcessState]], object]) -> None:
+    def _query_all(self, role: Role, then: Callable[[dict[str, ProcessState]], object]) -> None:
         """Query all machines of a role for their process state. No reply counts as not serving."""
         states: dict[str, ProcessState] = {}
 
-        def heard(machine: str, state: ProcessState) -> None:
+        def record_contact(machine: str, state: ProcessState) -> None:
             states[machine] = state
             if len(states) == len(role.machines):
                 then(states)
 
         def silent(machine: str, _: CallError) -> None:
-            heard(machine, _SILENT)
+            record_contact(machine, _SILENT)
 
         for machine in role.machines:
-            self._ask_one(machine, role.name, partial(heard, machine), partial(silent, machine))
+            self._query_one(machine, role.name, partial(record_contact, machine), partial(silent, machine))
 
-    def _ask_one(
+    def _query_one(
         self, machine: str, role: str, then: Callable[[ProcessState], object], failed: Callable[[CallError], object]
     ) -> None:
-        self._process.endpoint.call(node_at(machine), AskProcess(self._log.epoch, role), _ASK_NS, then, failed)
+        self._process.endpoint.call(node_at(machine), AskProcess(self._log.epoch, role), _REQUEST_NS, then, failed)
 
     def _order(self, rollout: Rollout, machines: tuple[str, ...]) -> None:
         if not machines:
             # All have this version from a rollout that was stopped.
-            self._pass(rollout, rollout.place, asked=False)
+            self._pass(rollout, rollout.place, requested=False)
             return
 
-        def ordered(refusal: str) -> None:
-            if not refusal:
+        def ordered(rejection: str) -> None:
+            if not rejection:
                 for machine in machines:
-                    self._tell(machine)
-                self.look()
+                    self._emit(machine)
+                self.check()
 
         self._log.propose(OrderBatch(rollout.number, rollout.place, machines), ordered)
 
     # Reconciling the machines
 
-    def _equip(self, machine: str, done: Callable[[], object]) -> None:
+    def _provision(self, machine: str, done: Callable[[], object]) -> None:
         """Provision a joining machine with the software of the cluster."""
         self._joining[machine] = done
-        self._tell(machine)
+        self._emit(machine)
 
     def _remove(self, machine: str, role: str, done: Callable[[], object]) -> None:
         """Remove a role's process from a machine that no longer has that role."""
-        call = partial(self._process.endpoint.call, node_at(machine), Install(self._log.epoch, role, ""), _ASK_NS)
+        call = partial(self._process.endpoint.call, node_at(machine), Install(self._log.epoch, role, ""), _REQUEST_NS)
         send_until_answered(self._process.owner, call, self._config.retry, lambda _: done())
 
-    def _tell(self, machine: str) -> None:
-        if machine not in self._told:
-            self._told[machine] = None
-            self._tell_next(machine, self._sim.now)
+    def _emit(self, machine: str) -> None:
+        if machine not in self._reported:
+            self._reported[machine] = None
+            self._install_next(machine, self._sim.now)
 
-    def _tell_next(self, machine: str, since_ns: int) -> None:
+    def _install_next(self, machine: str, since_ns: int) -> None:
         """Install the next outdated role on a machine. ``since_ns``: its last reply, or the first attempt."""
         if self._is_over:
             return
         if self._database.is_off(machine) and machine not in self._joining:
             # It is reconciled when it joins. A batch may have been waiting only for it.
-            del self._told[machine]
-            self.look()
+            del self._reported[machine]
+            self.check()
             return
-        lacking = self._database.lacking(machine)
-        if not lacking:
-            del self._told[machine]
+        missing = self._database.missing(machine)
+        if not missing:
+            del self._reported[machine]
             self._note_back(machine)
             if machine in self._joining:
                 self._joining.pop(machine)()
             return
-        role = lacking[0]
+        role = missing[0]
 
         def failed(_: CallError) -> None:
             silent_ns = self._sim.now - since_ns
             if silent_ns >= self._config.node_timeout and machine not in self._database.away:
-                self._log.propose(NoteAway(machine, since_ns), lambda _: self.look())
+                self._log.propose(NoteAway(machine, since_ns), lambda _: self.check())
             # Backoff: the longer a machine has been offline, the less often it is retried.
             pause_ns = min(max(self._config.retry, silent_ns // 4), self._config.node_timeout)
-            self._process.later(pause_ns, self._tell_next, machine, since_ns)
+            self._process.later(pause_ns, self._install_next, machine, since_ns)
 
         def answered(_: ProcessState) -> None:
             if self._stops_nothing(machine, role):
                 self._install(machine, role)
             else:
-                self._turns.take(role, machine, partial(self._may_stop, machine, role))
+                self._budget.take(role, machine, partial(self._may_stop, machine, role))
 
         # Only a machine that answers takes a slot of the disruption budget, since others wait for that slot.
-        self._ask_one(machine, role, answered, failed)
+        self._query_one(machine, role, answered, failed)
 
     def _stops_nothing(self, machine: str, role: str) -> bool:
         """Whether the install causes no downtime: a package, or a role that is new on this machine."""
@@ -257,7 +257,7 @@ class Controller:
             self._install(machine, name)
             return
 
-        def heard(states: dict[str, ProcessState]) -> None:
+        def record_contact(states: dict[str, ProcessState]) -> None:
             if self._is_over:
                 return
             serving = sum(states[server].serves for server in role.machines if server != machine)
@@ -265,12 +265,12 @@ class Controller:
             if serving >= role.quorum or is_stopped:
                 self._install(machine, name)
                 return
-            self._say_waits(name, serving, role.quorum)
+            self._emit_waits(name, serving, role.quorum)
             self._end_turn(machine, name, self._config.retry)
 
-        self._ask_all(role, heard)
+        self._query_all(role, record_contact)
 
-    def _say_waits(self, role: str, serving: int, majority: int) -> None:
+    def _emit_waits(self, role: str, serving: int, majority: int) -> None:
         rollout = self._database.rollout
         if rollout is not None and self._waits != (rollout.number, rollout.place):
             self._waits = rollout.number, rollout.place
@@ -286,17 +286,17 @@ class Controller:
             self._log.propose(note, partial(noted, reply.error))
 
         def noted(error: str, _: str) -> None:
-            self.look()
-            go_on(self._config.retry if error else 0)
+            self.check()
+            advance(self._config.retry if error else 0)
 
         def failed(_: CallError) -> None:
-            go_on(self._config.retry)
+            advance(self._config.retry)
 
-        def go_on(pause_ns: int) -> None:
+        def advance(pause_ns: int) -> None:
             if has_turn:
                 self._end_turn(machine, role, pause_ns)
             else:
-                self._process.later(pause_ns, self._tell_next, machine, self._sim.now)
+                self._process.later(pause_ns, self._install_next, machine, self._sim.now)
 
         def install() -> None:
             if not self._is_over:
@@ -310,8 +310,8 @@ class Controller:
 
     def _end_turn(self, machine: str, role: str, pause_ns: int) -> None:
         """Release the machine's slot, and continue with its next outdated role after a pause."""
-        self._turns.end(role, machine)
-        self._process.later(pause_ns, self._tell_next, machine, self._sim.now)
+        self._budget.end(role, machine)
+        self._process.later(pause_ns, self._install_next, machine, self._sim.now)
 
     @property
     def _serves_nobody(self) -> bool:
@@ -319,8 +319,8 @@ class Controller:
         rollout = self._database.rollout
         return rollout is not None and rollout.what == "deploy"
 
-    def _most_at_once(self, role: str) -> int | None:
-        return None if self._serves_nobody else most_at_once(self._database.role(role), self._config.strategy)
+    def _max_concurrent(self, role: str) -> int | None:
+        return None if self._serves_nobody else max_concurrent(self._database.role(role), self._config.strategy)
 
     def _note_back(self, machine: str) -> None:
         if machine in self._database.away:
@@ -331,8 +331,8 @@ class Controller:
     def _soak(self, rollout: Rollout) -> None:
         """The batch is done. If it has a gate, poll its processes and Shennong until there is evidence either way."""
         batch, place, database = rollout.batch, rollout.place, self._database
-        if not batch.soak_ns or rollout.back_because:
-            self._pass(rollout, place, asked=False)
+        if not batch.soak_ns or rollout.rollback_reason:
+            self._pass(rollout, place, requested=False)
         elif all(machine in database.away or database.is_off(machine) for machine in rollout.ordered):
             self._batch_lost(rollout, place)
         else:
@@ -345,17 +345,17 @@ class Controller:
         installed = [machine for machine in rollout.ordered if database.installed(machine, batch.role) == batch.version]
         return tuple([machine for machine in installed if database.is_in_service(machine)])
 
-    def _goes_on_at(self, rollout: Rollout, place: int) -> bool:
+    def _is_at_batch(self, rollout: Rollout, place: int) -> bool:
         """Whether the rollout is still at this batch and is not rolling back."""
         now = self._database.rollout
-        return self._is_at(rollout, place) and now is not None and not now.back_because
+        return self._is_at(rollout, place) and now is not None and not now.rollback_reason
 
     def _poll(self, rollout: Rollout, place: int, soak: Soak, reported: str) -> None:
         """Poll throughout the soak, since an alarm may clear early: a failing server gets little traffic.
 
         ``reported``: the reason of the last :class:`GateBlocked` of this gate.
         """
-        is_needed = partial(self._goes_on_at, rollout, place)
+        is_needed = partial(self._is_at_batch, rollout, place)
         if not is_needed():
             return
         role, machines = rollout.batch.role, self._testers(rollout)
@@ -367,7 +367,7 @@ class Controller:
             if alarms := concerning(reply.alarms, role, touched, rollout.began_ns):
                 self._decide(rollout, place, ", ".join(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
             elif machines:
-                self._ask_all(replace(self._database.role(role), machines=machines), partial(probed, reply))
+                self._query_all(replace(self._database.role(role), machines=machines), partial(probed, reply))
             else:
                 probed(reply, {})
 
@@ -376,7 +376,7 @@ class Controller:
                 answers = {machine: states[machine] for machine in machines if states[machine] is not _SILENT}
                 self._evaluate(rollout, place, soak, soak.observe(self._sim.now, answers, reply.unmonitored), reported)
 
-        self._gate.ask(self._process.owner, machines, monitored, is_needed)
+        self._gate.query(self._process.owner, machines, monitored, is_needed)
 
     def _evaluate(self, rollout: Rollout, place: int, soak: Soak, evidence: Evidence, reported: str) -> None:
         if evidence.state == "lost":
@@ -395,18 +395,18 @@ class Controller:
         """No machine of the batch can test the version. A canary is replaced; a later batch has no gate."""
         database, role = self._database, rollout.batch.role
         if rollout.verified_role == role or all(machine in database.out for machine in database.role(role).machines):
-            self._pass(rollout, place, asked=False)
+            self._pass(rollout, place, requested=False)
         elif spares := database.spare_canaries(len(rollout.ordered)):
-            self._log.propose(ReplaceCanary(rollout.number, place, rollout.ordered, spares), lambda _: self.look())
+            self._log.propose(ReplaceCanary(rollout.number, place, rollout.ordered, spares), lambda _: self.check())
         else:
             self._decide(rollout, place, f"no machine of {role} is in service to test the version")
 
-    def _judge_failures(self, rollout: Rollout) -> None:
+    def _evaluate_failures(self, rollout: Rollout) -> None:
         self._decide(rollout, rollout.place, ", ".join(f"{machine}: {error}" for machine, error in rollout.failures))
 
     def _decide(self, rollout: Rollout, place: int, found: str) -> None:
         """Decide at a gate: continue, pause, stop or roll back. With manual approval the operator decides."""
-        if not self._goes_on_at(rollout, place):
+        if not self._is_at_batch(rollout, place):
             return
         config = self._config
         answers = config.answers[self._database.asked :]
@@ -417,15 +417,15 @@ class Controller:
             self._sim.emit(GateWaits(rollout.number, place, found))
             self._sim.end("a gate waits for the operator; `feitian dayu apply FILE --step` asks")
             return
-        verdict, asked = decision.verdict, decision.by_operator
+        verdict, requested = decision.verdict, decision.by_operator
         self._sim.emit(GateJudged(rollout.number, place, verdict, found))
         if verdict == "go":
-            self._pass(rollout, place, asked=asked)
+            self._pass(rollout, place, requested=requested)
         else:
-            self.steer(verdict, found or "the operator's answer", place, asked=asked)
+            self.steer(verdict, found or "the operator's answer", place, requested=requested)
 
-    def _pass(self, rollout: Rollout, place: int, *, asked: bool) -> None:
-        self._log.propose(PassGate(rollout.number, place, asked), lambda _: self.look())
+    def _pass(self, rollout: Rollout, place: int, *, requested: bool) -> None:
+        self._log.propose(PassGate(rollout.number, place, requested), lambda _: self.check())
 
     def steer(
         self,
@@ -433,7 +433,7 @@ class Controller:
         reason: str,
         place: int = -1,
         *,
-        asked: bool = False,
+        requested: bool = False,
         order: str = "",
         then: Callable[[str], object] = lambda _: None,
     ) -> None:
@@ -443,9 +443,9 @@ class Controller:
             then("no rollout is under way")
             return
 
-        def steered(refusal: str) -> None:
-            self._begun = None
-            self.look()
-            then(refusal)
+        def steered(rejection: str) -> None:
+            self._started = None
+            self.check()
+            then(rejection)
 
-        self._log.propose(Steer(rollout.number, action, reason, place, asked, order), steered)
+        self._log.propose(Steer(rollout.number, action, reason, place, requested, order), steered)

@@ -153,7 +153,7 @@ class Rollout:
     #: Whether it is paused at a gate, so that resuming passes that gate.
     is_at_gate: bool = False
     #: The rollback reason; empty while it rolls forward.
-    back_because: str = ""
+    rollback_reason: str = ""
     #: Processes of the present batch that could not be started: machine and reason.
     failures: tuple[tuple[str, str], ...] = ()
     #: The machines of each batch before the present one.
@@ -199,7 +199,7 @@ class Database:
         self._installed: dict[tuple[str, str], str] = {}
         self._wanted: dict[tuple[str, str], str] = {}
         # By machine: its outdated roles, whose desired version it has not yet confirmed.
-        self._lacking: dict[str, tuple[str, ...]] = {}
+        self._missing: dict[str, tuple[str, ...]] = {}
         #: Machines with a move in progress, and those out of service, each with its last move or ``absent``.
         self.moving: dict[str, Move] = {}
         self.out: dict[str, str] = dict.fromkeys(absent, "absent")
@@ -240,17 +240,17 @@ class Database:
         """The version of a module that no rollout is changing."""
         return self.versions.get(module, self.initial)
 
-    def lacking(self, machine: str) -> tuple[str, ...]:
+    def missing(self, machine: str) -> tuple[str, ...]:
         """The outdated roles of a machine, whose desired version it has not yet confirmed, in order.
 
         What it runs meanwhile is unknown: it may execute a command that has been superseded.
         """
-        return self._lacking.get(machine, ())
+        return self._missing.get(machine, ())
 
     @property
     def waiting(self) -> tuple[str, ...]:
         """The machines with an outdated role."""
-        return tuple(self._lacking)
+        return tuple(self._missing)
 
     def is_batch_done(self) -> bool:
         """Whether every machine of the present batch that answers runs its version."""
@@ -258,7 +258,7 @@ class Database:
         assert rollout is not None, "there is a rollout"
         role = rollout.batch.role
         return all(
-            machine in self.away or self.is_off(machine) or role not in self.lacking(machine)
+            machine in self.away or self.is_off(machine) or role not in self.missing(machine)
             for machine in rollout.ordered
         )
 
@@ -298,7 +298,7 @@ class Database:
         self.revision = index
         match command:
             case BeginRollout():
-                return self._begin(command)
+                return self._start(command)
             case NoteInstalled():
                 return self._note_installed(command)
             case NoteAway():
@@ -341,7 +341,7 @@ class Database:
             return self._replace_canary(rollout, command)
         self.asked += command.asked
         rollout.verified_role = rollout.batch.role
-        self._go_on(rollout)
+        self._advance(rollout)
         return ""
 
     def _replace_canary(self, rollout: Rollout, command: ReplaceCanary) -> str:
@@ -362,24 +362,24 @@ class Database:
                 batches = [_with(canary, machines), *kept, *[_with(later[-1], [name]) for name in command.lost]]
         rollout.batches = (*past, *[batch for batch in batches if batch.machines], *other_roles)
         if rollout.ordered:
-            self._go_on(rollout)
+            self._advance(rollout)
         return ""
 
-    def _begin(self, command: BeginRollout) -> str:
+    def _start(self, command: BeginRollout) -> str:
         known = self._orders.get(command.order)
         if known is not None:
             return known
-        refusal = ""
+        rejection = ""
         if self.rollout is not None:
-            refusal = f"rollout {self.rollout.number} is under way: wait for its end, or stop it"
+            rejection = f"rollout {self.rollout.number} is under way: wait for its end, or stop it"
         elif not command.batches:
-            refusal = "there is nothing to do: all modules have these versions"
-        self._orders[command.order] = refusal
-        if not refusal:
+            rejection = "there is nothing to do: all modules have these versions"
+        self._orders[command.order] = rejection
+        if not rejection:
             self.rollouts += 1
             self._hit = {}
             self.rollout = Rollout(self.rollouts, command.what, command.versions, command.batches, command.at_ns)
-        return refusal
+        return rejection
 
     def _move(self, command: MoveMachines) -> str:
         if command.order in self._orders:
@@ -401,7 +401,7 @@ class Database:
         self.roles = tuple([replace(other, machines=machines) if other is role else other for other in self.roles])
         self._wanted.pop((command.leaving, role.name), None)
         self._installed.pop((command.leaving, role.name), None)
-        self._lacks_no_more(command.leaving, role.name)
+        self._clear_outdated(command.leaving, role.name)
         # The role was not installed there before.
         self._installed[command.joining, role.name] = ""
         self._want(command.joining, role.name, self.version(role.module))
@@ -413,8 +413,8 @@ class Database:
             return "another version is wanted by now"
         if not command.error:
             self._installed[key] = command.version
-            self._lacks_no_more(*key)
-            if rollout is not None and not rollout.back_because and not command.role.endswith(PACKAGE):
+            self._clear_outdated(*key)
+            if rollout is not None and not rollout.rollback_reason and not command.role.endswith(PACKAGE):
                 self._hit[command.machine] = None
         elif rollout is not None and command.machine in rollout.ordered and command.role == rollout.batch.role:
             self._hit[command.machine] = None
@@ -425,24 +425,24 @@ class Database:
     def _want(self, machine: str, role: str, version: str) -> None:
         self._wanted[machine, role] = version
         # Roles are installed in the order of request: later ones may depend on earlier ones.
-        if role not in self.lacking(machine):
-            self._lacking[machine] = (*self.lacking(machine), role)
+        if role not in self.missing(machine):
+            self._missing[machine] = (*self.missing(machine), role)
 
-    def _lacks_no_more(self, machine: str, role: str) -> None:
-        others = tuple([name for name in self.lacking(machine) if name != role])
+    def _clear_outdated(self, machine: str, role: str) -> None:
+        others = tuple([name for name in self.missing(machine) if name != role])
         if others:
-            self._lacking[machine] = others
+            self._missing[machine] = others
         else:
-            self._lacking.pop(machine, None)
+            self._missing.pop(machine, None)
 
-    def _go_on(self, rollout: Rollout) -> None:
+    def _advance(self, rollout: Rollout) -> None:
         rollout.past += (rollout.ordered,)
         rollout.place += 1
         rollout.ordered = rollout.failures = ()
         if rollout.place == len(rollout.batches):
-            if not rollout.back_because:
+            if not rollout.rollback_reason:
                 self.versions |= dict(rollout.versions)
-            self._end(rollout, "rolled-back" if rollout.back_because else "done", rollout.back_because)
+            self._end(rollout, "rolled-back" if rollout.rollback_reason else "done", rollout.rollback_reason)
 
     def _end(self, rollout: Rollout, outcome: Outcome, reason: str) -> None:
         self.rollout = None
@@ -461,20 +461,20 @@ class Database:
                 passes, rollout.is_paused, rollout.is_at_gate = rollout.is_at_gate, False, False
                 if passes:
                     rollout.verified_role = rollout.batch.role
-                    self._go_on(rollout)
+                    self._advance(rollout)
             case "stop":
                 self._end(rollout, "stopped", command.reason)
             case "rollback":
-                if rollout.back_because:
+                if rollout.rollback_reason:
                     return "the rollout goes back already"
-                rollout.back_because = command.reason
+                rollout.rollback_reason = command.reason
                 rollout.is_paused = False
                 # Only the batches after the current one are replaced, so that each keeps its number.
-                rollout.batches = (*rollout.batches[: rollout.place + 1], *self._way_back(rollout))
-                self._go_on(rollout)
+                rollout.batches = (*rollout.batches[: rollout.place + 1], *self._rollback_batches(rollout))
+                self._advance(rollout)
         return ""
 
-    def _way_back(self, rollout: Rollout) -> tuple[Batch, ...]:
+    def _rollback_batches(self, rollout: Rollout) -> tuple[Batch, ...]:
         """The rollback batches: they restore the previous versions on all touched machines, in reverse order."""
         touched = zip(rollout.batches, (*rollout.past, rollout.ordered), strict=False)
         return tuple(

@@ -45,7 +45,7 @@ class Gate:
         self._finder = finder
         self._retry_ns = retry_ns
 
-    def ask(
+    def query(
         self,
         owner: Owner,
         machines: tuple[str, ...],

@@ -20,7 +20,7 @@ class DatabaseHistory:
         # Up to which command it is published.
         self._revision = 0
         # The last rollouts, and the last batch, that were published.
-        self._begun = self._ended = 0
+        self._started = self._ended = 0
         self._ordered = (0, -1)
         self._is_paused = False
         # Machines that are away, and since when.
@@ -28,20 +28,20 @@ class DatabaseHistory:
         # The number of the one under way among the unfinished work of the simulation.
         self._open: int | None = None
 
-    def look(self, database: Database) -> None:
+    def check(self, database: Database) -> None:
         """Publish what a master's last command has changed. After a restart a master reads old ones again."""
         if database.revision <= self._revision:
             return
         self._revision = database.revision
         rollout, ended = database.rollout, database.ended
-        if rollout is not None and rollout.number > self._begun:
-            self._begun = rollout.number
-            versions = in_words(dict(rollout.versions))
+        if rollout is not None and rollout.number > self._started:
+            self._started = rollout.number
+            versions = format_text(dict(rollout.versions))
             self._sim.emit(RolloutBegun(rollout.number, rollout.what, versions, len(rollout.batches)))
-            self._open = self._sim.unfinished.begin(rollout.began_ns, RolloutEnded.kind, rollout.what)
+            self._open = self._sim.unfinished.start(rollout.began_ns, RolloutEnded.kind, rollout.what)
         if rollout is not None and rollout.ordered and (rollout.number, rollout.place) > self._ordered:
             self._ordered = rollout.number, rollout.place
-            batch, machines, is_back = rollout.batch, " ".join(rollout.ordered), bool(rollout.back_because)
+            batch, machines, is_back = rollout.batch, " ".join(rollout.ordered), bool(rollout.rollback_reason)
             what = batch.role, batch.version, machines, batch.is_canary, is_back
             self._sim.emit(BatchOrdered(rollout.number, rollout.place, *what))
         is_paused = rollout is not None and rollout.is_paused
@@ -50,7 +50,7 @@ class DatabaseHistory:
             if rollout is not None:
                 self._sim.emit(PauseChanged(rollout.number, is_paused, rollout.is_at_gate))
         if database.away != self._away:
-            self._tell_away(database.away)
+            self._emit_offline(database.away)
         if ended is not None and ended.number > self._ended:
             self._ended = ended.number
             if self._open is not None:
@@ -58,7 +58,7 @@ class DatabaseHistory:
             hit, reason = database.machines_hit, ended.reason
             self._sim.emit(RolloutEnded(ended.number, ended.what, ended.outcome, ended.began_ns, hit, reason))
 
-    def _tell_away(self, away: Mapping[str, int]) -> None:
+    def _emit_offline(self, away: Mapping[str, int]) -> None:
         before, self._away = self._away, dict(away)
         for machine, since_ns in away.items():
             if machine not in before:
@@ -68,6 +68,6 @@ class DatabaseHistory:
                 self._sim.emit(NodeBack(machine, self._sim.now - since_ns))
 
 
-def in_words(versions: Mapping[str, str]) -> str:
+def format_text(versions: Mapping[str, str]) -> str:
     """``nuwa 1.1, pangu 1.1``."""
     return ", ".join(f"{module} {version}" for module, version in versions.items())

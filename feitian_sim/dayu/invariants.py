@@ -26,7 +26,7 @@ _REMEDY = "add a rollout to the section dayu that ends within the run"
 _NEEDS = ("dayu",)
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Maximum age of a process state on which a controller may rely.
-_HEARD_NS = 3_000_000_000
+_RECEIVED_NS = 3_000_000_000
 #: A process: its machine and its role.
 Process = tuple[str, str]
 
@@ -128,9 +128,9 @@ class VersionsAreInstalled(Invariant):
         self.evaluated += 1
         process, text = (fact.machine, fact.role), f"{fact.role} on {fact.machine} was stopped for {fact.version}"
         if self.version(process) == fact.version and process not in self.down:
-            self.broken(now_ns, f"{text}, which it runs already")
+            self.violate(now_ns, f"{text}, which it runs already")
         if fact.epoch < self._epochs.get(fact.machine, 0):
-            self.broken(now_ns, f"{text} by order of controller {fact.epoch}, after one of {self._epochs[fact.machine]}")
+            self.violate(now_ns, f"{text} by order of controller {fact.epoch}, after one of {self._epochs[fact.machine]}")
         self._epochs[fact.machine] = fact.epoch
         self.stopped[process] = fact
 
@@ -153,7 +153,7 @@ class VersionsAreInstalled(Invariant):
             self.evaluated += 1
             if stopped is None or stopped.version != after:
                 text = f"{fact.role} on {fact.machine} runs {after} after {before}"
-                self.broken(now_ns, f"{text}, and was not stopped for it")
+                self.violate(now_ns, f"{text}, and was not stopped for it")
 
     @on("hardware.machine_switched_off")
     def _removed(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
@@ -162,7 +162,7 @@ class VersionsAreInstalled(Invariant):
             self.stopped.pop(process, None)
 
 
-class EnoughGoOn(Invariant):
+class EnoughStayUp(Invariant):
     """DY2: limits of batches, and majorities."""
 
     id = "DY2"
@@ -181,7 +181,7 @@ class EnoughGoOn(Invariant):
         self.evaluated += 1
         machines = role.machines.split()
         if role.keeps_majority:
-            self._judge_group(now_ns, fact, machines)
+            self._evaluate_group(now_ns, fact, machines)
         # After a failover the new controller does not know at once what its predecessor started.
         at_once = [
             machine
@@ -194,12 +194,12 @@ class EnoughGoOn(Invariant):
             # A machine that timed out while its process was stopped is not waited for.
             and installed.away.get(machine, 0) <= stopped.told_ns
         ]
-        most = role.at_once or (1 if role.is_group else max(1, int(len(machines) * installed.care.batch)))
+        maximum = role.at_once or (1 if role.is_group else max(1, int(len(machines) * installed.care.batch)))
         racks = dict.fromkeys(machine.partition("/")[0] for machine in at_once)
-        if len(at_once) > most or len(racks) > 1:
-            self.broken(now_ns, f"{' '.join(at_once)} are without {fact.role} at once, of at most {most} in one rack")
+        if len(at_once) > maximum or len(racks) > 1:
+            self.violate(now_ns, f"{' '.join(at_once)} are without {fact.role} at once, of at most {maximum} in one rack")
 
-    def _judge_group(self, now_ns: int, fact: facts.ProcessStopped, machines: list[str]) -> None:
+    def _evaluate_group(self, now_ns: int, fact: facts.ProcessStopped, machines: list[str]) -> None:
         installed, majority = self._installed, _quorum(self._installed.roles[fact.role])
         if (fact.machine, fact.role) in installed.down:
             return
@@ -210,11 +210,11 @@ class EnoughGoOn(Invariant):
             for machine in down
             if (machine, fact.role) in installed.stopped
             or machine in installed.away
-            or installed.down[machine, fact.role] < fact.told_ns - _HEARD_NS
+            or installed.down[machine, fact.role] < fact.told_ns - _RECEIVED_NS
         ]
         if len(machines) - len(known) - 1 < majority:
             text = f"{fact.role} on {fact.machine} was stopped while {' '.join(known)} were down"
-            self.broken(now_ns, f"{text}: {majority} of {len(machines)} must run")
+            self.violate(now_ns, f"{text}: {majority} of {len(machines)} must run")
 
 
 class GatesAreKept(Invariant):
@@ -243,13 +243,15 @@ class GatesAreKept(Invariant):
             self._unregistered[fact.machine] = None
 
     @on("pangu.master_heard")
-    def _heard(self, now_ns: int, fact: pangu_trace_facts.MasterHeard) -> None:
+    def _on_received(self, now_ns: int, fact: pangu_trace_facts.MasterHeard) -> None:
         self._unregistered.pop(fact.server, None)
 
     @on("dayu.installed")
     def _done(self, now_ns: int, fact: facts.Installed) -> None:
         if fact.role == _CHUNK_SERVER and not fact.error and fact.machine in self._unregistered:
-            self.broken(now_ns, f"{fact.role} {fact.version} on {fact.machine} counts as serving, and no master knows it")
+            self.violate(
+                now_ns, f"{fact.role} {fact.version} on {fact.machine} counts as serving, and no master knows it"
+            )
 
     @on("dayu.node_away")
     def _left(self, now_ns: int, fact: facts.NodeAway) -> None:
@@ -257,7 +259,7 @@ class GatesAreKept(Invariant):
             self._away[next(reversed(self._away))].append(fact.machine)
 
     @on("dayu.gate_judged")
-    def _judged(self, now_ns: int, fact: facts.GateJudged) -> None:
+    def _on_evaluated(self, now_ns: int, fact: facts.GateJudged) -> None:
         self._is_opened = fact.verdict == "pause"
 
     @on("dayu.batch_ordered")
@@ -266,7 +268,7 @@ class GatesAreKept(Invariant):
         text = f"batch {fact.place} of rollout {fact.rollout} was ordered"
         key = (fact.rollout, fact.place)
         if key in self._ordered:
-            self.broken(now_ns, f"{text} twice")
+            self.violate(now_ns, f"{text} twice")
         self._ordered[key] = fact
         self._away[key] = [machine for machine in fact.machines.split() if machine in self._installed.away]
         before = self._ordered.get((fact.rollout, fact.place - 1))
@@ -281,10 +283,10 @@ class GatesAreKept(Invariant):
                 continue
             runs = self._installed.version(process)
             if runs != before.version:
-                self.broken(now_ns, f"{text}, and {before.role} on {machine} runs {runs}, not {before.version}")
+                self.violate(now_ns, f"{text}, and {before.role} on {machine} runs {runs}, not {before.version}")
             ran_ns = now_ns - self._installed.since_ns[process]
             if ran_ns < soak_ns and machine not in self._away[fact.rollout, fact.place - 1]:
-                self.broken(now_ns, f"{text} when {machine} had run {before.version} for {ran_ns} ns, not {soak_ns}")
+                self.violate(now_ns, f"{text} when {machine} had run {before.version} for {ran_ns} ns, not {soak_ns}")
 
 
 class NeedsAreThere(Invariant):
@@ -332,8 +334,8 @@ class NeedsAreThere(Invariant):
                 text = (
                     f"{fact.role} on {fact.machine} was stopped for {fact.version}, and {old[0][1]} on {old[0][0]} runs"
                 )
-                why = f"{need.module} {need.version} needs {need.other} {need.oldest}"
-                self.broken(now_ns, f"{text} {installed.version(old[0])}: {why}")
+                reason = f"{need.module} {need.version} needs {need.other} {need.oldest}"
+                self.violate(now_ns, f"{text} {installed.version(old[0])}: {reason}")
 
 
 class RolloutsLeaveOneVersion(Invariant):
@@ -352,15 +354,15 @@ class RolloutsLeaveOneVersion(Invariant):
         self._installed = installed
         #: The versions of modules that finished rollouts have left.
         self._left: dict[str, str] = {}
-        self._begun: dict[int, dict[str, str]] = {}
+        self._started: dict[int, dict[str, str]] = {}
 
     @on("dayu.rollout_begun")
     def _new(self, now_ns: int, fact: facts.RolloutBegun) -> None:
-        self._begun[fact.rollout] = dict(entry.split() for entry in fact.versions.split(", ") if entry)
+        self._started[fact.rollout] = dict(entry.split() for entry in fact.versions.split(", ") if entry)
 
     @on("dayu.rollout_ended")
     def _over(self, now_ns: int, fact: facts.RolloutEnded) -> None:
-        versions = self._begun.get(fact.rollout, {})
+        versions = self._started.get(fact.rollout, {})
         if fact.outcome == "stopped":
             return
         installed = self._installed
@@ -371,7 +373,7 @@ class RolloutsLeaveOneVersion(Invariant):
             wanted = self._left.get(_module(process[1]), installed.care.version)
             if installed.version(process) != wanted:
                 text = f"rollout {fact.rollout} is {fact.outcome}, and {process[1]} on {process[0]} runs"
-                self.broken(now_ns, f"{text} {installed.version(process)}, not {wanted}")
+                self.violate(now_ns, f"{text} {installed.version(process)}, not {wanted}")
 
 
 class RolloutsEnd(Invariant):
@@ -419,13 +421,17 @@ class RolloutsEnd(Invariant):
     @on("run.unfinished")
     def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
         since_ns = max(fact.start_ns, self._from_ns, self._stepped_ns)
-        if fact.ends_as != "dayu.rollout_ended" or now_ns - since_ns < self._bound_ns or self._recoverable.why_not():
+        if (
+            fact.ends_as != "dayu.rollout_ended"
+            or now_ns - since_ns < self._bound_ns
+            or self._recoverable.rejection_reason()
+        ):
             return
         if self._spreads_package and not self._has_packages:
             return
         self.evaluated += 1
         if self._waits is None:
-            self.broken(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and nobody knows what it waits for")
+            self.violate(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and nobody knows what it waits for")
         machines = self._installed.machines(self._waits.role)
         healthy = [
             server
@@ -433,15 +439,15 @@ class RolloutsEnd(Invariant):
             if server in self._core and (server, self._waits.role) in self._installed.running
         ]
         if len(healthy) > _quorum(self._installed.roles[self._waits.role]):
-            self.broken(now_ns, f"{self._waits.role} waits for a majority, and {' '.join(healthy)} are healthy")
+            self.violate(now_ns, f"{self._waits.role} waits for a majority, and {' '.join(healthy)} are healthy")
 
     def at_end(self, now_ns: int) -> None:
         """Check the final versions."""
-        if now_ns < self._from_ns + self._bound_ns or self._recoverable.why_not():
+        if now_ns < self._from_ns + self._bound_ns or self._recoverable.rejection_reason():
             return
         for machine, role in self._installed.stopped:
             if machine in self._core and now_ns - self._installed.down.get((machine, role), now_ns) >= self._bound_ns:
-                self.broken(now_ns, f"{role} on {machine} was stopped, and has never been started again")
+                self.violate(now_ns, f"{role} on {machine} was stopped, and has never been started again")
         for process, (ordered_ns, version) in self._ordered.items():
             waits = self._waits is not None and self._waits.role == process[1]
             if waits or process[0] not in self._core or now_ns - max(ordered_ns, self._from_ns) < self._bound_ns:
@@ -451,7 +457,7 @@ class RolloutsEnd(Invariant):
             self.evaluated += 1
             runs = self._installed.version(process)
             if runs and runs != version:
-                self.broken(now_ns, f"{process[1]} on {process[0]} runs {runs}, and was to get {version}")
+                self.violate(now_ns, f"{process[1]} on {process[0]} runs {runs}, and was to get {version}")
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:
@@ -459,7 +465,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     installed = VersionsAreInstalled()
     safety: list[Invariant] = [
         installed,
-        EnoughGoOn(installed),
+        EnoughStayUp(installed),
         GatesAreKept(installed),
         NeedsAreThere(installed),
         RolloutsLeaveOneVersion(installed),

@@ -14,7 +14,7 @@ from feitian_sim.dayu.controller import Controller
 from feitian_sim.dayu.database import BeginRollout, Command, Database, MoveMachines, What
 from feitian_sim.dayu.facts import RolloutRefused
 from feitian_sim.dayu.gates import Gate
-from feitian_sim.dayu.history import DatabaseHistory, in_words
+from feitian_sim.dayu.history import DatabaseHistory, format_text
 from feitian_sim.dayu.messages import (
     OPERATE,
     READ_ROLES,
@@ -36,7 +36,7 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 
 @dataclass(frozen=True, slots=True)
-class MasterParts:
+class MasterContext:
     """Context shared by all masters.
 
     ``database()`` creates the initial state; ``gate(process)`` and ``operators(process)`` create a leader's clients.
@@ -56,7 +56,7 @@ class MasterParts:
 class DayuMaster:
     """A master through all its restarts."""
 
-    def __init__(self, parts: MasterParts, machine: Machine, number: int) -> None:
+    def __init__(self, parts: MasterContext, machine: Machine, number: int) -> None:
         self._parts = parts
         self.machine = machine
         self._number = number
@@ -107,7 +107,7 @@ class DayuMaster:
         self.epoch = epoch
         gate = parts.gate(self.process)
         self.controller = Controller(self.process, self.database, self, gate, parts.operators(self.process), parts.config)
-        self.controller.begin()
+        self.controller.start()
 
     def _follows(self) -> None:
         if self.controller is not None:
@@ -119,7 +119,7 @@ class DayuMaster:
     def apply(self, index: int, command: Command) -> str:
         """See :class:`~feitian_sim.replog.StateMachine`."""
         result = self.database.apply(index, command)
-        self._parts.history.look(self.database)
+        self._parts.history.check(self.database)
         waiting, self._waiting = self._waiting, []
         for call in waiting:
             self._read(call)
@@ -132,7 +132,7 @@ class DayuMaster:
     def restore(self, image: object) -> None:
         """See :class:`~feitian_sim.replog.StateMachine`."""
         self.database.restore(image)
-        self._parts.history.look(self.database)
+        self._parts.history.check(self.database)
 
     def propose(self, command: Command, then: Callable[[str], object]) -> None:
         """See :class:`~feitian_sim.dayu.controller.Log`."""
@@ -165,36 +165,36 @@ class DayuMaster:
                 batches = rollout_plan(new, installed, database.roles, config.packages(installed), config.strategy)
             else:
                 batches = deployment_plan(dict.fromkeys(installed, config.version), database.roles)
-        except PlanRefused as refused:
-            self._refuse(versions, str(refused), call)
+        except PlanRefused as rejected:
+            self._reject(versions, str(rejected), call)
             return
         what: What = "upgrade" if versions else "deploy"
         command = BeginRollout(order.order, what, order.versions, batches, self.machine.sim.now)
 
-        def begun(refusal: str) -> None:
-            if refusal:
-                self._refuse(versions, refusal, call)
+        def started(rejection: str) -> None:
+            if rejection:
+                self._reject(versions, rejection, call)
                 return
             call.reply(Ordered())
-            controller.look()
+            controller.check()
 
-        self.propose(command, begun)
+        self.propose(command, started)
 
-    def _refuse(self, versions: Mapping[str, str], reason: str, call: IncomingCall) -> None:
-        self.machine.sim.emit(RolloutRefused(in_words(versions), reason))
+    def _reject(self, versions: Mapping[str, str], reason: str, call: IncomingCall) -> None:
+        self.machine.sim.emit(RolloutRefused(format_text(versions), reason))
         call.reply(Ordered(reason))
 
     def _steer(self, controller: Controller, call: IncomingCall) -> None:
         message: SteerRollout = call.message
         reason, order = "the operator's order", message.order
-        controller.steer(message.action, reason, order=order, then=lambda refusal: call.reply(Ordered(refusal)))
+        controller.steer(message.action, reason, order=order, then=lambda rejection: call.reply(Ordered(rejection)))
 
     def _move(self, controller: Controller, call: IncomingCall) -> None:
         message: OrderMove = call.message
 
-        def ordered(refusal: str) -> None:
-            call.reply(Ordered(refusal))
-            controller.look()
+        def ordered(rejection: str) -> None:
+            call.reply(Ordered(rejection))
+            controller.check()
 
         self.propose(MoveMachines(message.order, message.move, message.machines), ordered)
 

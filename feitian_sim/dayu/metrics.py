@@ -54,8 +54,8 @@ def _away_s(tables: Tables) -> Durations | None:
 
 def _hit(tables: Tables) -> float | None:
     """Machines that ran a version that was rolled back or stopped, or a defective release that was kept."""
-    begun, ended = tables.columns("dayu.rollout_begun"), tables.columns(_ENDED)
-    if not begun and not ended:
+    started, ended = tables.columns("dayu.rollout_begun"), tables.columns(_ENDED)
+    if not started and not ended:
         return None
     aborted = {
         number: hit for number, outcome, hit in _tuples(ended, "rollout", "outcome", "machines_hit") if outcome != "done"
@@ -63,7 +63,7 @@ def _hit(tables: Tables) -> float | None:
     bad = {f"{module} {version}" for module, version in _tuples(tables.columns("dayu.bad_release"), "module", "version")}
     kept = {
         release
-        for number, versions in _tuples(begun, "rollout", "versions")
+        for number, versions in _tuples(started, "rollout", "versions")
         if number not in aborted
         for release in versions.split(", ")
         if release in bad
@@ -75,7 +75,7 @@ def _hit(tables: Tables) -> float | None:
     }
     hit = float(sum(aborted.values()) + len(machines))
     # A rollout in progress may take its defect to more machines.
-    last_releases = begun["versions"][-1].split(", ") if begun else ()
+    last_releases = started["versions"][-1].split(", ") if started else ()
     return AtLeast(hit) if _is_in_progress(tables) and not kept.isdisjoint(last_releases) else hit
 
 

@@ -61,7 +61,7 @@ class MachineMoves:
         self._propose = propose
         self._install = install
         self._remove = remove
-        self._begun: dict[str, Move] = {}
+        self._started: dict[str, Move] = {}
         self._is_over = False
 
     def end(self) -> None:
@@ -69,26 +69,26 @@ class MachineMoves:
         self._is_over = True
         self._operators.end()
 
-    def look(self) -> None:
+    def check(self) -> None:
         """Start the requested moves."""
         for machine, move in list(self._database.moving.items()):
-            if self._begun.get(machine) != move:
-                self._begun[machine] = move
+            if self._started.get(machine) != move:
+                self._started[machine] = move
                 steps = [*self._operators.steps(move)]
                 if move == "add":
                     # The first step switches the machine on.
                     steps.insert(1, self._install)
                 else:
                     steps.insert(0, self._hand_over)
-                self._go_on(machine, move, steps)
+                self._advance(machine, move, steps)
 
-    def _go_on(self, machine: str, move: Move, steps: list[Step]) -> None:
+    def _advance(self, machine: str, move: Move, steps: list[Step]) -> None:
         if self._database.moving.get(machine) != move or self._is_over:
             return
         if steps:
-            steps[0](machine, partial(self._go_on, machine, move, steps[1:]))
+            steps[0](machine, partial(self._advance, machine, move, steps[1:]))
         else:
-            self._propose(NoteMoved(machine, move), lambda _: self._begun.pop(machine, None))
+            self._propose(NoteMoved(machine, move), lambda _: self._started.pop(machine, None))
 
     def _hand_over(self, machine: str, done: Callable[[], object]) -> None:
         """Have another machine take over the place of a server of Nuwa."""

@@ -29,11 +29,11 @@ from feitian_sim.runtime.packages.source import PackageSource
 from feitian_sim.runtime.server_process import ServerProcess
 
 #: How often a starting process is polled for readiness.
-_LOOK_NS = 250 * MILLISECOND
+_CHECK_NS = 250 * MILLISECOND
 
 
 @dataclass(frozen=True, slots=True)
-class NodeParts:
+class NodeContext:
     """Context of all node daemons. ``packages``: by module and version; ``cache_of`` makes the cache of a machine."""
 
     kuafu: Kuafu
@@ -60,7 +60,7 @@ class _Work:
 class NodeDaemon:
     """The node daemon of one machine, through all its restarts."""
 
-    def __init__(self, parts: NodeParts, machine: Machine) -> None:
+    def __init__(self, parts: NodeContext, machine: Machine) -> None:
         self._parts = parts
         self._machine = machine
         self._sim = machine.sim
@@ -70,11 +70,11 @@ class NodeDaemon:
         self._fence = Fence()
         # On disk: the previous release of each process that it has stopped and not yet restarted.
         self._stopped: dict[str, Release | None] = {}
-        self.process.on_start.append(self._begin)
+        self.process.on_start.append(self._start)
         self.process.serve(Install, self._install, BE_DAYU)
-        self.process.serve(AskProcess, self._tell, BE_DAYU)
+        self.process.serve(AskProcess, self._emit, BE_DAYU)
 
-    def _begin(self) -> None:
+    def _start(self) -> None:
         self._works.clear()
         self._cache.serve(self.process.endpoint, self._parts.source_of(self.process.endpoint))
         for role in tuple(self._stopped):
@@ -85,15 +85,15 @@ class NodeDaemon:
     def _daemon(self, role: str) -> Daemon:
         return next(daemon for daemon in self._machine.daemons if daemon.role == role)
 
-    def _tell(self, call: IncomingCall) -> None:
-        asked: AskProcess = call.message
-        if not self._fence.admits(asked.epoch):
+    def _emit(self, call: IncomingCall) -> None:
+        requested: AskProcess = call.message
+        if not self._fence.admits(requested.epoch):
             call.fail(_OLD)
             return
-        if asked.role.endswith(PACKAGE):
+        if requested.role.endswith(PACKAGE):
             call.reply(ProcessState(serves=True, leads=False))
             return
-        role, daemon = asked.role, self._daemon(asked.role)
+        role, daemon = requested.role, self._daemon(requested.role)
         serves = daemon.alive and daemon.serves() and role not in self._works
         call.reply(ProcessState(serves, self._parts.leads(role, self._machine.name), daemon.since_ns))
 
@@ -126,17 +126,17 @@ class NodeDaemon:
             call.reply(InstallEnded())
             return
         self._works[order.role] = work = _Work(order.version, self._sim.now, [call])
-        self.process.owner.process(self._carry_out(order.role, daemon, work))
+        self.process.owner.process(self._execute(order.role, daemon, work))
 
     def _package(self, role: str, version: str) -> PackageConfig:
         return self._parts.packages()[role.partition(".")[0], version]
 
-    def _fetched(self, role: str, work: _Work, why: str) -> None:
+    def _fetched(self, role: str, work: _Work, reason: str) -> None:
         """Answer the commands for a package alone. If the fetch failed, the machine is treated as offline."""
         del self._works[role]
         for call in work.calls:
-            if why:
-                call.fail(f"the package did not arrive: {why}")
+            if reason:
+                call.fail(f"the package did not arrive: {reason}")
             else:
                 call.reply(InstallEnded())
 
@@ -146,12 +146,12 @@ class NodeDaemon:
         runs = daemon.alive and installed is not None and installed.version == daemon.running.version
         return runs and (daemon.running.version or self._parts.first_version) == version
 
-    def _carry_out(self, role: str, daemon: Daemon, work: _Work) -> Steps:
+    def _execute(self, role: str, daemon: Daemon, work: _Work) -> Steps:
         package, down_ns = self._package(role, work.version), self._sim.now
         if not self._runs(daemon, work.version):
-            why = yield from self._fetch(package)
-            if why:
-                self._ended(role, work, self._sim.now, f"the package did not arrive: {why}")
+            reason = yield from self._fetch(package)
+            if reason:
+                self._ended(role, work, self._sim.now, f"the package did not arrive: {reason}")
                 return
             down_ns = self._sim.now
             self._sim.trace(ProcessStopped, self._machine.name, role, work.version, self._fence.epoch, work.since_ns)
@@ -164,7 +164,7 @@ class NodeDaemon:
             if self._sim.now >= until_ns:
                 self._ended(role, work, down_ns, "it does not serve")
                 return
-            yield self._sim.timeout(_LOOK_NS)
+            yield self._sim.timeout(_CHECK_NS)
         self._ended(role, work, down_ns, "")
 
     def _fetch(self, package: PackageConfig) -> Steps:

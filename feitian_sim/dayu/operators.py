@@ -81,9 +81,9 @@ class PlatformOperators:
         members = [TcpAddress.parse(address).machine for _, address in nuwa.configured] if nuwa is not None else []
         if nuwa is None or machine not in members:
             return ""
-        begun = [server for server in servers if server not in members]
-        if begun:
-            return begun[0]
+        started = [server for server in servers if server not in members]
+        if started:
+            return started[0]
         racks = [member.partition("/")[0] for member in members if member != machine]
         able = [
             candidate

@@ -185,7 +185,7 @@ def in_order(
     return ordered
 
 
-def most_at_once(role: Role, care: CareConfig) -> int:
+def max_concurrent(role: Role, care: CareConfig) -> int:
     """Largest number of processes of a role that may be restarted at one time."""
     return care.max_unavailable.get(role.name, 1 if role.is_group else max(1, int(len(role.machines) * care.batch)))
 
@@ -197,7 +197,7 @@ def rack_of(machine: str) -> str:
 
 def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[str] = frozenset()) -> Iterator[Batch]:
     """The batches of one role. ``busy``: machines that are canaries only if there are no others."""
-    count, at_once = len(role.machines), most_at_once(role, care)
+    count, at_once = len(role.machines), max_concurrent(role, care)
     if role.is_group:
         if count - at_once < role.quorum and not care.allow_outage:
             needed = f"a majority is {role.quorum}" if role.has_log else "one must run"

@@ -26,9 +26,9 @@ from feitian_sim.dayu.facts import (
 )
 from feitian_sim.dayu.gates import Gate
 from feitian_sim.dayu.history import DatabaseHistory
-from feitian_sim.dayu.master import DayuMaster, MasterParts
+from feitian_sim.dayu.master import DayuMaster, MasterContext
 from feitian_sim.dayu.messages import BE_DAYU, OrderMove, OrderRollout, SteerRollout
-from feitian_sim.dayu.node import NodeDaemon, NodeParts
+from feitian_sim.dayu.node import NodeContext, NodeDaemon
 from feitian_sim.dayu.operators import PlatformOperators
 from feitian_sim.dayu.plan import OF_USERS, OWN, Role, platform_roles
 from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, OPERATOR_PORT, SOURCE_PORT, SOURCE_ROLE, master_at, node_at
@@ -68,7 +68,7 @@ class DayuCell:
                 nuwa.agent(machine)
         machines = context.machines(MASTER_ROLE)
         addresses = {number: master_at(machine.name) for number, machine in enumerate(machines)}
-        parts = MasterParts(
+        parts = MasterContext(
             datacenter=context.datacenter,
             kuafu=context.kuafu,
             identities=context.identities,
@@ -85,7 +85,7 @@ class DayuCell:
         self._files = PackageFiles(context.datacenter, context.machines(SOURCE_ROLE)[0])
         self._source = context.servers(SOURCE_ROLE, self._new_source)[0]
         self._settings = settings = cache_settings(config, context.datacenter.config)
-        node_parts = NodeParts(
+        node_parts = NodeContext(
             kuafu=context.kuafu,
             identities=context.identities,
             packages=lambda: self.packages,
@@ -104,7 +104,7 @@ class DayuCell:
             process.daemon.release = Release(OWN, config.version)
         context.roster = lambda endpoint: DatabaseRoster(endpoint, tuple(addresses.values()))
         self._moves = 0
-        context.at_start.append(self._begin)
+        context.at_start.append(self._start)
 
     @cached_property
     def roles(self) -> tuple[Role, ...]:
@@ -144,12 +144,12 @@ class DayuCell:
             return Gate(None, self._config.retry)
         return Gate(LeaderFinder(process.endpoint, self._shennong.monitor_on(process.machine)), self._config.retry)
 
-    def _begin(self) -> None:
+    def _start(self) -> None:
         """Emit the initial packages and roles, and schedule the operator's commands."""
         for package in self.packages.values():
             self._files.put(package.file_name, package.size)
-            pieces, card = self._settings.pieces_in(package.size), self._context.datacenter.config.fastest_nic_bps
-            self._sim.emit(PackageListed(package.file_name, package.size, pieces, card / 8))
+            pieces, nic = self._settings.pieces_in(package.size), self._context.datacenter.config.fastest_nic_bps
+            self._sim.emit(PackageListed(package.file_name, package.size, pieces, nic / 8))
         first = {role.module: Release(role.module, self._config.version) for role in self.roles}
         for machine in self._context.datacenter.machines:
             for daemon in machine.daemons:
@@ -164,7 +164,7 @@ class DayuCell:
                 self._sim.emit(BadRelease(release.module, release.version, release.role or ""))
         for role in self.roles:
             self._sim.emit(RoleListed(role.name, version, len(role.machines)))
-        self._tell_checkers()
+        self._emit_for_checkers()
         if self._config.bare:
             self._order("deploy", ())
         for number, order in enumerate(self._config.commands):
@@ -172,9 +172,9 @@ class DayuCell:
                 self._sim.call_at(order.at, self._order, f"order {number}", tuple(order.versions.items()))
             else:
                 message = SteerRollout(f"order {number}", order.kind)
-                self._sim.call_at(order.at, self.operator.ask_leader, message, noop)
+                self._sim.call_at(order.at, self.operator.query_leader, message, noop)
 
-    def _tell_checkers(self) -> None:
+    def _emit_for_checkers(self) -> None:
         sim, care = self._sim, self._config.strategy
         sim.trace(CareTaken, self._config.version, care.canary_duration, care.soak, care.batch)
         for role in self.roles:
@@ -185,14 +185,14 @@ class DayuCell:
                 sim.trace(ReleaseNeeds, release.module, release.version, module, version)
 
     def _order(self, name: str, versions: tuple[tuple[str, str], ...]) -> None:
-        open_number = self._sim.unfinished.begin(self._sim.now, RolloutEnded.kind, "ordered")
-        self.operator.ask_leader(OrderRollout(name, versions), lambda _: self._sim.unfinished.end(open_number))
+        open_number = self._sim.unfinished.start(self._sim.now, RolloutEnded.kind, "ordered")
+        self.operator.query_leader(OrderRollout(name, versions), lambda _: self._sim.unfinished.end(open_number))
 
     def order(self, machines: Sequence[Machine], move: Move) -> None:
         """Add machines to the cluster, drain them, or decommission them."""
         self._moves += 1
         names = tuple([machine.name for machine in machines])
-        self.operator.ask_leader(OrderMove(f"move {self._moves}", move, names), noop)
+        self.operator.query_leader(OrderMove(f"move {self._moves}", move, names), noop)
 
     @cached_property
     def operator(self) -> DayuClient:
@@ -213,7 +213,7 @@ def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:
         facts=PackageFacts(PackageFetched, PieceStored, PackageUnpacked, PieceHandedOn),
         call_ns=_CALL_NS,
         retry_ns=SECOND,
-        patience_ns=config.node_timeout,
+        timeout_ns=config.node_timeout,
         missing_ns=config.node_timeout,
         margin_ns=SECOND,
         imports=imports_at_full_speed(cluster),

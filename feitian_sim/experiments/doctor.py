@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from feitian_sim.experiments.results.store import FREE_BYTES_LEAST, probe
+from feitian_sim.experiments.results.store import MIN_FREE_BYTES, probe
 from feitian_sim.kernel import EnvironmentRefusal
 
 #: The oldest version that the project's metadata allows.
@@ -91,7 +91,7 @@ def _free_space(folder: Path) -> Check:
     while not trial.exists():
         trial = trial.parent
     free = shutil.disk_usage(trial).free
-    return Check("free disk", free >= FREE_BYTES_LEAST, f"{free / 1e9:,.1f} GB", "free some space")
+    return Check("free disk", free >= MIN_FREE_BYTES, f"{free / 1e9:,.1f} GB", "free some space")
 
 
 def _numba_cache() -> Check:

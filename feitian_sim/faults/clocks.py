@@ -23,7 +23,7 @@ from feitian_sim.kernel.distributions import Constant
 _WHOSE = "Whose clock: machine, rack, power_domain, role or leader."
 #: The wall reading, which may be set; the monotonic one, by which durations are measured; or both.
 Which = Literal["wall", "monotonic", "both"]
-_MOST_PPM = 900_000
+_MAX_PPM = 900_000
 _PPB_PER_PPM = 1000
 
 
@@ -39,7 +39,7 @@ class ClockSkew(Fault):
     direction: Literal["ahead", "behind"] = Field(default="ahead", description="Which way; default ahead.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Shift the wall clock by the offset; shift it back at the end."""
         clock = _clock(context, target)
         offset_ns = self.offset if self.direction == "ahead" else -self.offset
@@ -56,7 +56,7 @@ class ClockStep(Fault):
     by: Duration = Field(gt=0, description="How far the wall clock jumps, in time units: 1s.")
     direction: Literal["forwards", "backwards"] = Field(default="forwards", description="Which way; default forwards.")
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Step the wall clock permanently."""
         _clock(context, target).step_wall(self.by if self.direction == "forwards" else -self.by)
 
@@ -70,7 +70,7 @@ class ClockDrift(Fault):
     unit: ClassVar[Unit] = "machine"
     kind: Literal["clock-drift"]
     target: Target = Field(description=_WHOSE)
-    ppm: Annotated[int, Ge(-_MOST_PPM), Le(_MOST_PPM), DRAWN] = Field(
+    ppm: Annotated[int, Ge(-_MAX_PPM), Le(_MAX_PPM), DRAWN] = Field(
         description="How much too fast, or below 0 too slow, in parts per million: 500, -200.",
     )
     which: Which = Field(default="both", description="Which reading: wall, monotonic or both; default both.")
@@ -82,7 +82,7 @@ class ClockDrift(Fault):
             raise ValueError("ppm: 0 is a clock that goes right: say how much too fast (500) or too slow (-500)")
         return self
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Change the rate of the readings; the true rate again at the end."""
         removes: list[tuple[str, Undo]] = []
         for reading in _readings(self.which):
@@ -112,7 +112,7 @@ class ClockStrobe(Fault):
         """See :attr:`Fault.lasting`."""
         return Constant[Duration].model_construct(value=self.duration)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Jump forwards, and back or forwards after each interval; be right at the end."""
         return _Strobing(context, self, _clock(context, target)).stop
 
@@ -153,7 +153,7 @@ class ClockFreeze(Fault):
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Stop the clocks. They resume when the last freeze ends, which determines whether they jump."""
         for reading in _readings(self.which):
             if context.holds.take("clock", _key(reading, target)):

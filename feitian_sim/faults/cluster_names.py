@@ -86,7 +86,7 @@ def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places
 
 
 @dataclass(frozen=True, slots=True)
-class _Stand:
+class _PlannedMachine:
     """A machine that is not built yet: the attributes that the topology reads."""
 
     name: str
@@ -102,6 +102,6 @@ def _network_names(cluster: ClusterConfig, machines: tuple[str, ...]) -> tuple[t
     stands = []
     for index, name in enumerate(machines):
         rack = rack_of(name)
-        stands.append(_Stand(name, index, cluster.racks if rack == CLIENT_RACK else int(rack[1:]), rack))
+        stands.append(_PlannedMachine(name, index, cluster.racks if rack == CLIENT_RACK else int(rack[1:]), rack))
     topology = Topology(cluster, stands, Links())
     return tuple(topology.switches), tuple(topology.pairs)

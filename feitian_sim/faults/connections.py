@@ -26,12 +26,12 @@ class NetworkReset(Fault):
     def absorbs(self, context: FaultContext, target: str) -> str:
         """Where no connection is open there is none to reset."""
         over = self._crosses(context, target)
-        keepers = context.datacenter.network.keepers
+        keepers = context.datacenter.network.connection_owners
         return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open over the link"
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Reset them, and both ends notice. Calls in flight are lost, but may have been executed."""
-        for keeper in context.datacenter.network.keepers:
+        for keeper in context.datacenter.network.connection_owners:
             keeper.break_connections(self._crosses(context, target))
 
     def _crosses(self, context: FaultContext, link: str) -> Callable[[Station, Station], bool]:
@@ -64,12 +64,12 @@ class NetworkHalfOpen(Fault):
         def over(station: Station, other: Station) -> bool:
             return (station is machine and self._is_peer(other)) or (other is machine and self._is_peer(station))
 
-        keepers = context.datacenter.network.keepers
+        keepers = context.datacenter.network.connection_owners
         return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open to forget"
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Forget them. The peers notice when they next send or probe."""
-        for keeper in context.datacenter.network.keepers:
+        for keeper in context.datacenter.network.connection_owners:
             keeper.forget_connections(context.datacenter.machine(target), self._is_peer)
 
     def _is_peer(self, machine: Station) -> bool:

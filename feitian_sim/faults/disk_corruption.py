@@ -36,7 +36,7 @@ class DiskSectorError(ChunkFault):
 
     kind: Literal["disk-sector-error"]
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Damage the data at a drawn quantile of what is stored."""
         context.datacenter.disk(target).sector_error(streams(target, "what is damaged").uniform())
 
@@ -46,7 +46,7 @@ class DiskBitrot(ChunkFault):
 
     kind: Literal["disk-bitrot"]
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Change the data at a drawn quantile of what is stored."""
         context.datacenter.disk(target).rot(streams(target, "what is damaged").uniform())
 
@@ -57,7 +57,7 @@ class DiskTorn(DiskFault):
     kind: Literal["disk-torn"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Make crashes tear writes. Each journal has its own random stream, which continues from crash to crash."""
         trouble = context.datacenter.disk(target).trouble
         return trouble.tear_with(lambda journal: streams(target, f"what a crash leaves of {journal}"))
@@ -80,7 +80,7 @@ class DiskLostWrite(DiskFault):
             "" if self._stored(context.datacenter.disk(target)) else "nothing of the kind is stored on the disk"
         )
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Lose a write to a journal or to a chunk replica; both are equally likely where the disk has both."""
         disk = context.datacenter.disk(target)
         draws = streams(target, "what is lost")
@@ -104,7 +104,7 @@ class DiskMisdirect(ChunkFault):
 
     kind: Literal["disk-misdirect"]
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Write into another replica. The intended location keeps its old data."""
         disk = context.datacenter.disk(target)
         draws = streams(target, "what is misdirected")
@@ -123,7 +123,7 @@ class DiskStaleRead(ChunkFault):
     kind: Literal["disk-stale-read"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Serve the earlier bytes; the right ones again at the end, unless a repair came before."""
         disk = context.datacenter.disk(target)
         draws = streams(target, "what is stale")
@@ -139,6 +139,6 @@ class DiskWiped(DiskFault):
     loses_replicas: ClassVar[bool] = True
     kind: Literal["disk-wiped"]
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Empty it at once if its machine is down, else at its next crash."""
         context.datacenter.disk(target).wipe()

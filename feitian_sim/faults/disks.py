@@ -46,7 +46,7 @@ class DiskFail(DiskFault):
         """With the new disk."""
         return True
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Fail for good; a new, empty disk at the end."""
         disk = context.datacenter.disk(target)
         disk.fail(self.kind)
@@ -67,7 +67,7 @@ class DiskSlow(Traced):
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Slow it down."""
         return context.slow_down(context.datacenter.disk(target), target, self.factor)
 
@@ -86,7 +86,7 @@ class DiskFull(DiskFault):
         is_full = context.datacenter.disk(target).free_bytes <= self.free
         return super().absorbs(context, target) or ("the disk had less left already" if is_full else "")
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Occupy the space; free it at the end. Of several such faults, the one with the least free space applies."""
         disk = context.datacenter.disk(target)
         taken_bytes = disk.free_bytes - self.free
@@ -104,7 +104,7 @@ class DiskHang(DiskFault):
     kind: Literal["disk-hang"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Stop all IO. It resumes when the last such fault ends."""
         set_hung = partial(setattr, context.datacenter.disk(target).trouble, "hung")
         return context.hold("hung disk", target, partial(set_hung, True), partial(set_hung, False))
@@ -116,7 +116,7 @@ class DiskReadonly(DiskFault):
     kind: Literal["disk-readonly"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Reject writes, until the last such fault ends."""
         set_read_only = partial(setattr, context.datacenter.disk(target).trouble, "read_only")
         return context.hold("read-only disk", target, partial(set_read_only, True), partial(set_read_only, False))
@@ -129,7 +129,7 @@ class DiskIoError(DiskFault):
     share: Annotated[Ratio, Gt(0), DRAWN] = Field(description="Share of IOs that fail.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Let IOs fail. Each fault has its own draws, one for each IO."""
         return context.datacenter.disk(target).trouble.fail_share(self.share, streams(target, "which IO fails"))
 
@@ -139,6 +139,6 @@ class DiskFsyncFail(DiskFault):
 
     kind: Literal["disk-fsync-fail"]
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Let the next sync fail, of whichever process."""
         context.datacenter.disk(target).trouble.failing_syncs += 1

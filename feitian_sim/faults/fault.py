@@ -168,11 +168,11 @@ class Fault(StrictModel):
         return hasattr(self, "duration")
 
     @property
-    def strikes_messages(self) -> bool:
+    def affects_messages(self) -> bool:
         """Whether it targets single messages, so that all messages of the run must be explicit and numbered."""
         return False
 
-    def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
+    def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
         """The targets of one injection, drawn from the candidates ``names``. Each starts and ends on its own."""
         return select(getattr(self, "target", None), names, stream)
 
@@ -194,7 +194,7 @@ class Fault(StrictModel):
         }
 
     @abstractmethod
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo | None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo | None:
         """Inject the fault on ``target``. Returns the function that ends it, or None if it has ended already."""
 
 

@@ -48,7 +48,7 @@ class FaultContext:
     #: Injects faults into single messages, in a run in which they are numbered.
     injector: FaultyMessages | None = None
     #: The fault that is being injected at this moment: its identity in facts.
-    striking: str = ""
+    injecting: str = ""
 
     def __post_init__(self) -> None:
         self._places = places(self.datacenter.config, {})
@@ -71,10 +71,10 @@ class FaultContext:
             return self.leaders[role]()
         return next((daemon.machine.name for daemon in self.daemons if daemon.role == role and daemon.alive), None)
 
-    def hold(self, what: str, name: str, begin: Callable[[], object], end: Callable[[], object]) -> Undo:
+    def hold(self, what: str, name: str, start: Callable[[], object], end: Callable[[], object]) -> Undo:
         """Hold ``name`` in the state ``what`` from the start of the first overlapping fault to the end of the last."""
         if self.holds.take(what, name):
-            begin()
+            start()
 
         def undo() -> None:
             if self.holds.release(what, name):

@@ -29,7 +29,7 @@ class FaultTargets:
     #: The largest drift of clocks with which leases must still hold, in parts per million.
     drift_ppm: int = 0
     #: The election timeout of the groups, in milliseconds.
-    patience_ms: float = 150.0
+    timeout_ms: float = 150.0
     switches: tuple[str, ...] = ()
     #: The main memory of the largest server.
     memory_bytes: int = 0
@@ -92,7 +92,7 @@ class FaultSampler:
 
     def message_number(self) -> int:
         """The number of a message between two machines, up to about as many as busy members exchange in the phase."""
-        timeouts = self._until_ns / 1_000_000 / self.targets.patience_ms
+        timeouts = self._until_ns / 1_000_000 / self.targets.timeout_ms
         return int(self.between(1, 2 + 5 * timeouts)) - 1
 
     def left(self, when: Line) -> str:
@@ -103,8 +103,8 @@ class FaultSampler:
     def again(self) -> Line:
         """Times of a periodic fault, with intervals of the order of the election timeout."""
         # The first injection comes after one interval, and must be over before the phase is.
-        longest_ms = min(8 * self.targets.patience_ms, self._until_ns / 1_000_000 / 2.5)
-        every_us = int(self.between(min(self.targets.patience_ms, 0.9 * longest_ms), longest_ms) * 1000)
+        longest_ms = min(8 * self.targets.timeout_ms, self._until_ns / 1_000_000 / 2.5)
+        every_us = int(self.between(min(self.targets.timeout_ms, 0.9 * longest_ms), longest_ms) * 1000)
         lasts_us = int(every_us * self.of((0.5, 0.9, 1.2)))
         last_us = self._until_ns // _US - lasts_us
         start_us = int(self.stream.uniform() * 0.5 * (last_us - every_us))

@@ -29,7 +29,7 @@ def chairs(draw: FaultSampler) -> Line:
     return {**line, "target": {"leader": role}}
 
 
-def crash_when_asked(draw: FaultSampler) -> Line:
+def crash_when_requested(draw: FaultSampler) -> Line:
     """Crash a member at its first write from a drawn time on: often its promise to a new leader."""
     role = draw.of(draw.targets.groups)
     when = draw.when(200, 1)
@@ -59,7 +59,7 @@ def alone(draw: FaultSampler) -> Line:
     role = draw.of(draw.targets.groups)
     return {
         "kind": "network-partition",
-        **draw.when(3 * draw.targets.patience_ms, draw.targets.patience_ms / 2, hasty=False),
+        **draw.when(3 * draw.targets.timeout_ms, draw.targets.timeout_ms / 2, hasty=False),
         "among": role,
         "split": "one",
         "target": {"leader": role},
@@ -69,7 +69,7 @@ def alone(draw: FaultSampler) -> Line:
 def forgetful(draw: FaultSampler) -> Line:
     """Restart loop: kill a member repeatedly and restart it at once; it must not act on state that it has lost."""
     role = draw.of(draw.targets.groups)
-    every_ms = draw.between(0.1, 0.5) * draw.targets.patience_ms
+    every_ms = draw.between(0.1, 0.5) * draw.targets.timeout_ms
     down_ms = draw.between(0.2, 0.3 * every_ms)
     return {
         "kind": "process-kill",

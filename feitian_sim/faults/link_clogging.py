@@ -28,7 +28,7 @@ class NetworkClog(Fault):
     target: Target = Field(description=LINKS)
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Clog the link; release all traffic at the end."""
         _clog(context, target)
         return partial(_release, context, target)
@@ -47,15 +47,15 @@ class NetworkSwizzle(Fault):
         """See :attr:`Fault.lasting`."""
         return Constant[Duration].model_construct(value=self.duration)
 
-    def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
+    def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
         """All drawn links, joined by commas: a swizzle is one injection."""
-        return (",".join(super().strike_targets(names, where, stream)),)
+        return (",".join(super().injection_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
         """Without links there is nothing to clog."""
         return "" if target else "no link was drawn"
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Clog one of n links after each 2n-th part of the time, then release one after each, both in a drawn order."""
         links = target.split(",")
         count = len(links)
@@ -85,7 +85,7 @@ class NetworkFlap(Fault):
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Take the link down at the start of each period; leave it up at the end."""
         return _Flapping(context, self, target).stop
 

@@ -24,7 +24,7 @@ class MachineCrash(Traced):
     kind: Literal["machine-crash"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Crash. The machine restarts when the last fault that holds it down ends."""
         machine = context.datacenter.machine(target)
         return context.hold("machine", target, partial(machine.crash, self.kind), machine.restart)
@@ -49,7 +49,7 @@ class MachineLoss(Traced):
         """A machine is lost once."""
         return "the machine was lost already" if is_lost(context.datacenter.machine(target)) else ""
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Lose the machine; replace it at the end."""
         return lose(context, context.datacenter.machine(target), self.kind)
 
@@ -82,7 +82,7 @@ class MachineSlow(Traced):
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Slow the cores down. A machine that is down is slow when it comes up."""
         return context.slow_down(context.datacenter.machine(target), target, self.factor)
 
@@ -99,7 +99,7 @@ class ProcessLaunchFail(Fault):
     target: Target = Field(description="Which machines.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Let every launch fail. On a machine that is down they fail when it comes up."""
         machine = context.datacenter.machine(target)
         set_failure = partial(setattr, machine, "launch_fails")

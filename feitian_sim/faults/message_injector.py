@@ -26,11 +26,11 @@ class Effect(NamedTuple):
     delay_ns: int = 0
 
 
-class Strike:
+class Injection:
     """One fault in force on one link, with its draws: the n-th draw of a pair of machines is for their n-th message."""
 
     def __init__(
-        self, fault_id: str, link: str, streams: Streams, effect_on: Callable[[Strike, str, int], Effect | None]
+        self, fault_id: str, link: str, streams: Streams, effect_on: Callable[[Injection, str, int], Effect | None]
     ) -> None:
         self.fault_id = fault_id
         self.link = link
@@ -44,17 +44,17 @@ class Strike:
         """The effect on the ``number``-th message of a pair; called once for each message that passes the link."""
         return self._effect_on(self, pair, number)
 
-    def is_struck(self, pair: str, number: int, share: float) -> bool:
+    def is_affected(self, pair: str, number: int, share: float) -> bool:
         """Whether the message is one of a share of all."""
         return share >= 1.0 or self._draw(pair, number, "share") < share
 
     def is_in_burst(self, pair: str, number: int, loss: float, burst: float) -> bool:
         """Whether the message is in a burst: of a share ``loss`` of all, in bursts of the mean length ``burst``."""
         uniform = self._draw(pair, number, "share")
-        going_on = self._bursts.get(pair)
-        if going_on is None:
+        running = self._bursts.get(pair)
+        if running is None:
             is_lost = uniform < loss
-        elif going_on:
+        elif running:
             is_lost = uniform < 1.0 - 1.0 / burst
         else:
             is_lost = uniform < loss / (1.0 - loss) / burst
@@ -72,7 +72,7 @@ class Strike:
         return stream.at(number)
 
 
-_NO_STRIKES: Mapping[tuple[str, str], Strike] = {}
+_NO_INJECTIONS: Mapping[tuple[str, str], Injection] = {}
 
 
 class FaultyMessages:
@@ -81,7 +81,7 @@ class FaultyMessages:
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim
         self._numbers: dict[tuple[str, str], int] = {}
-        self._strikes: dict[int, dict[tuple[str, str], Strike]] = {}
+        self._injections: dict[int, dict[tuple[str, str], Injection]] = {}
         self._holds = Holds()
         self._named: dict[tuple[str, str, int], list[Effect]] = {}
 
@@ -91,39 +91,39 @@ class FaultyMessages:
         effects.append(effect)
         return lambda: effects.remove(effect)
 
-    def begin(self, strike: Strike, links: Sequence[int]) -> Callable[[], None]:
+    def inject(self, injection: Injection, links: Sequence[int]) -> Callable[[], None]:
         """Inject into messages over these links from now on; call the result to end it.
 
         Injections of one fault that overlap on a link have the same draws, so they count as one.
         """
-        key = (strike.fault_id, strike.link)
+        key = (injection.fault_id, injection.link)
         for link in links:
-            self._strikes.setdefault(link, {}).setdefault(key, strike)
-            self._holds.take(strike.fault_id, str(link))
+            self._injections.setdefault(link, {}).setdefault(key, injection)
+            self._holds.take(injection.fault_id, str(link))
 
         def end() -> None:
             for link in links:
-                if self._holds.release(strike.fault_id, str(link)):
-                    del self._strikes[link][key]
-                    if not self._strikes[link]:
-                        del self._strikes[link]
+                if self._holds.release(injection.fault_id, str(link)):
+                    del self._injections[link][key]
+                    if not self._injections[link]:
+                        del self._injections[link]
 
         return end
 
-    def fate(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
+    def outcome(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
         """See :class:`feitian_sim.hardware.message_faults.MessageInjector`."""
         sender, other = source.name, target.name
         key = sender, other
         number = self._numbers.get(key, 0)
         self._numbers[key] = number + 1
         effects: list[Effect] = []
-        if self._strikes and not self._strikes.keys().isdisjoint(path):
+        if self._injections and not self._injections.keys().isdisjoint(path):
             effects = self._drawn(f"{sender}>{other}", number, path)
         elif not self._named:
             return None
         named = self._named.pop((sender, other, number), None)
         if named is not None:
-            self._tell_named(named, f"{sender}>{other}#{number}")
+            self._emit_named(named, f"{sender}>{other}#{number}")
             effects += named
         if not effects:
             return None
@@ -132,26 +132,26 @@ class FaultyMessages:
         corrupt = not lost and "corrupt" in kinds
         copies = [e.delay_ns for e in effects if e.effect == "duplicate"] if not lost and not corrupt else []
         if self._sim.facts.wants(Deviation):
-            self._tell(sender, other, number, effects, "lose" if lost else "corrupt" if corrupt else "duplicate")
+            self._emit(sender, other, number, effects, "lose" if lost else "corrupt" if corrupt else "duplicate")
         delay_ns = sum(effect.delay_ns for effect in effects if effect.effect == "delay")
         return MessageFault(lost, corrupt, delay_ns, tuple(copies))
 
     def _drawn(self, pair: str, number: int, path: tuple[int, ...]) -> list[Effect]:
         effects: list[Effect] = []
         for link in path:
-            for strike in self._strikes.get(link, _NO_STRIKES).values():
-                effect = strike.effect(pair, number)
+            for injection in self._injections.get(link, _NO_INJECTIONS).values():
+                effect = injection.effect(pair, number)
                 if effect is not None:
                     effects.append(effect)
         return effects
 
-    def _tell(self, source: str, target: str, number: int, effects: list[Effect], strongest: str) -> None:
+    def _emit(self, source: str, target: str, number: int, effects: list[Effect], strongest: str) -> None:
         """Emit a fact for each delay and for each effect that prevailed."""
         for effect in effects:
             if effect.effect == strongest or (effect.effect == "delay" and effect.delay_ns):
                 self._sim.emit(Deviation(effect.fault, source, target, number, effect.effect, effect.delay_ns))
 
-    def _tell_named(self, effects: list[Effect], message: str) -> None:
+    def _emit_named(self, effects: list[Effect], message: str) -> None:
         for effect in effects:
             self._sim.emit(FaultStarted(effect.fault, "network-message", message))
             self._sim.emit(FaultEnded(effect.fault, "network-message", message))

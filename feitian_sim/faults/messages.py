@@ -11,7 +11,7 @@ from pydantic import BeforeValidator, Field, model_validator
 from feitian_sim.faults.cluster_names import Places
 from feitian_sim.faults.fault import FOREVER, LINKS, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, LinkEffect, Undo
-from feitian_sim.faults.message_injector import Effect, Strike
+from feitian_sim.faults.message_injector import Effect, Injection
 from feitian_sim.faults.networks import impair
 from feitian_sim.faults.severity import DRAWN, highest
 from feitian_sim.faults.targets import unknown
@@ -39,19 +39,19 @@ class MessageFault(Fault):
     unit: ClassVar[Unit] = "link"
 
     @property
-    def strikes_messages(self) -> bool:
-        """See :attr:`Fault.strikes_messages`."""
+    def affects_messages(self) -> bool:
+        """See :attr:`Fault.affects_messages`."""
         return True
 
     @abstractmethod
-    def effect_on(self, strike: Strike, pair: str, number: int) -> Effect | None:
-        """The effect on the ``number``-th message of a pair of machines, drawn from ``strike``; None for none."""
+    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
+        """The effect on the ``number``-th message of a pair of machines, drawn from ``injection``; None for none."""
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Inject into messages over the link until the fault ends."""
-        assert context.injector is not None, f"{context.striking} strikes messages in a run in which none is numbered"
-        strike = Strike(context.striking, target, streams, self.effect_on)
-        return context.injector.begin(strike, context.datacenter.network.links_of(target))
+        assert context.injector is not None, f"{context.injecting} strikes messages in a run in which none is numbered"
+        injection = Injection(context.injecting, target, streams, self.effect_on)
+        return context.injector.inject(injection, context.datacenter.network.links_of(target))
 
 
 class NetworkLoss(MessageFault):
@@ -72,29 +72,29 @@ class NetworkLoss(MessageFault):
     @model_validator(mode="after")
     def _bursts_fit(self) -> NetworkLoss:
         if self.burst > 1 and highest(self.loss) * (1 + self.burst) > self.burst:
-            most = self.burst / (1 + self.burst)
-            raise ValueError(f"bursts of {self.burst:g} with a message between any two lose at most {most:.3g} of all")
+            maximum = self.burst / (1 + self.burst)
+            raise ValueError(f"bursts of {self.burst:g} with a message between any two lose at most {maximum:.3g} of all")
         return self
 
     @property
-    def strikes_messages(self) -> bool:
+    def affects_messages(self) -> bool:
         """Whether single messages are drawn by their numbers."""
         return self.named or self.burst > 1
 
-    def effect_on(self, strike: Strike, pair: str, number: int) -> Effect | None:
+    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Lose the message by itself, or in a burst."""
         is_lost = (
-            strike.is_struck(pair, number, self.loss)
+            injection.is_affected(pair, number, self.loss)
             if self.burst == 1.0
-            else strike.is_in_burst(pair, number, self.loss, self.burst)
+            else injection.is_in_burst(pair, number, self.loss, self.burst)
         )
-        return Effect(strike.fault_id, "lose") if is_lost else None
+        return Effect(injection.fault_id, "lose") if is_lost else None
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Lose messages by the state of the link or, in a run of numbered messages, one by one."""
         if context.injector is None:
             return impair(context, target, LinkEffect(loss=self.loss))
-        return super().begin(context, target, streams)
+        return super().inject(context, target, streams)
 
 
 class NetworkDelay(MessageFault):
@@ -115,22 +115,22 @@ class NetworkDelay(MessageFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     @property
-    def strikes_messages(self) -> bool:
+    def affects_messages(self) -> bool:
         """Whether single messages are drawn by their numbers."""
         return self.named or self.share < 1 or self.delay_jitter is not None
 
-    def effect_on(self, strike: Strike, pair: str, number: int) -> Effect | None:
+    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Delay the message."""
-        if not strike.is_struck(pair, number, self.share):
+        if not injection.is_affected(pair, number, self.share):
             return None
-        jitter_ns = 0 if self.delay_jitter is None else strike.delay_ns(pair, number, self.delay_jitter)
-        return Effect(strike.fault_id, "delay", self.delay + jitter_ns)
+        jitter_ns = 0 if self.delay_jitter is None else injection.delay_ns(pair, number, self.delay_jitter)
+        return Effect(injection.fault_id, "delay", self.delay + jitter_ns)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Delay messages by the state of the link or, in a run of numbered messages, one by one."""
         if context.injector is None:
             return impair(context, target, LinkEffect(delay_ns=self.delay))
-        return super().begin(context, target, streams)
+        return super().inject(context, target, streams)
 
 
 class NetworkDuplicate(MessageFault):
@@ -146,11 +146,11 @@ class NetworkDuplicate(MessageFault):
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def effect_on(self, strike: Strike, pair: str, number: int) -> Effect | None:
+    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Send a copy after the message."""
-        if not strike.is_struck(pair, number, self.share):
+        if not injection.is_affected(pair, number, self.share):
             return None
-        return Effect(strike.fault_id, "duplicate", strike.delay_ns(pair, number, self.after))
+        return Effect(injection.fault_id, "duplicate", injection.delay_ns(pair, number, self.after))
 
 
 class NetworkReorder(MessageFault):
@@ -166,11 +166,11 @@ class NetworkReorder(MessageFault):
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def effect_on(self, strike: Strike, pair: str, number: int) -> Effect | None:
+    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Hold the message back."""
-        if not strike.is_struck(pair, number, self.share):
+        if not injection.is_affected(pair, number, self.share):
             return None
-        return Effect(strike.fault_id, "delay", strike.delay_ns(pair, number, self.gap))
+        return Effect(injection.fault_id, "delay", injection.delay_ns(pair, number, self.gap))
 
 
 class NetworkCorrupt(MessageFault):
@@ -181,9 +181,9 @@ class NetworkCorrupt(MessageFault):
     share: Ratio = Field(gt=0, description="Share of messages in which a bit flips.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def effect_on(self, strike: Strike, pair: str, number: int) -> Effect | None:
+    def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
         """Flip a bit of the message."""
-        return Effect(strike.fault_id, "corrupt") if strike.is_struck(pair, number, self.share) else None
+        return Effect(injection.fault_id, "corrupt") if injection.is_affected(pair, number, self.share) else None
 
 
 class NetworkMessage(Fault):
@@ -225,8 +225,8 @@ class NetworkMessage(Fault):
         return "message"
 
     @property
-    def strikes_messages(self) -> bool:
-        """See :attr:`Fault.strikes_messages`."""
+    def affects_messages(self) -> bool:
+        """See :attr:`Fault.affects_messages`."""
         return True
 
     def problems(self, where: Places) -> list[str]:
@@ -234,10 +234,10 @@ class NetworkMessage(Fault):
         ends = (self.source, self.target)
         return [unknown("machine", name, where.machines) for name in ends if name not in where.machines]
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Wait for the message, and apply the effect when it is sent."""
         assert context.injector is not None, "a message is named in a run in which none is numbered"
-        effect = Effect(context.striking, self.effect, self.delay or 0)
+        effect = Effect(context.injecting, self.effect, self.delay or 0)
         forget = context.injector.name(self.source, self.target, self.number, effect)
         if self.until is not None:
             context.sim.call_at(self.until, forget)

@@ -22,8 +22,8 @@ def _absorbed(tables: Tables) -> Measured:
 def _unaccounted(tables: Tables) -> Measured:
     if not tables.count(_READ):
         return None
-    struck = sum(_of_traces(kind, tables) for kind in ("faults.started", "faults.absorbed"))
-    return tables.total(_READ, "rows") - tables.total(_READ, "dropped") - struck
+    affected = sum(_of_traces(kind, tables) for kind in ("faults.started", "faults.absorbed"))
+    return tables.total(_READ, "rows") - tables.total(_READ, "dropped") - affected
 
 
 METRICS: tuple[Metric, ...] = (

@@ -24,7 +24,7 @@ class SwitchLoss(Fault):
     target: Target = Field(description="Which switches: switch, or rack for its top-of-rack switch.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Switch it off, until the last such fault ends."""
         set_switch = partial(context.datacenter.network.set_switch, target)
         return context.hold("switch", target, partial(set_switch, False), partial(set_switch, True))
@@ -38,7 +38,7 @@ class LinkLoss(Fault):
     target: Target = Field(description=LINKS)
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Take the link down."""
         return impair(context, target, LinkEffect(up=False))
 
@@ -52,7 +52,7 @@ class NetworkBandwidth(Fault):
     factor: Annotated[Ratio, Gt(0), DRAWN] = Field(description="Share of the bandwidth that is left.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Reduce the bandwidth."""
         return impair(context, target, LinkEffect(capacity_factor=self.factor))
 

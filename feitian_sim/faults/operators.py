@@ -62,9 +62,9 @@ class OperatorRollingRestart(ProcessFault):
             raise ValueError("rollback needs pause_after: after how many the operator pauses and rolls back")
         return self
 
-    def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
+    def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
         """All processes, joined by commas: the restart is one injection, not one for each process."""
-        return (",".join(super().strike_targets(names, where, stream)),)
+        return (",".join(super().injection_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
         """If no process runs, there is none to restart."""
@@ -73,7 +73,7 @@ class OperatorRollingRestart(ProcessFault):
             "" if any(process is not None and process.alive for process in processes) else "no process of the role runs"
         )
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Follow the plan; at the end, start what is still down and do no more."""
         restart = _Restart(context)
         for step in plan(self, target.split(",")):

@@ -88,7 +88,7 @@ class NetworkPartition(Fault):
             return [f"split: {self.split} cuts no machine off among {len(names)}: it needs {fewest} machines"]
         return []
 
-    def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
+    def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
         """The sides as one text: ``r0,r1/m3 | r2``; a drawn split draws from ``names``."""
         if self.groups is not None:
             return (_SIDES.join(",".join(group) for group in self.groups),)
@@ -111,7 +111,7 @@ class NetworkPartition(Fault):
         apart = sorted(stream.permutation(len(names)).tolist()[:count])
         return (",".join(names[position] for position in apart),)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Cut; heal at the end."""
         network = context.datacenter.network
         if self.split in ("ring", "bridge"):

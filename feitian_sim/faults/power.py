@@ -45,14 +45,14 @@ class RackPowerLoss(Fault):
             raise ValueError(f"by: power-domain with {self.trigger} needs together: true, or each rack would fail alone")
         return self
 
-    def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
+    def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
         """The racks that the mode draws, or those of the power domains that it draws."""
         if self.by == "rack":
-            return super().strike_targets(names, where, stream)
+            return super().injection_targets(names, where, stream)
         domains = select(self.target, tuple(dict.fromkeys(where.power_domain_of[rack] for rack in names)), stream)
         return tuple(rack for rack in names if where.power_domain_of[rack] in domains)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Cut the power. When it returns, machines that crashed for another reason stay down."""
         rack = context.datacenter.rack(target)
         restore = context.hold("power", target, partial(rack.lose_power, self.kind), rack.restore_power)
@@ -89,7 +89,7 @@ class RackPdu(Fault):
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Cut the power of machines drawn for each injection. A machine comes up when rack and strip have power."""
         machines = context.datacenter.rack(target).machines
         count = max(1, int(len(machines) * self.share + 0.5))
@@ -134,7 +134,7 @@ class ClusterBrownout(Fault):
             raise ValueError("cluster-brownout changes nothing: say factor above 1, or dark above 0")
         return self
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Throttle the cores and, if it is drawn, cut the power, which returns after ``power_loss_duration``."""
         machine = context.datacenter.machine(target)
         speed_up = context.slow_down(machine, target, self.factor)

@@ -35,9 +35,11 @@ class ProcessFault(Fault):
         target: Target | None = getattr(self, "target", None)
         return None if target is None else target.role or target.leader
 
-    def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
+    def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
         """Processes of the role on the drawn machines."""
-        return tuple(process_name(self._role or "", machine) for machine in super().strike_targets(names, where, stream))
+        return tuple(
+            process_name(self._role or "", machine) for machine in super().injection_targets(names, where, stream)
+        )
 
     def absorbs(self, context: FaultContext, target: str) -> str:
         """A process that does not run can neither stop nor die."""
@@ -65,7 +67,7 @@ class ProcessKill(ProcessFault):
         """See :attr:`Fault.lasting`."""
         return self.restart_after
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill. The process starts again when the last fault on it ends and its machine is up, or with its machine."""
         process = _process(context, target)
         context.holds.take("process", target)
@@ -88,7 +90,7 @@ class ProcessPause(ProcessFault):
     target: Target = Field(description="Whose process: needs role or leader.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Pause the process. It resumes when its last pause ends; if it died meanwhile, it stays as it is."""
         process = _process(context, target)
         incarnation = process.incarnation
@@ -123,7 +125,7 @@ class ProcessCrashAt(ProcessFault):
         default=None, description="How long it waits for that write; default: until the write happens."
     )
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Watch the disks of the process's machine, kill once at the chosen sync, and start again what died."""
         process = _process(context, target)
         machine, watched = process.machine, process.owner
@@ -178,7 +180,7 @@ class ProcessSlow(ProcessFault):
         """A process that is down is slow when it is started; only one that does not exist cannot be slow."""
         return "" if context.process(target) is not None else "the process does not exist"
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Slow its computing down, beyond what slows its machine."""
         return context.slow_down(_process(context, target), target, self.factor)
 
@@ -207,7 +209,7 @@ class ProcessRunaway(ProcessFault):
             return "the process does not exist"
         return "the machine has only one core" if process.machine.cpu.cores == 1 else ""
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Take the cores, beyond those of other such faults."""
         process = _process(context, target)
         process.runaway_cores += self.cores
@@ -239,7 +241,7 @@ class MemoryLeak(ProcessFault):
         """A process that is down leaks when it is started."""
         return "" if context.process(target) is not None else "the process does not exist"
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Leak, beside other such faults."""
         process = _process(context, target)
         return process.machine.memory.leak(process, self.leak_rate // 8)
@@ -262,7 +264,7 @@ class ProcessRestartStorm(ProcessFault):
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Kill at once and at every interval. Only the supervisor restarts it, and not while another fault holds it."""
         process = _process(context, target)
         lasts = [True]

@@ -25,7 +25,7 @@ def unwatched(draw: FaultSampler) -> list[Line]:
     """
     tubos, share = draw.targets.roles[TUBOS], draw.of((0.3, 0.6, 1.0))
     machines = [tubo for tubo in tubos if draw.chance(share)] or [draw.of(tubos)]
-    machine, when = draw.of(machines), draw.when(5 * draw.targets.patience_ms, 3 * draw.targets.patience_ms, hasty=False)
+    machine, when = draw.of(machines), draw.when(5 * draw.targets.timeout_ms, 3 * draw.targets.timeout_ms, hasty=False)
     at_us, lasts_us = (int(when[key].removesuffix("us")) for key in ("at", "duration"))
     is_cut_off = draw.chance(0.3)
     dying = {"role": draw.of(_WATCHED), "machine": [machine] if is_cut_off else machines, "mode": "percent", "value": 50}

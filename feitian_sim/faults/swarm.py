@@ -16,7 +16,7 @@ from types import MappingProxyType
 
 from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
-from feitian_sim.faults.leader_conflicts import alone, bridge, chairs, crash_when_asked, forgetful
+from feitian_sim.faults.leader_conflicts import alone, bridge, chairs, crash_when_requested, forgetful
 from feitian_sim.faults.rare_races import CHUNK_SERVERS, TUBOS, absence, unwatched
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.random_streams import stream_key
@@ -113,12 +113,12 @@ def _delay(draw: FaultSampler) -> Line:
 
 
 def _jitter(draw: FaultSampler) -> Line:
-    most = f"{int(draw.between(1, 200) * 1000)}us"
+    maximum = f"{int(draw.between(1, 200) * 1000)}us"
     line: Line = {
         "kind": "network-delay",
         **draw.when(2000, 100),
         "delay": "10us",
-        "delay_jitter": most,
+        "delay_jitter": maximum,
         "target": draw.cards(),
     }
     if draw.chance(0.5):
@@ -332,7 +332,7 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "absence": absence,
         "unwatched": unwatched,
         "chairs": chairs,
-        "crash-when-asked": crash_when_asked,
+        "crash-when-asked": crash_when_requested,
         "alone": alone,
         "bridge": bridge,
         "forgetful": forgetful,
@@ -395,7 +395,7 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
 )
 
 
-def _can_strike(family: str, targets: FaultTargets) -> bool:
+def _can_inject(family: str, targets: FaultTargets) -> bool:
     """Whether the cluster has targets for the family."""
     if family in _ON_DISKS and not targets.has_disks:
         return False
@@ -408,7 +408,7 @@ def _can_strike(family: str, targets: FaultTargets) -> bool:
     return family not in _AIMED or bool(targets.groups)
 
 
-def _strike(family: str, draw: FaultSampler) -> list[Line]:
+def _inject(family: str, draw: FaultSampler) -> list[Line]:
     drawn = FAMILIES[family](draw)
     return drawn if isinstance(drawn, list) else [drawn]
 
@@ -419,9 +419,9 @@ def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[s
     return {
         line["kind"]
         for family in FAMILIES
-        if family in families and _can_strike(family, targets)
+        if family in families and _can_inject(family, targets)
         for draw in [FaultSampler(Stream(stream_key(0, 0, "kinds", family, "")), targets, until_ns)] * _SAMPLES
-        for line in _strike(family, draw)
+        for line in _inject(family, draw)
     }
 
 
@@ -430,7 +430,7 @@ def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_
     kinds: set[str] = set()
     if disks_lost and targets.has_disks:
         kinds |= {"machine-loss", *_DISK_LOSSES} if targets.groups else {"machine-loss", "disk-fail"}
-    if any(_most_down(len(targets.roles[role]), down_of) for role in targets.groups):
+    if any(_max_down(len(targets.roles[role]), down_of) for role in targets.groups):
         kinds |= {"machine-crash", "network-partition", "network-flap"}
     return kinds
 
@@ -445,17 +445,17 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
         chosen = PROFILES["crash-heavy"]
     for family in FAMILIES:
         likely = chosen.on.get(family, 0.0)
-        if not likely or not _can_strike(family, targets):
+        if not likely or not _can_inject(family, targets):
             continue
         draw = FaultSampler(stream(family), targets, until_ns, haste)
         if not draw.chance(likely):
             continue
         for _ in range(1 + draw.stream.integer(chosen.strikes)):
-            lines += _strike(family, draw)
+            lines += _inject(family, draw)
     return lines
 
 
-def _broken_for_good(stream: Stream, machine: str, after_ns: int, patience_ns: int) -> Line:
+def _broken_for_good(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
     """A fault that lasts to the end: the machine is down, cut off, or reachable for short moments only."""
     at = f"{after_ns // _US}us"
     draw, target = stream.uniform(), {"machine": machine}
@@ -465,7 +465,7 @@ def _broken_for_good(stream: Stream, machine: str, after_ns: int, patience_ns: i
         direction = ("both", "in", "out")[stream.integer(3)]
         return {"kind": "network-partition", "at": at, "groups": [[machine]], "direction": direction}
     # Down for longer than any election timeout: after a shorter outage it would still be the leader.
-    period = f"{int((0.25 + 0.2 * stream.uniform()) * patience_ns) // _MS}ms"
+    period = f"{int((0.25 + 0.2 * stream.uniform()) * timeout_ns) // _MS}ms"
     # It starts earlier, so that this machine does not lead when the core is healed.
     at = f"{after_ns // 2 // _US}us"
     return {"kind": "network-flap", "at": at, "period": period, "down": 0.8, "target": target}
@@ -491,7 +491,7 @@ def draw_losses(targets: FaultTargets, stream: Stream, until_ns: int, disks_lost
     return lines
 
 
-def _most_down(members: int, down_of: Callable[[int], int]) -> int:
+def _max_down(members: int, down_of: Callable[[int], int]) -> int:
     return min(down_of(members), (members - 1) // 2)
 
 
@@ -501,20 +501,20 @@ def draw_core(
     after_ns: int,
     down_of: Callable[[int], int],
     clients: Sequence[str],
-    patience_ns: int,
+    timeout_ns: int,
     max_outside: int | None = None,
 ) -> tuple[list[Line], tuple[str, ...]]:
     """The faults that last to the end, from ``after_ns`` on, and the machines of the core.
 
-    ``down_of(members)``: how many members of a group of that size may be outside the core. ``patience_ns``: the time
+    ``down_of(members)``: how many members of a group of that size may be outside the core. ``timeout_ns``: the time
     within which the core must have settled. Every timeout of the scenario is well below it. ``max_outside``: a limit for
     all groups together.
     """
     outside: dict[str, None] = {}
     for role in targets.groups:
         members = targets.roles[role]
-        most = _most_down(len(members), down_of) - sum(member in outside for member in members)
-        count = stream.integer(max(0, most) + 1)
+        maximum = _max_down(len(members), down_of) - sum(member in outside for member in members)
+        count = stream.integer(max(0, maximum) + 1)
         for place in stream.permutation(len(members)).tolist()[:count]:
             left = {
                 server.partition("/")[0]
@@ -525,6 +525,6 @@ def draw_core(
                 outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:
-        lines.append(_broken_for_good(stream, machine, after_ns, patience_ns))
+        lines.append(_broken_for_good(stream, machine, after_ns, timeout_ns))
     core = tuple(name for name in (*targets.servers, *clients) if name not in outside)
     return lines, core

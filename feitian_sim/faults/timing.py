@@ -23,7 +23,7 @@ _NS_PER_S = 1e9
 _BELOW_ONE = 1.0 - 2.0**-53
 
 
-def fixed_strike_ns(fault: Fault, number: int, streams: Streams) -> int | None:
+def fixed_injection_ns(fault: Fault, number: int, streams: Streams) -> int | None:
     """The time of the ``number``-th injection (from 0) of ``at`` or ``every``; None when there is none."""
     if fault.at is not None:
         planned_ns = fault.at if number == 0 else None

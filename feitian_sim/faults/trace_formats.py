@@ -83,7 +83,7 @@ class TraceConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _enough_said(self) -> TraceConfig:
+    def _has_enough_problems(self) -> TraceConfig:
         if self.format is None and (self.file is None or self.columns is None):
             raise ValueError("a trace needs a format, or both file and columns")
         return self

@@ -39,7 +39,7 @@ Key = tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class TraceStrike:
+class TraceInjection:
     """A failure at a simulated time."""
 
     time_ns: int
@@ -54,7 +54,7 @@ class TraceReading:
 
     file: str
     rows: int
-    strikes: tuple[TraceStrike, ...]
+    strikes: tuple[TraceInjection, ...]
     dropped: Mapping[str, int]
 
 
@@ -91,19 +91,19 @@ def read_trace(
     names = {"fold": _folded, "cut": _cut, "names": _named}[fit](good, unit, cluster)
     if good and not any(names):
         raise ScenarioError(f"{path}: fit: cut leaves nothing, since its names are no positions: write fit: fold")
-    strikes: list[TraceStrike] = []
+    injections: list[TraceInjection] = []
     for row, name in zip(good, names, strict=True):
         time_ns = round((row.time_ns - start_ns) * config.time_scale)
-        why = row.left_out or _outside(config, row.time_ns - start_ns, time_ns, end_ns) or _unplaced(name)
-        if why or name is None:
-            dropped[why] = dropped.get(why, 0) + 1
+        cause = row.left_out or _outside(config, row.time_ns - start_ns, time_ns, end_ns) or _unplaced(name)
+        if cause or name is None:
+            dropped[cause] = dropped.get(cause, 0) + 1
         else:
-            strikes.append(TraceStrike(time_ns, name, _scaled(row.down_ns, config.time_scale), row.line))
-    if not strikes:
-        struck = [row for row, name in zip(good, names, strict=True) if name is not None and not row.left_out]
-        raise ScenarioError(f"{path}: {_nothing_strikes(config, good, struck, start_ns, end_ns, dropped)}")
-    strikes.sort(key=lambda strike: (strike.time_ns, strike.line))
-    return TraceReading(known.file, len(read), tuple(strikes), dict(sorted(dropped.items())))
+            injections.append(TraceInjection(time_ns, name, _scaled(row.down_ns, config.time_scale), row.line))
+    if not injections:
+        affected = [row for row, name in zip(good, names, strict=True) if name is not None and not row.left_out]
+        raise ScenarioError(f"{path}: {_nothing_to_inject(config, good, affected, start_ns, end_ns, dropped)}")
+    injections.sort(key=lambda injection: (injection.time_ns, injection.line))
+    return TraceReading(known.file, len(read), tuple(injections), dict(sorted(dropped.items())))
 
 
 def check_trace(config: TraceConfig, base_dir: Path | None, data_dirs: Sequence[Path]) -> list[str]:
@@ -126,34 +126,34 @@ def _needed(known: TraceFormat, unit: Unit, ends: bool) -> TraceFormat:
     return replace(known, columns=known.columns.model_copy(update=unread))
 
 
-def _nothing_strikes(
+def _nothing_to_inject(
     config: TraceConfig,
     good: Sequence[Row],
-    struck: Sequence[Row],
+    affected: Sequence[Row],
     start_ns: int,
     end_ns: int | None,
     dropped: Mapping[str, int],
 ) -> str:
-    """The message when no row is injected, with its remedy; ``struck``: rows for another window or a longer run."""
+    """The message when no row is injected, with its remedy; ``affected``: rows for another window or a longer run."""
     reasons = [f"{count} {reason}" for reason, count in sorted(dropped.items(), key=lambda entry: (-entry[1], entry[0]))]
     more = f", and {len(reasons) - _SHOWN} more reasons" if len(reasons) > _SHOWN else ""
-    why = f"{', '.join(reasons[:_SHOWN])}{more}"
-    said = f"none of its {sum(dropped.values())} rows strikes in this run ({why or 'there are no rows'})"
+    cause = f"{', '.join(reasons[:_SHOWN])}{more}"
+    text = f"none of its {sum(dropped.values())} rows strikes in this run ({cause or 'there are no rows'})"
     if not good:
-        return f"{said}: rows with a time are needed"
+        return f"{text}: rows with a time are needed"
     by_time = sorted(good, key=lambda row: (row.time_ns, row.line))
     lasts = "" if end_ns is None else f", the run lasts {format_duration(end_ns)}"
-    begins = config.start or "the midnight before the first"
-    said += f": they are from {by_time[0].time} to {by_time[-1].time}{lasts} and begins at {begins}"
-    if not struck:
-        return f"{said}: keep more rows with trace.where, or take a larger cluster or fit: fold"
+    starts = config.start or "the midnight before the first"
+    text += f": they are from {by_time[0].time} to {by_time[-1].time}{lasts} and begins at {starts}"
+    if not affected:
+        return f"{text}: keep more rows with trace.where, or take a larger cluster or fit: fold"
     # The next one after the start, if there is one.
-    first = min(struck, key=lambda row: (row.time_ns < start_ns, row.time_ns, row.line))
+    first = min(affected, key=lambda row: (row.time_ns < start_ns, row.time_ns, row.line))
     since_start_ns = first.time_ns - start_ns
     longer = ""
     if 0 <= since_start_ns < config.length:
         longer = f", or duration: {duration_past(round(since_start_ns * config.time_scale))}"
-    return f'{said}. Write trace.start: "{first.time}"{longer}'
+    return f'{text}. Write trace.start: "{first.time}"{longer}'
 
 
 def _bad_row_message(path: Path, bad: Sequence[BadRow]) -> str:

@@ -12,8 +12,8 @@ from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.messages import MessageFault
 from feitian_sim.faults.targets import candidates
-from feitian_sim.faults.timing import fixed_strike_ns, lasting_ns, time_in_service_ns
-from feitian_sim.faults.traces import TraceStrike, read_trace
+from feitian_sim.faults.timing import fixed_injection_ns, lasting_ns, time_in_service_ns
+from feitian_sim.faults.traces import TraceInjection, read_trace
 from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.kernel.distributions import Constant
@@ -39,7 +39,7 @@ def install(
     ``margin_ns`` they prevent it only while they last, and for that margin before and after.
     """
     context = FaultContext(sim, datacenter, daemons, leaders or {})
-    if any(fault.strikes_messages for fault in faults):
+    if any(fault.affects_messages for fault in faults):
         context.injector = injector = FaultyMessages(sim)
         datacenter.network.meddle(injector, -1)
         for from_ns, until_ns in _explicit_spans(faults, explicit_until_ns, margin_ns):
@@ -63,14 +63,14 @@ def install(
 def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
     """The spans of time in which no message may be elided."""
     # Where there is an injector, it also applies the faults that affect all messages of a link.
-    spans = [_span(fault) for fault in faults if fault.strikes_messages or isinstance(fault, MessageFault)]
+    spans = [_span(fault) for fault in faults if fault.affects_messages or isinstance(fault, MessageFault)]
     if any(end_ns > until_ns for _, end_ns in spans):
         return [(0, math.inf)]
     if margin_ns is None:
         return [(0, until_ns)]
     merged: list[tuple[int, float]] = []
-    for begin_ns, end_ns in sorted(spans):
-        from_ns, to_ns = max(0, begin_ns - margin_ns), min(end_ns + margin_ns, until_ns)
+    for start_ns, end_ns in sorted(spans):
+        from_ns, to_ns = max(0, start_ns - margin_ns), min(end_ns + margin_ns, until_ns)
         if merged and from_ns <= merged[-1][1]:
             from_ns, to_ns = merged[-1][0], max(merged.pop()[1], to_ns)
         merged.append((from_ns, to_ns))
@@ -113,8 +113,8 @@ class InstalledFault:
                 self._schedule_trace(data_dirs, base_dir, duration_ns)
             case "message":
                 # It takes effect when the message is sent, and emits its facts then.
-                self._context.striking = self.id
-                self._fault.begin(self._context, "", self._streams)
+                self._context.injecting = self.id
+                self._fault.inject(self._context, "", self._streams)
             case _:
                 lifetime, age_ns = self._fault.distribution, self._fault.age
                 survived = lifetime.share_below(age_ns) if lifetime is not None and age_ns else None
@@ -127,27 +127,27 @@ class InstalledFault:
     # --- when -------------------------------------------------------------------------------------
 
     def _schedule_fixed(self, number: int) -> None:
-        time_ns = fixed_strike_ns(self._fault, number, self._streams)
+        time_ns = fixed_injection_ns(self._fault, number, self._streams)
         if time_ns is not None:
-            self._sim.call_at(time_ns, self._strike_fixed, number)
+            self._sim.call_at(time_ns, self._inject_fixed, number)
 
-    def _strike_fixed(self, number: int) -> None:
+    def _inject_fixed(self, number: int) -> None:
         self._schedule_fixed(number + 1)
         for target in self._targets():
-            self._strike(target, None)
+            self._inject(target, None)
 
     def _schedule_next(self, target: str, from_ns: int, survived: float | None = None) -> None:
         time_ns = from_ns + time_in_service_ns(self._fault, target, self._streams, survived)
         if self._fault.until is None or time_ns <= self._fault.until:
-            self._sim.call_at(time_ns, self._strike_in_service if target else self._strike_together, target)
+            self._sim.call_at(time_ns, self._inject_in_service if target else self._inject_together, target)
 
-    def _strike_together(self, _all: str) -> None:
+    def _inject_together(self, _all: str) -> None:
         self._schedule_next("", self._sim.now)
         for target in self._targets():
-            self._strike(target, None)
+            self._inject(target, None)
 
-    def _strike_in_service(self, target: str) -> None:
-        self._strike(target, None, lambda: self._schedule_next(target, self._sim.now))
+    def _inject_in_service(self, target: str) -> None:
+        self._inject(target, None, lambda: self._schedule_next(target, self._sim.now))
 
     def _schedule_trace(self, data_dirs: Sequence[Path], base_dir: Path | None, duration_ns: int | None) -> None:
         trace = getattr(self._fault, "trace", None)
@@ -155,15 +155,15 @@ class InstalledFault:
         cluster = self._context.datacenter.config
         reading = read_trace(trace, self._fault.unit, cluster, base_dir, data_dirs, duration_ns, ends=self._fault.ends)
         kept = len(reading.strikes)
-        why = "; ".join(f"{reason}: {count}" for reason, count in reading.dropped.items())
-        self._sim.emit(TraceRead(self.id, reading.file, reading.rows, kept, reading.rows - kept, why))
+        cause = "; ".join(f"{reason}: {count}" for reason, count in reading.dropped.items())
+        self._sim.emit(TraceRead(self.id, reading.file, reading.rows, kept, reading.rows - kept, cause))
         for reason, count in reading.dropped.items():
             self._sim.emit(TraceDropped(self.id, reason, count))
-        for strike in reading.strikes:
-            self._sim.call_at(strike.time_ns, self._strike_traced, strike)
+        for injection in reading.strikes:
+            self._sim.call_at(injection.time_ns, self._inject_traced, injection)
 
-    def _strike_traced(self, strike: TraceStrike) -> None:
-        self._strike(strike.target, strike.duration_ns)
+    def _inject_traced(self, injection: TraceInjection) -> None:
+        self._inject(injection.target, injection.duration_ns)
 
     # --- where ------------------------------------------------------------------------------------
 
@@ -176,26 +176,26 @@ class InstalledFault:
             # Without a leader at this moment there is no target.
             return ()
         names = where.servers if target is None else candidates(target, fault.unit, where, leader)
-        return fault.strike_targets(names, where, self._streams("", "target"))
+        return fault.injection_targets(names, where, self._streams("", "target"))
 
     # --- what -------------------------------------------------------------------------------------
 
-    def _strike(self, target: str, duration_ns: int | None, then: Callable[[], None] | None = None) -> None:
+    def _inject(self, target: str, duration_ns: int | None, then: Callable[[], None] | None = None) -> None:
         """Inject the fault; ``then`` is called when the target is in service again."""
         lasting = lasting_ns(self._fault.lasting, target, self._streams)
         severity = self._fault.severity(target, self._streams)
         fault = self._fault.model_copy(update=severity) if severity else self._fault
-        why = fault.absorbs(self._context, target)
-        if why:
-            self._sim.emit(FaultAbsorbed(self.id, self._kind, target, why))
+        reason = fault.absorbs(self._context, target)
+        if reason:
+            self._sim.emit(FaultAbsorbed(self.id, self._kind, target, reason))
             if then is not None:
                 then()
             return
         for option, value in severity.items():
             self._sim.emit(SeverityDrawn(self.id, target, option, float(value)))
         self._sim.emit(FaultStarted(self.id, self._kind, target))
-        self._context.striking = self.id
-        undo = fault.begin(self._context, target, self._streams)
+        self._context.injecting = self.id
+        undo = fault.inject(self._context, target, self._streams)
         held_ns = lasting if duration_ns is None else duration_ns
         if undo is None:
             self._end(target, None, then)

@@ -19,7 +19,7 @@ from feitian_sim.runtime.leader_finder import LeaderFinder
 
 #: Gets the answer of the FuxiMaster, or the reason for a rejection.
 Done = Callable[[Any], object]
-_REFUSED = ("denied", "too-large")
+_REJECTED = ("denied", "too-large")
 
 
 class Refused(str):
@@ -41,26 +41,26 @@ class FuxiClient:
         self, app: str, kind: Kind, description: Any, done: Done, *, group: str = "", size_bytes: int = 4096
     ) -> None:
         """Submit an application; ``done(Submitted)`` when the FuxiMaster has persisted it."""
-        self._ask(Submit(app, kind, self.user, description, size_bytes, group), self._config.call, done)
+        self._request(Submit(app, kind, self.user, description, size_bytes, group), self._config.call, done)
 
     def stop(self, app: str, done: Done) -> None:
         """Stop an application."""
-        self._ask(Stop(app), self._config.call, done)
+        self._request(Stop(app), self._config.call, done)
 
     def status(self, app: str, done: Done) -> None:
         """``done(Status)``: the present state of an application."""
-        self._ask(AskStatus(app), self._config.call, done)
+        self._request(AskStatus(app), self._config.call, done)
 
     def end_of(self, app: str, done: Done) -> None:
         """``done(Status)`` when the application has ended, or if the FuxiMaster does not know it."""
 
-        def told(status: Status | Refused) -> None:
+        def reported(status: Status | Refused) -> None:
             if isinstance(status, Status) and status.state in ("waiting", "running"):
                 self.end_of(app, done)
             else:
                 done(status)
 
-        self._ask(AskStatus(app, until_ended=True), self._config.watch, told)
+        self._request(AskStatus(app, until_ended=True), self._config.watch, reported)
 
     def wait(self, operation: Callable[..., None], *args: Any, **options: Any) -> CallEvent:
         """An operation as an event: ``status = yield client.wait(client.end_of, app)``."""
@@ -68,11 +68,11 @@ class FuxiClient:
         operation(*args, event.arrived, **options)
         return event
 
-    def _ask(self, message: object, deadline_ns: int, done: Done) -> None:
+    def _request(self, message: object, deadline_ns: int, done: Done) -> None:
         def failed(error: CallError) -> None:
-            if error.kind in _REFUSED or (error.kind == "remote" and error.text != NOT_SERVING):
+            if error.kind in _REJECTED or (error.kind == "remote" and error.text != NOT_SERVING):
                 done(Refused(error.text))
             else:
-                self._endpoint.owner.call_later(self._config.retry, self._ask, message, deadline_ns, done)
+                self._endpoint.owner.call_later(self._config.retry, self._request, message, deadline_ns, done)
 
         self._finder.call(message, deadline_ns, done, failed)

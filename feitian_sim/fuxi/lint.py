@@ -7,17 +7,17 @@ from typing import Any, Protocol, runtime_checkable
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.resources import (
-    CARD,
     CPU,
     GPU,
     MEMORY,
     MILLICORES,
+    ONE_GPU,
     PHYSICAL,
     Dimensions,
     Vector,
     fits,
+    format_gpus,
     gpu_of,
-    gpus_in_words,
 )
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.units import rounded_size
@@ -36,7 +36,7 @@ class RunsWorkers(Protocol):
 def fuxi_is_possible(draft: LintContext) -> Iterator[Problem]:
     """Machines offer resources, and there are enough for the FuxiMasters and for an application master."""
     fuxi, cluster = draft.config(FuxiConfig), draft.cluster
-    if fuxi is None or not draft.sound(("fuxi",), ("cluster",), ("cluster", "machine"), ("pangu",)):
+    if fuxi is None or not draft.is_valid(("fuxi",), ("cluster",), ("cluster", "machine"), ("pangu",)):
         return
     fuxi = fuxi.in_cluster(cluster)
     if fuxi.masters > cluster.server_count:
@@ -51,9 +51,9 @@ def fuxi_is_possible(draft: LintContext) -> Iterator[Problem]:
         message = f"nothing is left to hand out: machines have {rounded_size(memory)} of memory"
         yield draft.problem(("fuxi", "resources", "reserved_memory"), message)
     elif not any(fits(fuxi.master_unit, there) for there, _ in offered):
-        most = max(there for there, _ in offered)
-        words = f"{most[0] / MILLICORES:g} cores and {rounded_size(most[1])}"
-        message = f"no machine could run an application's master: each offers {words}"
+        maximum = max(there for there, _ in offered)
+        text = f"{maximum[0] / MILLICORES:g} cores and {rounded_size(maximum[1])}"
+        message = f"no machine could run an application's master: each offers {text}"
         yield draft.problem(("fuxi", "application_master"), message)
     if fuxi.packages and draft.config(PanguConfig) is None:
         yield draft.problem(("fuxi", "packages"), "packages are kept in the file system: add pangu:")
@@ -62,7 +62,7 @@ def fuxi_is_possible(draft: LintContext) -> Iterator[Problem]:
 def jobs_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
     """A worker of each task and of each role that the scenario describes fits on a machine."""
     fuxi, cluster = draft.config(FuxiConfig), draft.cluster
-    if fuxi is None or not draft.sound(("fuxi",), ("cluster",), ("cluster", "machine")):
+    if fuxi is None or not draft.is_valid(("fuxi",), ("cluster",), ("cluster", "machine")):
         return
     fuxi = fuxi.in_cluster(cluster)
     dimensions = fuxi.resources.dimensions
@@ -91,7 +91,7 @@ def service_workers(draft: LintContext) -> Iterator[tuple[KeyPath, str, Mapping[
 def service_workers_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
     """A worker of each service fits on a machine."""
     fuxi, cluster = draft.config(FuxiConfig), draft.cluster
-    if fuxi is None or not draft.sound(("fuxi",), ("cluster",)):
+    if fuxi is None or not draft.is_valid(("fuxi",), ("cluster",)):
         return
     fuxi = fuxi.in_cluster(cluster)
     there = [capacity for capacity, _ in offers(fuxi, cluster)]
@@ -112,30 +112,32 @@ def offers(fuxi: FuxiConfig, cluster: ClusterConfig) -> list[tuple[Vector, int]]
     return [(fuxi.resources.capacity(kind.machine), kind.count) for kind in cluster.kinds]
 
 
-def _too_large(asked: Mapping[str, int], there: Sequence[Vector], dimensions: Dimensions) -> Iterator[tuple[str, str]]:
+def _too_large(
+    requested: Mapping[str, int], there: Sequence[Vector], dimensions: Dimensions
+) -> Iterator[tuple[str, str]]:
     """The resources of which a worker needs more than any machine offers, each with a message."""
-    is_refused = False
-    asked = dimensions.with_known_models(asked)
-    for resource, amount in asked.items():
-        if is_refused and resource.startswith(gpu_of("")):
+    is_rejected = False
+    requested = dimensions.with_known_models(requested)
+    for resource, amount in requested.items():
+        if is_rejected and resource.startswith(gpu_of("")):
             # The shortage has already been reported for GPUs of any model.
             continue
         place = dimensions.names.index(resource) if resource in dimensions.names else -1
-        most = max(capacity[place] for capacity in there) if place >= 0 else 0
-        if amount > most:
-            is_refused = True
-            yield resource, _too_much(resource, amount, most)
+        maximum = max(capacity[place] for capacity in there) if place >= 0 else 0
+        if amount > maximum:
+            is_rejected = True
+            yield resource, _too_much(resource, amount, maximum)
         elif place < 0:
-            is_refused = True
+            is_rejected = True
             yield resource, f"there is no resource {resource!r}: see fuxi.resources.virtual"
-    if not is_refused and not any(fits(dimensions.vector(asked), capacity) for capacity in there):
-        yield next(iter(asked)), "no kind of machine offers all that a worker needs, though each resource is on some"
+    if not is_rejected and not any(fits(dimensions.vector(requested), capacity) for capacity in there):
+        yield next(iter(requested)), "no kind of machine offers all that a worker needs, though each resource is on some"
 
 
 def packages_are_somewhere(draft: LintContext) -> Iterator[Problem]:
     """Each package that workers need is a package of the cell or a file of Pangu."""
     fuxi = draft.config(FuxiConfig)
-    if fuxi is None or not draft.sound(("fuxi",), ("pangu",)):
+    if fuxi is None or not draft.is_valid(("fuxi",), ("pangu",)):
         return
     known = f"packages of the cell: {', '.join(fuxi.packages)}" if fuxi.packages else "fuxi.packages has none"
     for path, load in draft.items("load"):
@@ -173,26 +175,26 @@ def _key_of(resource: str) -> KeyPath:
 
 def _place_of_job(draft: LintContext, number: KeyPath) -> KeyPath:
     """The key path of a job: under ``job``, or the item of the list itself."""
-    said: Any = draft.source.data
+    reported: Any = draft.source.data
     for part in number:
-        said = said[part]
+        reported = reported[part]
     # A class of the user's own is a text, and may well have "job" in its name.
-    return (*number, "job") if isinstance(said, Mapping) and "job" in said else number
+    return (*number, "job") if isinstance(reported, Mapping) and "job" in reported else number
 
 
-def _too_much(resource: str, amount: int, most: int) -> str:
+def _too_much(resource: str, amount: int, maximum: int) -> str:
     if resource == CPU:
-        return f"a worker needs {amount / MILLICORES:g} cores, and a machine offers {most / MILLICORES:g}"
+        return f"a worker needs {amount / MILLICORES:g} cores, and a machine offers {maximum / MILLICORES:g}"
     if resource == GPU:
-        return (
-            f"a worker needs {gpus_in_words(amount)}, and a machine has {most / CARD:g} at most: see cluster.machine.gpus"
-        )
+        return f"a worker needs {format_gpus(amount)}, and a machine has {maximum / ONE_GPU:g} at most: see cluster.machine.gpus"
     if resource.startswith(gpu_of("")):
         model = resource.removeprefix(gpu_of(""))
-        return f"a worker needs {gpus_in_words(amount)} of the model {model}, and a machine has {most / CARD:g} at most"
+        return (
+            f"a worker needs {format_gpus(amount)} of the model {model}, and a machine has {maximum / ONE_GPU:g} at most"
+        )
     if resource in PHYSICAL:
-        return f"a worker needs {rounded_size(amount)} of {resource}, and a machine offers {rounded_size(most)}"
-    return f"a worker needs {amount} of {resource}, and a machine offers {most}: see fuxi.resources.virtual"
+        return f"a worker needs {rounded_size(amount)} of {resource}, and a machine offers {rounded_size(maximum)}"
+    return f"a worker needs {amount} of {resource}, and a machine offers {maximum}: see fuxi.resources.virtual"
 
 
 ERRORS: tuple[LintRule, ...] = (

@@ -10,7 +10,7 @@ from functools import partial
 
 from feitian_sim.fuxi.ports import APPLICATION_ROLE
 from feitian_sim.fuxi.process_table import MasterHere, Process, ProcessTable, WorkerProcess
-from feitian_sim.fuxi.tubo.environment import TuboParts
+from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.fuxi.tubo.server import TuboServer
 from feitian_sim.fuxi.worker.runtime import WorkerRuntime
 from feitian_sim.hardware import Daemon, Machine
@@ -22,7 +22,7 @@ _TABLE_ROLE = "fuxi.processes"
 class MachineHost:
     """Fuxi on one machine."""
 
-    def __init__(self, sim: Simulation, machine: Machine, parts: TuboParts) -> None:
+    def __init__(self, sim: Simulation, machine: Machine, parts: TuboContext) -> None:
         self.machine = machine
         self.table = ProcessTable()
         self._table_daemon = Daemon(

@@ -15,7 +15,7 @@ from feitian_sim.fuxi.messages import AwaitDrain, ChangeMachines, DrainStatus, M
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
-from feitian_sim.runtime.order_queue import OrderQueue
+from feitian_sim.runtime.order_queue import CommandQueue
 from feitian_sim.runtime.retry import send_until_answered
 
 #: Called with the name of a machine and the reason the command was rejected for it; empty if it was executed.
@@ -42,7 +42,7 @@ class FuxiOperator:
         self._owner = endpoint.owner
         self._finder = LeaderFinder(endpoint, directory)
         self._config = config
-        self._orders = OrderQueue(endpoint.owner, config.retry)
+        self._orders = CommandQueue(endpoint.owner, config.retry)
         self._drains: dict[str, _Drain] = {}
 
     def drain(self, machines: Sequence[str], done: Done) -> None:
@@ -61,11 +61,11 @@ class FuxiOperator:
 
     def _order(self, order: ChangeMachines, then: Callable[[str], object], done: Done) -> None:
         def answered(answer: MachinesChanged) -> None:
-            refused = dict(answer.refused)
+            rejected = dict(answer.refused)
             for machine in order.machines:
-                if machine in refused:
+                if machine in rejected:
                     self._forget(machine)
-                    done(machine, refused[machine])
+                    done(machine, rejected[machine])
                 else:
                     then(machine)
 
@@ -105,7 +105,7 @@ class FuxiOperator:
 
     def _waits(self, drain: _Drain, what: str) -> None:
         self._sim.unfinished.end(drain.number)
-        drain.number = self._sim.unfinished.begin(drain.start_ns, MachineDrained.kind, what)
+        drain.number = self._sim.unfinished.start(drain.start_ns, MachineDrained.kind, what)
 
     def _forget(self, machine: str) -> None:
         drain = self._drains.pop(machine, None)

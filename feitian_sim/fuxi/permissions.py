@@ -34,10 +34,10 @@ SUBMIT = Need("create", _application)
 STOP = Need("delete", _application)
 ASK = Need("read", _application)
 #: What the FuxiMaster, Tubos, worker runtimes and application masters serve to modules.
-BE_HEARD_BY_MASTER = Need("call", _MASTERS)
-BE_HEARD_BY_TUBO = Need("call", _TUBOS)
-BE_HEARD_BY_WORKERS = Need("call", _WORKERS)
-BE_HEARD_BY_APPLICATION = Need("call", _APPLICATIONS)
+NOTIFY_MASTER = Need("call", _MASTERS)
+NOTIFY_TUBO = Need("call", _TUBOS)
+NOTIFY_WORKERS = Need("call", _WORKERS)
+NOTIFY_APPLICATION = Need("call", _APPLICATIONS)
 #: For the operator alone.
 CHANGE_MACHINES = Need("admin", _MACHINES)
 #: What a service's workers serve to users.

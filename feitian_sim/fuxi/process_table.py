@@ -28,7 +28,7 @@ class Process:
 
     __slots__ = ("allowed_ns", "app", "asked_ns", "number", "owner", "ready_ns", "state", "unit", "why")
 
-    def __init__(self, app: AppHere, unit: UnitHere, number: int, asked_ns: int) -> None:
+    def __init__(self, app: AppHere, unit: UnitHere, number: int, requested_ns: int) -> None:
         self.app = app
         self.unit = unit
         #: For a worker the application's number, for a master its attempt.
@@ -36,7 +36,7 @@ class Process:
         self.state = WAITING
         #: Set while the process holds resources.
         self.owner: Owner | None = None
-        self.asked_ns = asked_ns
+        self.asked_ns = requested_ns
         self.allowed_ns = 0
         self.ready_ns = 0
         #: Why it is being ended; empty while it is not.
@@ -48,8 +48,8 @@ class WorkerProcess(Process):
 
     __slots__ = ("batch", "began_ns", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec")
 
-    def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, asked_ns: int) -> None:
-        super().__init__(app, unit, number, asked_ns)
+    def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, requested_ns: int) -> None:
+        super().__init__(app, unit, number, requested_ns)
         self.spec = spec
         self.fetched_ns = 0
         #: The context passed to its work; created by the runtime with the first work.
@@ -70,8 +70,8 @@ class MasterHere(Process):
 
     __slots__ = ("address", "start")
 
-    def __init__(self, app: AppHere, unit: UnitHere, start: StartMaster, asked_ns: int) -> None:
-        super().__init__(app, unit, start.attempt, asked_ns)
+    def __init__(self, app: AppHere, unit: UnitHere, start: StartMaster, requested_ns: int) -> None:
+        super().__init__(app, unit, start.attempt, requested_ns)
         self.start = start
         self.address = ""
 

@@ -27,7 +27,7 @@ PLENTY = 1_000_000
 #: Millicores in one core.
 MILLICORES = 1000
 #: Thousandths in one GPU.
-CARD = 1000
+ONE_GPU = 1000
 #: With at most this many GPU models in a cell, a process that accepts several accepts all.
 _CHOICE = 2
 
@@ -45,8 +45,8 @@ class Dimensions:
     @property
     def names(self) -> tuple[str, ...]:
         """All names, in order."""
-        cards = () if self.gpus is None else (GPU, *(gpu_of(model) for model in self.gpus))
-        return (*PHYSICAL, *self.virtual, *cards, *(other_than(model) for model in self.barred))
+        gpus = () if self.gpus is None else (GPU, *(gpu_of(model) for model in self.gpus))
+        return (*PHYSICAL, *self.virtual, *gpus, *(other_than(model) for model in self.barred))
 
     @property
     def barred(self) -> tuple[str, ...]:
@@ -96,7 +96,7 @@ def other_than(model: str) -> str:
     return f"{GPU}-other-than.{model}"
 
 
-def gpus_asked(thousandths: int, models: Iterable[str]) -> dict[str, int]:
+def gpus_requested(thousandths: int, models: Iterable[str]) -> dict[str, int]:
     """The GPUs that a process needs, by the name of the resource. Any of ``models`` will do; without them, any GPU."""
     return dict.fromkeys((GPU, *(gpu_of(model) for model in models)), thousandths) if thousandths else {}
 
@@ -105,9 +105,9 @@ def _models(amounts: Mapping[str, int]) -> list[str]:
     return [name for name in amounts if name.startswith(gpu_of(""))]
 
 
-def gpus_in_words(thousandths: int) -> str:
+def format_gpus(thousandths: int) -> str:
     """Format an amount of GPUs for messages: ``1 GPU``, ``0.5 GPUs``."""
-    return "1 GPU" if thousandths == CARD else f"{thousandths / CARD:g} GPUs"
+    return "1 GPU" if thousandths == ONE_GPU else f"{thousandths / ONE_GPU:g} GPUs"
 
 
 def fits(need: Vector, free: Vector) -> bool:

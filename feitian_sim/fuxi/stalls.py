@@ -38,16 +38,16 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
         ("services", _services(tables, before_s, wanted, no_master)),
     ):
         by_reason: dict[str, list[float]] = {}
-        for since_s, why in found:
-            by_reason.setdefault(why, []).append(since_s)
-        for why, since in sorted(by_reason.items(), key=lambda entry: (-len(entry[1]), entry[0])):
+        for since_s, reason in found:
+            by_reason.setdefault(reason, []).append(since_s)
+        for reason, since in sorted(by_reason.items(), key=lambda entry: (-len(entry[1]), entry[0])):
             name = what if len(since) > 1 else what[:-1]
-            yield Stalled("fuxi", name, len(since), round(max(since) * SECOND), why)
+            yield Stalled("fuxi", name, len(since), round(max(since) * SECOND), reason)
     drains = rows(tables.columns("run.unfinished"), ends_as="fuxi.machine_drained")
     if drains:
-        for since_s, why in zip(drains["start_s"].tolist(), drains["what"].tolist(), strict=True):
+        for since_s, reason in zip(drains["start_s"].tolist(), drains["what"].tolist(), strict=True):
             if since_s < before_s:
-                yield Stalled("fuxi", "drain of a machine", 1, round(since_s * SECOND), f"waiting for {why}")
+                yield Stalled("fuxi", "drain of a machine", 1, round(since_s * SECOND), f"waiting for {reason}")
 
 
 def _jobs(
@@ -70,11 +70,14 @@ def _jobs(
     if no_master and later:
         no_master += f"; jobs that were submitted later and wait for one too: {later}"
     for job, moved_s in _last_moves(tables, {job: still[job] for job in still if job not in moving}).items():
-        _, why, is_for_ever = wanted.get(job, (0.0, "", False))
-        if why and moving and not is_for_ever:
+        _, reason, is_for_ever = wanted.get(job, (0.0, "", False))
+        if reason and moving and not is_for_ever:
             # Other jobs make progress, and will free resources.
             continue
-        yield moved_s, (f"waiting for {why}" if why else no_master or known.get(job, "waiting for its master to come up"))
+        yield (
+            moved_s,
+            (f"waiting for {reason}" if reason else no_master or known.get(job, "waiting for its master to come up")),
+        )
 
 
 def _waits_of_jobs(tables: Tables) -> dict[str, str]:
@@ -101,10 +104,10 @@ def _services(
 ) -> Iterator[tuple[float, str]]:
     """Since when each service has been missing a worker or has had unserved keys, and the reason."""
     for app, submitted_s in wanted_services(tables).items():
-        since_s, why, _ = wanted.get(app, (0.0, "", False))
+        since_s, reason, _ = wanted.get(app, (0.0, "", False))
         gaps = unserved(tables, app)
-        if why and since_s < before_s:
-            yield since_s, f"waiting for {why}"
+        if reason and since_s < before_s:
+            yield since_s, f"waiting for {reason}"
         elif gaps and min(gaps) < before_s:
             yield min(gaps), no_master or f"partitions that no worker serves: {len(gaps)}"
         elif submitted_s < before_s and app not in tables.column("fuxi.service_started", "app").tolist():
@@ -118,7 +121,7 @@ def _wanted(tables: Tables) -> dict[str, tuple[float, str, bool]]:
         return {}
     names = ("app", "since_s", "why", "for_ever")
     rows = zip(*(columns[name].tolist() for name in names), strict=True)
-    return {app: (since_s, why, is_for_ever) for app, since_s, why, is_for_ever in rows}
+    return {app: (since_s, reason, is_for_ever) for app, since_s, reason, is_for_ever in rows}
 
 
 def _no_master(tables: Tables) -> str:

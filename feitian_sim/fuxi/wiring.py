@@ -19,7 +19,7 @@ from feitian_sim.fuxi.master.context import MachineState
 from feitian_sim.fuxi.master.hard_records import Recovered
 from feitian_sim.fuxi.master.hard_state import APPS, DISABLED, ENDED, EPOCH, DescriptionStore
 from feitian_sim.fuxi.master.master import Master
-from feitian_sim.fuxi.master.server import ELECTION, SERVICE, FuxiMasterParts, FuxiMasterServer
+from feitian_sim.fuxi.master.server import ELECTION, SERVICE, FuxiMasterContext, FuxiMasterServer
 from feitian_sim.fuxi.observer.isolation import WorkerIsolation
 from feitian_sim.fuxi.observer.masters import ActiveMaster
 from feitian_sim.fuxi.observer.sampling import Sampling
@@ -31,7 +31,7 @@ from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
 from feitian_sim.fuxi.service.application import ServiceApplication
 from feitian_sim.fuxi.service.shared import ServiceCell
 from feitian_sim.fuxi.trace_facts import MachinesStatus
-from feitian_sim.fuxi.tubo.environment import TuboParts
+from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Owner
 from feitian_sim.kuafu import Endpoint
@@ -69,7 +69,7 @@ class FuxiCell:
         self._election = context.election(SERVICE, ELECTION, config.session)
         nuwa = context.cell(NuwaCell)
         self._prepare_nuwa(nuwa)
-        parts = FuxiMasterParts(
+        parts = FuxiMasterContext(
             self._kuafu,
             self._identities,
             config,
@@ -97,10 +97,10 @@ class FuxiCell:
         WorkerIsolation(datacenter, nuwa.group, self.machines)
         self._start()
         sim.probes.append(sampling.sample)
-        sim.final_probes += (sampling.show_books, sampling.tell_open)
-        context.at_inspection.append(self._tell_status)
+        sim.final_probes += (sampling.show_books, sampling.emit_open)
+        context.at_inspection.append(self._emit_status)
 
-    def _tell_status(self) -> None:
+    def _emit_status(self) -> None:
         term, config = self.active_master.term, self.config
         known = term.core.context.machines if term is not None else ()
         up = " ".join([machine.name for machine in known if machine.standing == "up"])
@@ -137,7 +137,7 @@ class FuxiCell:
 
     def _host(self, machine: Machine, nuwa: NuwaCell) -> MachineHost:
         pangu = self._pangu
-        parts = TuboParts(
+        parts = TuboContext(
             self._datacenter,
             self._kuafu,
             self._identities,

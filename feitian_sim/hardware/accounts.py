@@ -100,10 +100,10 @@ class _Transfer:
 
     __slots__ = ("booked_bytes", "comes", "disks", "heads", "process", "sends")
 
-    def __init__(self, flow: Flow, machine: Machine, card: Sequence[int]) -> None:
+    def __init__(self, flow: Flow, machine: Machine, nic: Sequence[int]) -> None:
         path = flow.path
-        self.sends = card[0] in path
-        self.comes = card[1] in path
+        self.sends = nic[0] in path
+        self.comes = nic[1] in path
         #: The disks that work for it, each with the link that gives the speed.
         self.heads: list[tuple[Disk, int]] = []
         #: The disks from which or to which it goes.
@@ -120,8 +120,19 @@ class MachineAccount:
     """Account of one machine."""
 
     __slots__ = (
-        "_card", "_machine", "_owners", "_settled_ns", "_sim", "flows", "jobs", "messages", "processes",
-        "received_bytes", "resent", "sent_bytes", "waited_ns",
+        "_machine",
+        "_nic",
+        "_owners",
+        "_settled_ns",
+        "_sim",
+        "flows",
+        "jobs",
+        "messages",
+        "processes",
+        "received_bytes",
+        "resent",
+        "sent_bytes",
+        "waited_ns",
     )  # fmt: skip
 
     def __init__(self, machine: Machine, network: Network) -> None:
@@ -140,7 +151,7 @@ class MachineAccount:
         self.sent_bytes = 0
         self.received_bytes = 0
         # The links of the NIC: out and in.
-        self._card = network.topology.pairs[f"{machine.name}/nic"]
+        self._nic = network.topology.pairs[f"{machine.name}/nic"]
         #: The bulk transfers in flight that cross the machine.
         self.flows: dict[Flow, _Transfer] = {}
         self._settled_ns = -1
@@ -163,7 +174,9 @@ class MachineAccount:
 
     def _meet(self, owner: Owner) -> ProcessAccount:
         whole = owner.whole or owner
-        found = self.process(next((daemon.role for daemon in self._machine.daemons if daemon.is_life(whole)), ""))
+        found = self.process(
+            next((daemon.role for daemon in self._machine.daemons if daemon.is_current_incarnation(whole)), "")
+        )
         if owner.alive:
             self._owners[owner] = found
             owner.on_death(partial(self._owners.pop, owner, None))
@@ -199,9 +212,9 @@ class MachineAccount:
 
     # NIC and disks
 
-    def begin(self, flow: Flow) -> None:
+    def start(self, flow: Flow) -> None:
         """A bulk transfer that may cross the machine has started."""
-        transfer = _Transfer(flow, self._machine, self._card)
+        transfer = _Transfer(flow, self._machine, self._nic)
         if not (transfer.sends or transfer.comes or transfer.heads):
             return
         if transfer.disks:
@@ -253,7 +266,7 @@ class FlowAccounting:
     def began(self, flow: Flow) -> None:
         """A transfer has started."""
         for machine in dict.fromkeys(flow.machines):
-            machine.account.begin(flow)
+            machine.account.start(flow)
 
     def ended(self, flow: Flow) -> None:
         """A transfer is about to end."""

@@ -55,7 +55,7 @@ class Reading:
         time_ns = self._since_ns[piece] - (shown_ns - reading_ns) * TRUE_RATE_PPB // rate_ppb
         return time_ns if following_ns is None else min(time_ns, following_ns)
 
-    def go_on(self, time_ns: int, reading_ns: int, rate_ppb: int) -> None:
+    def advance(self, time_ns: int, reading_ns: int, rate_ppb: int) -> None:
         """From ``time_ns`` on, show ``reading_ns`` and advance at ``rate_ppb``. Changes must come in order of time."""
         assert time_ns >= self._since_ns[-1], "a clock cannot be changed in the past"
         assert rate_ppb >= 0, "a clock does not run backwards"
@@ -124,13 +124,13 @@ class MachineClock:
         """The wall reading jumps forwards or, with a negative value, back."""
         self.wall_is_true = False
         now_ns = self._sim.now
-        self._wall.go_on(now_ns, self._wall.at(now_ns) + by_ns, self._wall.rate_ppb)
+        self._wall.advance(now_ns, self._wall.at(now_ns) + by_ns, self._wall.rate_ppb)
 
     def set_wall_rate(self, rate_ppb: int) -> None:
         """Change the rate of the wall reading from now on, in parts per billion; 0 stops it."""
         self.wall_is_true = False
         now_ns = self._sim.now
-        self._wall.go_on(now_ns, self._wall.at(now_ns), rate_ppb)
+        self._wall.advance(now_ns, self._wall.at(now_ns), rate_ppb)
 
     def set_rate(self, rate_ppb: int, *, jump_ns: int = 0) -> None:
         """Change the monotonic reading's rate from now on, in parts per billion; it may jump forwards first."""
@@ -140,7 +140,7 @@ class MachineClock:
             self.is_true = False
             self._announce()
         now_ns = self._sim.now
-        self._monotonic.go_on(now_ns, self._monotonic.at(now_ns) + jump_ns, rate_ppb)
+        self._monotonic.advance(now_ns, self._monotonic.at(now_ns) + jump_ns, rate_ppb)
         self._sim.emit(ClockChanged(self._machine, rate_ppb, jump_ns))
         for listener in list(self._listeners):
             listener()

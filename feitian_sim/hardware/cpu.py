@@ -74,7 +74,7 @@ class Cpu:
     def slow_factor(self, factor: float) -> None:
         assert factor > 0, f"a core cannot be {factor} times slower"
         self._queue.slow_factor = factor
-        self._tell_pace()
+        self._notify_pace()
 
     def slow_down(self, owner: Owner, factor: float) -> None:
         """Make the jobs of ``owner`` that start from now on take ``factor`` times as long; 1 ends that."""
@@ -85,7 +85,7 @@ class Cpu:
             if owner not in self._queue.slow_owners:
                 owner.on_death(lambda: self._queue.slow_owners.pop(owner, None))
             self._queue.slow_owners[owner] = factor
-        self._tell_pace()
+        self._notify_pace()
 
     def pace_of(self, owner: Owner | None) -> float:
         """Factor by which the work of ``owner`` takes longer than on a healthy machine."""
@@ -96,16 +96,16 @@ class Cpu:
         """Time for work of ``owner`` that takes ``work_ns`` on a healthy machine, for work that is not queued here."""
         return int(work_ns * self.pace_of(owner))
 
-    def _tell_pace(self) -> None:
-        for told in self._on_pace:
-            told()
+    def _notify_pace(self) -> None:
+        for reported in self._on_pace:
+            reported()
 
-    def on_pace(self, told: Callable[[], object]) -> None:
-        """Call ``told()`` whenever the machine or one of its processes becomes slower or faster (:meth:`pace_of`).
+    def on_pace(self, reported: Callable[[], object]) -> None:
+        """Call ``reported()`` whenever the machine or one of its processes becomes slower or faster (:meth:`pace_of`).
 
         For work that is not queued here.
         """
-        self._on_pace.append(told)
+        self._on_pace.append(reported)
 
     def submit(self, service_ns: int, owner: Owner, callback: Callable[..., object], *args: Any) -> None:
         """Compute for ``service_ns``, then call ``callback(*args)``. The job is dropped if the owner dies."""

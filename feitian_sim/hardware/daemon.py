@@ -90,7 +90,7 @@ class Daemon:
         self.children: Callable[[], Sequence[tuple[int, Owner]]] = tuple
         #: Readiness: whether it serves, and not only runs. It has recovered, and its users know of it.
         self.serves: Callable[[], bool] = _always
-        #: Gauges that it exports (:meth:`give`), by name.
+        #: Gauges that it exports (:meth:`export`), by name.
         self.numbers: Mapping[str, Callable[[], float]] = _NO_NUMBERS
         #: What its next incarnation runs; None while nothing is installed.
         self.release: Release | None = None if machine.is_bare and is_process else ORIGINAL
@@ -129,14 +129,14 @@ class Daemon:
             self._attempts += 1
             self.machine.sim.call_later(self.release.start_ns, self._started, self._attempts, self.release)
         else:
-            self._begin(self.release)
+            self._start(self.release)
 
     def _started(self, attempt: int, release: Release) -> None:
         if self._is_starting and self._attempts == attempt:
             self._is_starting = False
-            self._begin(release)
+            self._start(release)
 
-    def _begin(self, release: Release) -> None:
+    def _start(self, release: Release) -> None:
         self._awaits_disk = self._disk is not None and self._disk.failed
         if self._awaits_disk:
             return
@@ -146,15 +146,15 @@ class Daemon:
         self.since_ns = sim.now
         self._owner = sim.owner(f"{self.name}#{self.incarnation}")
         if sim.facts.wants(ProcessStarted):
-            self._tell_life(sim)
+            self._emit_incarnation(sim)
         if self._slow_factor != 1.0:
             self.machine.cpu.slow_down(self._owner, self._slow_factor)
         if self._runaway_cores:
             self._run_away()
         if release.crashes_after_ns:
             uniform = sim.stream("release.crash", self.name).uniform()
-            lives_ns = int(-steady.log(1.0 - uniform) * release.crashes_after_ns)
-            self._owner.call_later(lives_ns, self.machine.fail_stop, self._owner)
+            lifetimes_ns = int(-steady.log(1.0 - uniform) * release.crashes_after_ns)
+            self._owner.call_later(lifetimes_ns, self.machine.fail_stop, self._owner)
         self._boot(self._owner)
 
     def disk_failed(self) -> None:
@@ -168,7 +168,7 @@ class Daemon:
         if self._awaits_disk:
             self.start()
 
-    def is_life(self, owner: Owner) -> bool:
+    def is_current_incarnation(self, owner: Owner) -> bool:
         """Whether ``owner`` is its latest incarnation."""
         return owner is self._owner
 
@@ -184,7 +184,7 @@ class Daemon:
         if self.incarnation == incarnation:
             self.start()
 
-    def _tell_life(self, sim: Simulation) -> None:
+    def _emit_incarnation(self, sim: Simulation) -> None:
         place, role, incarnation = self.machine.name, self.role, self.incarnation
         sim.emit(ProcessStarted(place, role, incarnation, self.running.version))
         self.owner.on_death(lambda: sim.emit(ProcessEnded(place, role, incarnation)))
@@ -217,7 +217,7 @@ class Daemon:
         if self.alive:
             self.machine.cpu.slow_down(self.owner, factor)
 
-    def give(self, name: str, number: Callable[[], float]) -> None:
+    def export(self, name: str, number: Callable[[], float]) -> None:
         """Export a gauge to monitoring: ``number()`` is called on each read, only while the daemon runs.
 
         It returns NaN if there is currently no value. The name is listed in ``numbers`` of the subsystem's declaration.
@@ -262,7 +262,7 @@ class Daemon:
             self._owner.kill()
 
 
-def tell_roles(sim: Simulation, daemons: Sequence[Daemon]) -> None:
+def emit_roles(sim: Simulation, daemons: Sequence[Daemon]) -> None:
     """Publish the machines of each role, if there is a subscriber."""
     if not sim.facts.wants(RolePlaced):
         return

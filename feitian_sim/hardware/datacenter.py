@@ -123,7 +123,7 @@ class DataCenter:
         sim.probes.append(self._emit_use)
         if config.sample_machines:
             sim.probes.append(MachineUseSampling(self, config.sample_machines).sample)
-        sim.final_probes.append(self.energy.tell_work)
+        sim.final_probes.append(self.energy.emit_work)
 
     def _fill(self, rack: Rack, first: int, kinds: Sequence[Kind]) -> tuple[Machine, ...]:
         rack.machines = tuple(

@@ -394,7 +394,7 @@ class Disk:
             disks_read=self.read_links[1:],
             owner=owner,
             on_done=moved,
-            on_fail=lambda _flow, why: on_fail(why),
+            on_fail=lambda _flow, reason: on_fail(reason),
         )
 
     def sync(self, owner: Owner, callback: Callable[..., object], *args: Any) -> Job | None:

@@ -55,8 +55,8 @@ class DiskConfig(StrictModel):
         ge=1,
         le=1024,
         description="Accesses a second with a deep queue over those at depth 1 (ratio). A hard disk reorders requests "
-        "and reaches it at depth 32; a solid-state disk serves that many in parallel; default 1.82 if half_duplex, else 8. "
-        "Source: fio on a 7,200 rpm disk, 72 and 131 IOPS (louwrentius/fio-plot); 8 channels of a SATA SSD.",
+        "and reaches it at depth 32; a solid-state disk serves that many in parallel; default 1.82 if half_duplex, "
+        "else 8. Source: fio on a 7,200 rpm disk, 72 and 131 IOPS (louwrentius/fio-plot); 8 channels of a SATA SSD.",
     )
     half_duplex: bool = Field(
         default=True,

@@ -98,7 +98,7 @@ class DiskQueue(ServiceQueue):
         bulk_ns = shared.bulk_ns(self._sim.now) if shared is not None and shared.flows else None
         depth = len(self._served) + len(self._waiting) + 1
         job = self.submit(partial(self._service_ns, link, weight, rank, depth, bulk_ns, access), owner, callback, *args)
-        if job is not None and not job.has_begun:
+        if job is not None and not job.has_started:
             job.rank = rank
             if len(self._waiting) > 1 and self._waiting[-2].rank > rank:
                 insort(self._waiting, self._waiting.pop(), key=_RANK)
@@ -106,7 +106,7 @@ class DiskQueue(ServiceQueue):
 
     def has(self, job: Job) -> bool:
         """Whether a request waits or is being served."""
-        return job in self._served or (not job.has_begun and job in self._waiting)
+        return job in self._served or (not job.has_started and job in self._waiting)
 
     def clear(self) -> None:
         """Drop every request without calling back."""

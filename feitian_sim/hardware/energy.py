@@ -44,8 +44,8 @@ class EnergyAccount:
         self._machines, self._disks, self._switches = (TimeIntegral(sim) for _ in range(3))
         self._of_work: dict[str, int] = {}
         # Work in progress, by its number: the purpose, the machine's power, the share of it, and the start time.
-        self._under_way: dict[int, tuple[str, PowerDraw, int, int]] = {}
-        self._begun = 0
+        self._in_flight: dict[int, tuple[str, PowerDraw, int, int]] = {}
+        self._started = 0
         for machine in datacenter.machines:
             self._measure(machine)
         self._draws: dict[str, PowerDraw] = {}
@@ -92,20 +92,20 @@ class EnergyAccount:
             self._off[switch] += reasons
             self._draws[switch].turn(not self._off[switch])
 
-    def begin(self, work: str, power: PowerDraw, thousandths: int) -> int:
+    def start(self, work: str, power: PowerDraw, thousandths: int) -> int:
         """Keep ``thousandths`` of a core busy until :meth:`end` is called with the returned number.
 
         Their share of the fully loaded machine's power is charged to ``work``, a purpose such as an application. It is
         part of the machines' energy, not in addition to it.
         """
         power.load(thousandths)
-        self._begun += 1
-        self._under_way[self._begun] = work, power, thousandths, self._sim.now
-        return self._begun
+        self._started += 1
+        self._in_flight[self._started] = work, power, thousandths, self._sim.now
+        return self._started
 
     def end(self, number: int) -> None:
         """End the work with this number, and charge its energy."""
-        work, power, thousandths, since_ns = self._under_way.pop(number)
+        work, power, thousandths, since_ns = self._in_flight.pop(number)
         power.load(-thousandths)
         self._of_work[work] = self._of_work.get(work, 0) + power.share(thousandths, self._sim.now - since_ns)
 
@@ -119,10 +119,10 @@ class EnergyAccount:
             "switches": (self._switches.total + in_switches) / _FEMTOJOULES,
         }
 
-    def tell_work(self) -> None:
+    def emit_work(self) -> None:
         """At the end of a run: publish the energy of each purpose, including work still in progress."""
         used = dict(self._of_work)
-        for work, power, thousandths, since_ns in self._under_way.values():
+        for work, power, thousandths, since_ns in self._in_flight.values():
             used[work] = used.get(work, 0) + power.share(thousandths, self._sim.now - since_ns)
         for work, femtojoules in used.items():
             self._sim.emit(WorkEnergy(work, femtojoules / _FEMTOJOULES))

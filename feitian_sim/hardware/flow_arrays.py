@@ -24,7 +24,7 @@ NEVER = 2**63 - 1
 FIRST, LENGTH, BOUND, IS_MEMBER, SINCE_NS, FINISH_NS = range(6)
 #: Rows of ``flow_floats``; rates and caps (which may be inf) in bytes per second. MOST: the flow's rate if it were alone,
 #: the minimum of its cap and its links. BEFORE: its rate before it was solved for.
-RATE, REMAINING, WEIGHT, CAP, MOST, BEFORE = range(6)
+RATE, REMAINING, WEIGHT, CAP, MAXIMUM, BEFORE = range(6)
 #: Rows of ``crossings``: the link; the next and previous crossing of the same link; the flow.
 LINK, NEXT, PREVIOUS, FLOW = range(4)
 #: Rows of ``link_ints``: the first and last crossing of the link, oldest flow first; its number in a solve, or NONE; 1

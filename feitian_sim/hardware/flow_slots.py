@@ -52,7 +52,7 @@ class Slots:
         self._ints: Ints = np.zeros((FINISH_NS + 1, 0), dtype=np.int64)
         self._floats: Floats = np.zeros((BEFORE + 1, 0))
         self._links: Ints = np.zeros((GROWING + 1, 0), dtype=np.int64)
-        self._most: Floats = np.zeros(0)
+        self._maximum: Floats = np.zeros(0)
         #: Rate limit of each flow when nothing blocks it, bytes per second.
         self.own_cap: list[float] = []
         self._stride = _FIRST_STRIDE
@@ -69,10 +69,10 @@ class Slots:
         if self._net is None or self._net.capacity is not capacity:
             more = len(capacity) - self._links.shape[1]
             self._links = _longer(self._links, more, NONE)
-            self._most = np.concatenate([self._most, np.zeros(more)])
+            self._maximum = np.concatenate([self._maximum, np.zeros(more)])
             crossings = 2 * self._crossings.shape[1] + len(self.own_cap)
             self._net = Net(
-                *(self._ints, self._floats, self._crossings, self._links, capacity, self._most),
+                *(self._ints, self._floats, self._crossings, self._links, capacity, self._maximum),
                 link_floats=np.zeros((WAITS_AT + 1, len(capacity)), order="F"),
                 heap_share=np.zeros(crossings),
                 heap_entry=np.zeros(crossings, dtype=np.int64),
@@ -81,7 +81,7 @@ class Slots:
         if self.must_relist:
             self._links[HEAD] = self._links[TAIL] = NONE
             self._links[IS_FREE] = 0
-            self._most.fill(0.0)
+            self._maximum.fill(0.0)
         return self._net
 
     def take(self, path: tuple[int, ...], size_bytes: float, weight: float, cap: float, now_ns: int) -> int:
@@ -106,7 +106,7 @@ class Slots:
         """Set the flow's present rate limit: 0 while it is blocked."""
         self._float_rows[CAP][slot] = cap
 
-    def give_back(self, slot: int) -> None:
+    def release(self, slot: int) -> None:
         """Free the slot: the flow has ended, and the solver knows."""
         self._free.append(slot)
 

@@ -125,14 +125,14 @@ class Flow:
         if self.active:
             self._engine.drop(self)
 
-    def tell_done(self) -> None:
+    def notify_done(self) -> None:
         """Call the process that started the flow: all bytes are delivered."""
         if self.owner is None or self.owner.deferred is None:
             self._on_done(self)
         else:
             self.owner.run(self._on_done, self)
 
-    def tell_failed(self, reason: str) -> None:
+    def notify_failed(self, reason: str) -> None:
         """Call the process that started the flow: it has failed."""
         if self.owner is None or self.owner.deferred is None:
             self._on_fail(self, reason)
@@ -191,7 +191,7 @@ class FlowEngine:
         self._moving: dict[int, int] = {}
         self._turns = 0
         # Slots of flows that started and ended since the last solve.
-        self._begun: dict[int, None] = {}
+        self._started: dict[int, None] = {}
         self._ended: list[int] = []
         # Flows whose first byte is in flight, by its time of arrival.
         self._coming: dict[int, list[Flow]] = {}
@@ -200,7 +200,7 @@ class FlowEngine:
         self._soon: list[int] = []
         self._soon_ns = -1
 
-    def begin(
+    def start(
         self,
         path: tuple[int, ...],
         machines: tuple[Any, ...],
@@ -307,16 +307,16 @@ class FlowEngine:
             flow.owner.forget_death(flow.owner_died)
         if self._moving.pop(slot, None) is None:
             # None of its bytes had arrived, so it took nothing from other flows.
-            self._slots.give_back(slot)
+            self._slots.release(slot)
             return
         self._slots.stop(slot)
-        if slot in self._begun:
-            del self._begun[slot]
-            self._slots.give_back(slot)
+        if slot in self._started:
+            del self._started[slot]
+            self._slots.release(slot)
         else:
             # The solver must see which rate is freed before another flow may have its slot.
             self._ended.append(slot)
-        self._calm(flow, slot)
+        self._fault_free(flow, slot)
         self._flows_changed()
 
     def _flows_changed(self) -> None:
@@ -372,7 +372,7 @@ class FlowEngine:
 
         Rates are solved first if flows have started or ended in this instant.
         """
-        if (self._ended or self._begun) and not self._delay_ns:
+        if (self._ended or self._started) and not self._delay_ns:
             self._solve()
         finish_ns, now_ns = self._slots.finish_ns, self.sim.now
         last_ns = int(max(map(finish_ns.__getitem__, slots)))
@@ -422,16 +422,16 @@ class FlowEngine:
         for flow in self._coming.pop(self.sim.now):
             if flow.active:
                 self._line_up(flow)
-        if self._begun and self._delay_ns:
+        if self._started and self._delay_ns:
             self._flows_changed()
-        elif self._begun and not self._solving:
+        elif self._started and not self._solving:
             self._solve()
 
     def _line_up(self, flow: Flow) -> None:
         self._share(flow)
         self._moving[flow.slot] = self._turns
         self._turns += 1
-        self._begun[flow.slot] = None
+        self._started[flow.slot] = None
 
     def _solve(self) -> None:
         self._solving = False
@@ -445,7 +445,7 @@ class FlowEngine:
         still, _ = rates.update(
             slots.net(self._links.capacity),
             self._moving,
-            list(self._begun),
+            list(self._started),
             self._ended,
             self._whole,
             slots.must_relist,
@@ -453,9 +453,9 @@ class FlowEngine:
         )
         self._whole = slots.must_relist = False
         for slot in self._ended:
-            slots.give_back(slot)
+            slots.release(slot)
         self._ended.clear()
-        self._begun.clear()
+        self._started.clear()
         if still or self._stalled:
             self._watch_stalls()
         earliest_ns = slots.next_finish_ns(self._moving)
@@ -470,7 +470,7 @@ class FlowEngine:
                 self.drop(flow)
                 if self.on_delivered is not None:
                     self.on_delivered(flow)
-                flow.tell_done()
+                flow.notify_done()
         if not self._delay_ns:
             self.solve_soon()
         elif self._timer is None:
@@ -502,14 +502,14 @@ class FlowEngine:
     def _watch_stalls(self) -> None:
         for slot, flow in list(self._stalled.items()):
             if self._slots.rate(slot) > 0.0:
-                self._calm(flow, slot)
+                self._fault_free(flow, slot)
         for slot in self._slots.still(self._moving):
             flow = self._flows[slot]
             if flow.stall is None:
                 flow.stall = self.sim.timer(self._stall_ns, self._give_up, flow)
                 self._stalled[slot] = flow
 
-    def _calm(self, flow: Flow, slot: int) -> None:
+    def _fault_free(self, flow: Flow, slot: int) -> None:
         if flow.stall is not None:
             flow.stall.cancel()
             flow.stall = None
@@ -523,4 +523,4 @@ class FlowEngine:
             self.sim.blame(f"{down[0].name} is down")
         elif cut:
             self.sim.blame(f"{cut[0]} is cut")
-        flow.tell_failed("stalled")
+        flow.notify_failed("stalled")

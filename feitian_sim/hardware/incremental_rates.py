@@ -38,7 +38,7 @@ from feitian_sim.hardware.flow_arrays import (
     LEFT,
     LENGTH,
     LINK,
-    MOST,
+    MAXIMUM,
     NEVER,
     NEXT,
     NONE,
@@ -69,39 +69,39 @@ _FEW_FLOWS = 16
 
 
 def update(
-    net: Net, flows: int, order: Ints, begun: Ints, ended: Ints, whole: bool, relist: bool, now_ns: int
+    net: Net, flows: int, order: Ints, started: Ints, ended: Ints, whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """Update rates and finish times; ``flows`` is the number of flows.
 
-    ``order``: the flows in the order in which they started; it is read only if :func:`needs_order`. ``begun``, ``ended``:
-    the flows that started and ended since the last update. ``whole``: solve for all. ``relist``: paths have moved, so the
-    lists of the links were cleared and are rebuilt. Returns how many of the solved flows are stalled, and how many were
-    solved.
+    ``order``: the flows in the order in which they started; it is read only if :func:`needs_order`. ``started``,
+    ``ended``: the flows that started and ended since the last update. ``whole``: solve for all. ``relist``: paths have
+    moved, so the lists of the links were cleared and are rebuilt. Returns how many of the solved flows are stalled, and
+    how many were solved.
     """
     # The first solve of few flows is a whole one, which removes the rounding of regions.
-    alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(begun) + len(ended))
+    alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(started) + len(ended))
     if relist:
         _relist(net, order)
     else:
         for flow in ended:
             alone &= _leave_lists(net, flow)
-        for flow in begun:
+        for flow in started:
             alone &= _enter_lists(net, flow)
     whole = needs_order(flows, whole, relist)
-    region = ints(len(begun) if alone else flows)
+    region = ints(len(started) if alone else flows)
     size = 0
     if alone:
-        _judge_links(net, ended)
-        _judge_links(net, begun)
-        for flow in begun:
+        _classify_links(net, ended)
+        _classify_links(net, started)
+        for flow in started:
             _run_alone(net, flow)
             region[size] = flow
             size += 1
     elif not whole:
-        size = _solve_region(net, begun, ended, region)
+        size = _solve_region(net, started, ended, region)
     else:
-        _judge_links(net, begun)
-        _judge_links(net, ended)
+        _classify_links(net, started)
+        _classify_links(net, ended)
         for flow in order:
             region[size] = flow
             size += 1
@@ -118,19 +118,19 @@ def needs_order(flows: int, whole: bool, relist: bool) -> bool:
 def _run_alone(net: Net, flow: int) -> None:
     """Give a new flow the rate of its slowest link, or its cap; rounded as a solve would."""
     first, weight = net.flow_ints[FIRST, flow], net.flow_floats[WEIGHT, flow]
-    bound, least = NONE, inf
+    bound, minimum = NONE, inf
     for step in range(first, first + net.flow_ints[LENGTH, flow]):
         link = net.crossings[LINK, step]
-        if not net.link_ints[IS_FREE, link] and net.capacity[link] / weight < least:
-            bound, least = link, net.capacity[link] / weight
+        if not net.link_ints[IS_FREE, link] and net.capacity[link] / weight < minimum:
+            bound, minimum = link, net.capacity[link] / weight
     cap = net.flow_floats[CAP, flow]
-    is_capped = cap / weight <= least
+    is_capped = cap / weight <= minimum
     net.flow_floats[BEFORE, flow] = 0.0
-    net.flow_floats[RATE, flow] = cap if is_capped else weight * least
+    net.flow_floats[RATE, flow] = cap if is_capped else weight * minimum
     net.flow_ints[BOUND, flow] = NONE if is_capped else bound
 
 
-def _solve_region(net: Net, begun: Ints, ended: Ints, region: Ints) -> int:
+def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints) -> int:
     """Solve for the flows that the event affects; returns how many are in ``region``."""
     flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
     link_ints, link_floats = net.link_ints, net.link_floats
@@ -140,9 +140,9 @@ def _solve_region(net: Net, begun: Ints, ended: Ints, region: Ints) -> int:
     for flow in ended:
         for crossed in range(flow_ints[FIRST, flow], flow_ints[FIRST, flow] + flow_ints[LENGTH, flow]):
             size = _list_bound(net, crossings[LINK, crossed], region, size)
-    _judge_links(net, begun)
-    _judge_links(net, ended)
-    for flow in begun:
+    _classify_links(net, started)
+    _classify_links(net, ended)
+    for flow in started:
         flow_ints[IS_MEMBER, flow] = 1
         region[size] = flow
         size += 1
@@ -266,7 +266,7 @@ def _wait(net: Net, flows: Ints, waiting: int) -> int:
     heap_share, heap_entry = net.heap_share, net.heap_entry
     for flow in flows:
         first, length = flow_ints[FIRST, flow], flow_ints[LENGTH, flow]
-        least, least_share = NONE, inf
+        minimum, min_share = NONE, inf
         for crossed in range(first, first + length):
             link = crossings[LINK, crossed]
             if link_ints[IS_FREE, link]:
@@ -279,12 +279,12 @@ def _wait(net: Net, flows: Ints, waiting: int) -> int:
             elif share < link_floats[WAITS_AT, link]:
                 link_floats[WAITS_AT, link] = share
                 waiting = _push(heap_share, heap_entry, waiting, share, link)
-            if least == NONE or share < least_share:
-                least, least_share = link, share
-        flow_ints[BOUND, flow] = least
-        if least != NONE and (least_share < link_floats[WAITS_AT, least] or least_share == inf):
-            link_floats[WAITS_AT, least] = least_share
-            waiting = _push(heap_share, heap_entry, waiting, least_share, least)
+            if minimum == NONE or share < min_share:
+                minimum, min_share = link, share
+        flow_ints[BOUND, flow] = minimum
+        if minimum != NONE and (min_share < link_floats[WAITS_AT, minimum] or min_share == inf):
+            link_floats[WAITS_AT, minimum] = min_share
+            waiting = _push(heap_share, heap_entry, waiting, min_share, minimum)
     return waiting
 
 
@@ -319,31 +319,31 @@ def _relist(net: Net, flows: Ints) -> None:
     """Rebuild all data of links, which was cleared, from that of flows."""
     for flow in flows:
         _enter_lists(net, flow)
-    _judge_links(net, flows)
+    _classify_links(net, flows)
 
 
-def _judge_links(net: Net, flows: Ints) -> None:
+def _classify_links(net: Net, flows: Ints) -> None:
     """Mark which of these flows' links are free: not full even if all flows on them had their highest possible rate."""
-    crossings, link_ints, most, capacity = net.crossings, net.link_ints, net.most, net.capacity
+    crossings, link_ints, maximum, capacity = net.crossings, net.link_ints, net.most, net.capacity
     for flow in flows:
         first = net.flow_ints[FIRST, flow]
         for step in range(first, first + net.flow_ints[LENGTH, flow]):
             link = crossings[LINK, step]
-            link_ints[IS_FREE, link] = most[link] < _FREE_BELOW * capacity[link]
+            link_ints[IS_FREE, link] = maximum[link] < _FREE_BELOW * capacity[link]
 
 
 def _enter_lists(net: Net, flow: int) -> bool:
     """Put a flow's crossings at the end of the lists of their links; returns whether it is alone."""
-    crossings, link_ints, most_on, capacity = net.crossings, net.link_ints, net.most, net.capacity
+    crossings, link_ints, max_on, capacity = net.crossings, net.link_ints, net.most, net.capacity
     first, end = net.flow_ints[FIRST, flow], net.flow_ints[FIRST, flow] + net.flow_ints[LENGTH, flow]
-    most = net.flow_floats[CAP, flow]
+    maximum = net.flow_floats[CAP, flow]
     for step in range(first, end):
-        most = min(most, capacity[crossings[LINK, step]])
-    net.flow_floats[MOST, flow] = most
+        maximum = min(maximum, capacity[crossings[LINK, step]])
+    net.flow_floats[MAXIMUM, flow] = maximum
     alone = True
     for step in range(first, end):
         link = crossings[LINK, step]
-        most_on[link] += most
+        max_on[link] += maximum
         last = link_ints[TAIL, link]
         crossings[NEXT, step] = NONE
         crossings[PREVIOUS, step] = last
@@ -351,7 +351,7 @@ def _enter_lists(net: Net, flow: int) -> bool:
             link_ints[HEAD, link] = step
         else:
             crossings[NEXT, last] = step
-            alone &= most_on[link] < _FREE_BELOW * capacity[link]
+            alone &= max_on[link] < _FREE_BELOW * capacity[link]
         link_ints[TAIL, link] = step
     return alone
 
@@ -359,11 +359,11 @@ def _enter_lists(net: Net, flow: int) -> bool:
 def _leave_lists(net: Net, flow: int) -> bool:
     """Take a flow's crossings out of the lists of their links; returns whether it was alone."""
     crossings, link_ints = net.crossings, net.link_ints
-    first, most = net.flow_ints[FIRST, flow], net.flow_floats[MOST, flow]
+    first, maximum = net.flow_ints[FIRST, flow], net.flow_floats[MAXIMUM, flow]
     alone = True
     for step in range(first, first + net.flow_ints[LENGTH, flow]):
         link = crossings[LINK, step]
-        net.most[link] -= most
+        net.most[link] -= maximum
         before, after = crossings[PREVIOUS, step], crossings[NEXT, step]
         if (before != NONE or after != NONE) and not link_ints[IS_FREE, link]:
             alone = False

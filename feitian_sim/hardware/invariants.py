@@ -93,7 +93,7 @@ class DisksKeepTheirLimits(Invariant):
             slack_ns = _FLUID_TOLERANCE * busy_ns + request_ns
         excess = self._work[access.channel].add(access.start_ns, access.end_ns, busy_ns, slack_ns)
         if excess:
-            self.broken(now_ns, f"{access.channel} completed {excess}")
+            self.violate(now_ns, f"{access.channel} completed {excess}")
 
     @on("hardware.machine_crashed", "hardware.disk_failed")
     def _stopped(self, _: int, fact: facts.MachineCrashed | facts.DiskFailed) -> None:
@@ -131,7 +131,9 @@ class ReadsAreCovered(Invariant):
             self._available_bytes -= operation.size_bytes
             if self._available_bytes < 0:
                 missing = f"{-self._available_bytes} of them were read from no disk or cache"
-                self.broken(now_ns, f"{operation.client} got {operation.size_bytes} bytes of {operation.path}; {missing}")
+                self.violate(
+                    now_ns, f"{operation.client} got {operation.size_bytes} bytes of {operation.path}; {missing}"
+                )
 
 
 class LinksKeepTheirCapacity(Invariant):
@@ -154,7 +156,7 @@ class LinksKeepTheirCapacity(Invariant):
             transfer.start_ns, now_ns, transfer.size_bytes / transfer.bytes_per_s * SECOND
         )
         if excess:
-            self.broken(now_ns, f"{transfer.link} completed {excess}")
+            self.violate(now_ns, f"{transfer.link} completed {excess}")
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

@@ -21,20 +21,20 @@ if TYPE_CHECKING:
     from feitian_sim.hardware.disk import Disk
 
 #: State of a damaged record on the medium; a whole record has none.
-Fate = Literal["torn", "missing"]
+Outcome = Literal["torn", "missing"]
 
 
 class Journal:
     """Journal with a name; :meth:`Disk.journal` creates it and finds it again after a restart."""
 
-    __slots__ = ("_disk", "_fates", "_records", "_spoiled", "cut_count", "durable_count", "generation", "name")
+    __slots__ = ("_disk", "_outcomes", "_records", "_spoiled", "cut_count", "durable_count", "generation", "name")
 
     def __init__(self, disk: Disk, name: str) -> None:
         self._disk = disk
         self.name = name
         self._records: list[object] = []
         # By sequence number, including records that were cut; of damaged records only.
-        self._fates: dict[int, Fate] = {}
+        self._outcomes: dict[int, Outcome] = {}
         self._spoiled = False
         #: Records that survive a crash of the machine. Invariant: 0 <= durable_count <= count.
         self.durable_count = 0
@@ -50,7 +50,7 @@ class Journal:
 
     def records(self) -> list[object]:
         """The records that can be read, in the order in which they were appended: up to the first damaged one."""
-        return self._records[: self._readable_count] if self._fates else list(self._records)
+        return self._records[: self._readable_count] if self._outcomes else list(self._records)
 
     @property
     def is_damaged(self) -> bool:
@@ -60,7 +60,7 @@ class Journal:
     @property
     def has_failed(self) -> bool:
         """Whether a sync has failed and lost some of the tail: the process that wrote it must stop."""
-        return any(number - self.cut_count >= self.durable_count for number in self._fates)
+        return any(number - self.cut_count >= self.durable_count for number in self._outcomes)
 
     def append(
         self, record: object, size_bytes: int, owner: Owner, callback: Callable[..., object] | None = None, *args: Any
@@ -81,7 +81,7 @@ class Journal:
 
         If the disk cannot, the process of ``owner`` stops (:meth:`Disk.sync`).
         """
-        if self._fates and self.has_failed:
+        if self._outcomes and self.has_failed:
             # Another process's sync has failed since. The system reports that to each process with the file open, at
             # its next sync.
             owner.call_later(0, self._disk.stop, owner, "sync")
@@ -89,7 +89,7 @@ class Journal:
             self._disk.sync(owner, self._synced, owner, callback, args)
 
     def _synced(self, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
-        if self._fates and self.has_failed:
+        if self._outcomes and self.has_failed:
             # Another process's sync failed meanwhile and lost what this one should have made durable.
             self._disk.stop(owner, "sync")
         else:
@@ -107,16 +107,16 @@ class Journal:
         del self._records[:count]
         self.durable_count -= count
         self.cut_count += count
-        if self._fates:
-            self._fates = {number: fate for number, fate in self._fates.items() if number >= self.cut_count}
+        if self._outcomes:
+            self._outcomes = {number: outcome for number, outcome in self._outcomes.items() if number >= self.cut_count}
 
     def truncate(self) -> None:
         """Remove the first damaged record and all after it, so that records appended next can be read."""
-        if self._fates:
+        if self._outcomes:
             self._keep(self._readable_count)
             self.durable_count = min(self.durable_count, len(self._records))
 
-    def begin_anew(self) -> None:
+    def restart(self) -> None:
         """Replace a damaged journal by an empty one; it counts as damaged until a new record is durable."""
         self.wipe()
         self._spoiled = True
@@ -131,15 +131,15 @@ class Journal:
     @property
     def is_settled(self) -> bool:
         """Whether all is durable and whole, so that a sync changes nothing."""
-        return self.durable_count == len(self._records) and not self._spoiled and not self._fates
+        return self.durable_count == len(self._records) and not self._spoiled and not self._outcomes
 
     def settle(self, count: int, generation: int) -> None:
         """A sync that covers the first ``count`` records, including those that were cut, has ended."""
         if generation != self.generation:
             return
         covered = min(count - self.cut_count, len(self._records))
-        if self._fates:
-            lost = [number - self.cut_count for number in self._fates]
+        if self._outcomes:
+            lost = [number - self.cut_count for number in self._outcomes]
             covered = min([covered, *(position for position in lost if position >= self.durable_count)])
         self.durable_count = max(self.durable_count, covered)
         if self.durable_count:
@@ -149,12 +149,12 @@ class Journal:
         """A sync of the first ``count`` records has failed: they count as clean now, but are not on the medium."""
         if generation == self.generation:
             for number in range(self.cut_count + self.durable_count, min(count, self.appended_count)):
-                self._fates[number] = "missing"
+                self._outcomes[number] = "missing"
 
     def lose(self, position: int) -> None:
         """The write of a durable record never reached the medium; no process knows."""
         assert 0 <= position < self.durable_count, f"record {position} of {self.name} is not durable"
-        self._fates[self.cut_count + position] = "missing"
+        self._outcomes[self.cut_count + position] = "missing"
 
     def crash(self, tear: Stream | None = None) -> None:
         """The machine crashed: the unsynced tail is lost, except for what ``tear`` draws."""
@@ -170,7 +170,7 @@ class Journal:
     def wipe(self) -> None:
         """The disk failed or was wiped: all records are lost."""
         self._records.clear()
-        self._fates.clear()
+        self._outcomes.clear()
         self._spoiled = False
         self.durable_count = 0
         self.generation += 1
@@ -180,29 +180,31 @@ class Journal:
         tail = len(self._records) - self.durable_count
         if not tail:
             return
-        fates: list[Fate | None]
+        outcomes: list[Outcome | None]
         if tear.uniform() < 0.5:
             # Written in order: a prefix survives, and perhaps a part of the record that was being written.
             whole = tear.integer(tail + 1)
             torn = tear.integer(2) == 1
-            fates = [None if number < whole else "missing" for number in range(tail)]
+            outcomes = [None if number < whole else "missing" for number in range(tail)]
             if torn and whole < tail:
-                fates[whole] = "torn"
+                outcomes[whole] = "torn"
         else:
             # The disk reorders its writes: any subset survives.
-            options: tuple[Fate | None, ...] = (None, "torn", "missing")
-            fates = [options[tear.integer(3)] for _ in range(tail)]
-        for number, fate in enumerate(fates, first):
-            if fate is not None and number not in self._fates:
-                self._fates[number] = fate
+            options: tuple[Outcome | None, ...] = (None, "torn", "missing")
+            outcomes = [options[tear.integer(3)] for _ in range(tail)]
+        for number, outcome in enumerate(outcomes, first):
+            if outcome is not None and number not in self._outcomes:
+                self._outcomes[number] = outcome
 
     def _keep(self, count: int) -> None:
         if count < len(self._records):
             del self._records[count:]
             self.generation += 1
-        if self._fates:
-            self._fates = {number: fate for number, fate in self._fates.items() if number < self.cut_count + count}
+        if self._outcomes:
+            self._outcomes = {
+                number: outcome for number, outcome in self._outcomes.items() if number < self.cut_count + count
+            }
 
     @property
     def _readable_count(self) -> int:
-        return min(self._fates) - self.cut_count if self._fates else len(self._records)
+        return min(self._outcomes) - self.cut_count if self._outcomes else len(self._records)

@@ -143,7 +143,7 @@ class Machine:
     def release_of(self, owner: Owner) -> Release:
         """The release that a process of this machine runs, also for a part of the process."""
         whole = owner.whole or owner
-        return next((daemon.running for daemon in self._daemons if daemon.is_life(whole)), ORIGINAL)
+        return next((daemon.running for daemon in self._daemons if daemon.is_current_incarnation(whole)), ORIGINAL)
 
     def use(self, more_bytes: int) -> None:
         """Add ``more_bytes`` to :attr:`used_bytes`, the space allocated on its disks."""
@@ -198,7 +198,7 @@ class Machine:
         """End a process that cannot continue; if it is a daemon, it is restarted a little later."""
         owner.kill()
         for daemon in self._daemons:
-            if daemon.is_life(owner):
+            if daemon.is_current_incarnation(owner):
                 daemon.start_again()
 
     @property
@@ -206,11 +206,11 @@ class Machine:
         """Whether an operator has taken the machine out of service."""
         return self._off
 
-    def switch_off(self, why: str) -> None:
+    def switch_off(self, reason: str) -> None:
         """An operator takes the machine out of service until :meth:`switch_on`: on purpose, so this is no crash."""
         was_up, self._off = self.up, True
         if was_up:
-            self._halt(MachineSwitchedOff(self.name, why))
+            self._halt(MachineSwitchedOff(self.name, reason))
 
     def switch_on(self) -> None:
         """An operator puts the machine into service; it boots if it has power and has not crashed."""
@@ -239,7 +239,7 @@ class Machine:
         self._halt(MachineCrashed(self.name, cause))
 
     def _halt(self, what: Fact) -> None:
-        self.sim.begins(f"{self.name} is down")
+        self.sim.starts(f"{self.name} is down")
         self.up = False
         self.cpu.halt()
         for disk in self.disks:

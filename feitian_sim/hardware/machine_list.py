@@ -21,7 +21,7 @@ from feitian_sim.hardware.inventory import ListedMachine, ListedMachines
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
 from feitian_sim.kernel.units import format_size
-from feitian_sim.kernel.value_errors import value_in_words
+from feitian_sim.kernel.value_errors import format_value_error
 
 Cells = Mapping[str, str]
 
@@ -71,15 +71,15 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
 
     Raises ScenarioError for a missing or wrong file, or when its machines do not fill the racks.
     """
-    asked = cluster.machine_list
-    if asked is None:
+    requested = cluster.machine_list
+    if requested is None:
         return
-    path = find_data_file(asked.file, base_dir, data_dirs, "It lists the cluster's machines")
+    path = find_data_file(requested.file, base_dir, data_dirs, "It lists the cluster's machines")
     found = read_machines(path, cluster.machine)
-    if asked.take is not None:
-        if asked.take > len(found):
-            raise ScenarioError(f"machine_list.take: {path} has {len(found)} machines, not {asked.take}")
-        found = [found[place * len(found) // asked.take] for place in range(asked.take)]
+    if requested.take is not None:
+        if requested.take > len(found):
+            raise ScenarioError(f"machine_list.take: {path} has {len(found)} machines, not {requested.take}")
+        found = [found[place * len(found) // requested.take] for place in range(requested.take)]
     needed = -(-len(found) // cluster.machines_per_rack)
     if needed != cluster.racks:
         raise ScenarioError(
@@ -102,10 +102,10 @@ def read_machines(path: Path, common: MachineConfig) -> list[ListedMachine]:
             cells = _cells(written)
             row = row_of(cells)
             label, kind = row.pop("name", ""), row.pop("kind", "")
-            said = tuple((key, cell) for key, cell in row.items() if cell)
-            machine = known.get(said)
+            reported = tuple((key, cell) for key, cell in row.items() if cell)
+            machine = known.get(reported)
             if machine is None:
-                machine = known[said] = _machine({**defaults, **dict(said)}, cells)
+                machine = known[reported] = _machine({**defaults, **dict(reported)}, cells)
             kind = kind or _kind_name(machine)
             if kinds.setdefault(kind, machine) != machine:
                 raise ValueError(f"this machine is not like the others of the kind {kind!r}: name another")
@@ -144,20 +144,20 @@ def _cells(row: Mapping[Any, str | None]) -> dict[str, str]:
     return cells
 
 
-def _machine(said: dict[str, Any], columns: Container[str]) -> MachineConfig:
+def _machine(reported: dict[str, Any], columns: Container[str]) -> MachineConfig:
     """The machine that a row describes. Raises ValueError with a line for each wrong cell."""
     try:
-        machine = MachineConfig.model_validate(said)
+        machine = MachineConfig.model_validate(reported)
     except ValidationError as error:
-        raise ValueError("\n".join(_in_words(detail, columns) for detail in error.errors())) from None
+        raise ValueError("\n".join(_format(detail, columns) for detail in error.errors())) from None
     # Machines without GPUs are of one kind, whatever model they would have.
     return machine if machine.gpus else machine.model_copy(update={"gpus": None, "gpu": None})
 
 
-def _in_words(error: ErrorDetails, columns: Container[str]) -> str:
+def _format(error: ErrorDetails, columns: Container[str]) -> str:
     key = str(error["loc"][0]) if error["loc"] else ""
     place = f"column {key}: " if key in columns else f"{key}: " if key else ""
-    return place + value_in_words(error)
+    return place + format_value_error(error)
 
 
 def _kind_name(machine: MachineConfig) -> str:

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 _WHOLE = 1000
 
 
-def tell_installed(datacenter: DataCenter) -> None:
+def emit_installed(datacenter: DataCenter) -> None:
     """Publish the hardware of each server, if the scenario names kinds or requests samples."""
     config = datacenter.config
     if not (config.inventory.is_mixed or config.sample_machines) or not datacenter.sim.facts.wants(MachineInstalled):

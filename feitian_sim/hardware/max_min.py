@@ -89,8 +89,8 @@ def _used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
     crossings = 0
     for flow in members:
         crossings += net.flow_ints[LENGTH, flow]
-    most = min(crossings, len(net.capacity))
-    links, demand, growing = ints(most), floats(most), ints(most)
+    maximum = min(crossings, len(net.capacity))
+    links, demand, growing = ints(maximum), floats(maximum), ints(maximum)
     used = 0
     crossed, link_ints = net.crossings, net.link_ints
     for flow in members:

@@ -56,11 +56,11 @@ class Memory:
         """Start a leak in a process; returns a function that ends it and frees the leaked memory."""
         leak = Leak(daemon, bytes_per_s, self._machine.sim.now)
         self.leaks[leak] = None
-        self._look()
+        self._check()
 
         def end() -> None:
             del self.leaks[leak]
-            self._look()
+            self._check()
 
         return end
 
@@ -73,7 +73,7 @@ class Memory:
             if leak.daemon is daemon
         )
 
-    def _look(self) -> None:
+    def _check(self) -> None:
         """Kill the largest processes while memory is full, and set the timer for the next check."""
         if self._timer is not None:
             self._timer.cancel()
@@ -85,7 +85,7 @@ class Memory:
         while self.used_bytes >= capacity_bytes:
             self._kill_largest()
         left_ns = -((self.used_bytes - capacity_bytes) * SECOND // speed)
-        self._timer = self._machine.sim.timer(left_ns if left_ns < SECOND else left_ns // 2, self._look)
+        self._timer = self._machine.sim.timer(left_ns if left_ns < SECOND else left_ns // 2, self._check)
 
     def _kill_largest(self) -> None:
         found: list[tuple[int, str, Owner]] = []

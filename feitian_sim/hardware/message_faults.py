@@ -29,6 +29,6 @@ class MessageFault(NamedTuple):
 class MessageInjector(Protocol):
     """Fault injector for single messages."""
 
-    def fate(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
+    def outcome(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
         """The faults of the next message from one machine to the other; None for nearly all."""
         ...

@@ -27,9 +27,9 @@ class MessageWitness:
         self._last += 1
         number = self._last
         self._sim.emit(MessageLeft(number, source.name, target.name, on_loss is not None))
-        lost = None if on_loss is None else partial(self._tell, MessageLost(number), on_loss)
-        return partial(self._tell, MessageArrived(number), deliver), lost
+        lost = None if on_loss is None else partial(self._emit, MessageLost(number), on_loss)
+        return partial(self._emit, MessageArrived(number), deliver), lost
 
-    def _tell(self, fate: MessageArrived | MessageLost, then: Told, *args: Any) -> None:
-        self._sim.emit(fate)
+    def _emit(self, outcome: MessageArrived | MessageLost, then: Told, *args: Any) -> None:
+        self._sim.emit(outcome)
         then(*args)

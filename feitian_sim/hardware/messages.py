@@ -42,20 +42,20 @@ _UNHARMED = MessageFault()
 _PACKET_BYTES = 9000
 
 
-def _overlap_ns(size_bytes: int, out_card_ns: int, in_card_ns: int) -> int:
+def _overlap_ns(size_bytes: int, out_nic_ns: int, in_nic_ns: int) -> int:
     """The time for which both NICs work on a message at once: all but one packet, at the faster NIC."""
-    return min(out_card_ns, in_card_ns) * max(0, size_bytes - _PACKET_BYTES) // max(1, size_bytes)
+    return min(out_nic_ns, in_nic_ns) * max(0, size_bytes - _PACKET_BYTES) // max(1, size_bytes)
 
 
 class _Message:
     """Message between two machines. ``through_ns``: when the receiver has taken it in, once that is computed."""
 
-    __slots__ = ("args", "card_ns", "deliver", "due_ns", "on_loss", "pair", "tail_ns", "take_ns", "through_ns")
+    __slots__ = ("args", "deliver", "due_ns", "nic_ns", "on_loss", "pair", "tail_ns", "take_ns", "through_ns")
 
     def __init__(
         self,
         pair: _Pair,
-        card_ns: int,
+        nic_ns: int,
         take_ns: int,
         tail_ns: int,
         due_ns: int,
@@ -64,7 +64,7 @@ class _Message:
         on_loss: Callable[..., object] | None,
     ) -> None:
         self.pair = pair
-        self.card_ns = card_ns
+        self.nic_ns = nic_ns
         self.take_ns = take_ns
         self.tail_ns = tail_ns
         # Time of delivery if no other message is before it.
@@ -78,10 +78,10 @@ class _Message:
         """Name of the target machine, and the call that an event of this message is about to make."""
         return self.pair.target.name, self.deliver, self.args
 
-    def replaced(self, card_ns: int, take_ns: int) -> _Message:
+    def replaced(self, nic_ns: int, take_ns: int) -> _Message:
         """A replacement with other times. The original's event cannot be cancelled, so it becomes a no-op."""
-        new = _Message(self.pair, card_ns, take_ns, self.tail_ns, 0, self.deliver, self.args, self.on_loss)
-        self.deliver, self.on_loss, self.card_ns, self.take_ns = _nothing, None, 0, 0
+        new = _Message(self.pair, nic_ns, take_ns, self.tail_ns, 0, self.deliver, self.args, self.on_loss)
+        self.deliver, self.on_loss, self.nic_ns, self.take_ns = _nothing, None, 0, 0
         return new
 
 
@@ -118,8 +118,8 @@ class _Inlet:
         coming, free_ns, taken_ns = self.coming, self._free_ns, self._taken_ns
         while coming and coming[0][0] <= now_ns:
             there_ns, _, message = heappop(coming)
-            through_ns = free_ns = (there_ns if there_ns > free_ns else free_ns) + message.card_ns
-            self.busy_ns += message.card_ns
+            through_ns = free_ns = (there_ns if there_ns > free_ns else free_ns) + message.nic_ns
+            self.busy_ns += message.nic_ns
             if message.take_ns:
                 self.thread_busy_ns += message.take_ns
                 through_ns = taken_ns = (free_ns if free_ns > taken_ns else taken_ns) + message.take_ns
@@ -144,8 +144,19 @@ class _Pair:
     """The constant data of messages from one machine to another, valid while nothing is degraded."""
 
     __slots__ = (
-        "in_bytes_per_s", "in_link", "inlet", "is_well", "jitter", "looked_at", "out_bytes_per_s", "out_link", "outlet",
-        "path", "source", "target", "way_ns",
+        "checked",
+        "in_bytes_per_s",
+        "in_link",
+        "inlet",
+        "is_well",
+        "jitter",
+        "out_bytes_per_s",
+        "out_link",
+        "outlet",
+        "path",
+        "source",
+        "target",
+        "way_ns",
     )  # fmt: skip
 
     def __init__(
@@ -172,7 +183,7 @@ class _Pair:
         self.in_bytes_per_s = in_bytes_per_s
         # Whether no fault was between the two at the network change with this number.
         self.is_well = False
-        self.looked_at = -1
+        self.checked = -1
 
 
 class Messenger:
@@ -242,33 +253,33 @@ class Messenger:
             message = _Message(pair, 0, take_ns, tail_ns, 0, deliver, args, on_loss)
             self._sim.call_later(lead_ns + self._latency.local + take_ns + tail_ns, self._hand_over, message)
             return
-        fate = None if self.injector is None else self.injector.fate(source, target, self._path(pair))
-        if fate is not None or not (pair.is_well if pair.looked_at == self._network.changes else self._look(pair)):
+        outcome = None if self.injector is None else self.injector.outcome(source, target, self._path(pair))
+        if outcome is not None or not (pair.is_well if pair.checked == self._network.changes else self._check(pair)):
             parcel = size_bytes, lead_ns, take_ns, tail_ns
-            self._carry_unsound(pair, fate or _UNHARMED, *parcel, deliver, args, on_loss, on_copy)
+            self._carry_unsound(pair, outcome or _UNHARMED, *parcel, deliver, args, on_loss, on_copy)
             return
         now_ns = self._sim.now
         outlet = pair.outlet
         free_ns, leaves_ns = outlet.free_ns, now_ns + lead_ns
-        out_card_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
-        begins_ns = free_ns if free_ns > leaves_ns else leaves_ns
+        out_nic_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
+        starts_ns = free_ns if free_ns > leaves_ns else leaves_ns
         sender, receiver = self._shared.get(pair.out_link), self._shared.get(pair.in_link)
         if sender is not None and sender.flows:
-            begins_ns += sender.wait_ns(sender.bulk_ns(leaves_ns), begins_ns, out_card_ns)
-        outlet.free_ns = out_ns = begins_ns + out_card_ns
-        outlet.busy_ns += out_card_ns
+            starts_ns += sender.wait_ns(sender.bulk_ns(leaves_ns), starts_ns, out_nic_ns)
+        outlet.free_ns = out_ns = starts_ns + out_nic_ns
+        outlet.busy_ns += out_nic_ns
         there_ns = out_ns + pair.way_ns + int(pair.jitter.uniform() * self._jitter_ns)
         if not target.up:
             if on_loss is not None:
                 self._sim.call_later(there_ns - now_ns, on_loss, *args)
             return
-        in_card_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
+        in_nic_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
         if size_bytes > _PACKET_BYTES:
-            there_ns -= _overlap_ns(size_bytes, out_card_ns, in_card_ns)
+            there_ns -= _overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
         if receiver is not None and receiver.flows and (sender is None or sender.is_apart(receiver)):
-            there_ns += receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, in_card_ns)
-        due_ns = there_ns + in_card_ns + take_ns + tail_ns
-        message = _Message(pair, in_card_ns, take_ns, tail_ns, due_ns, deliver, args, on_loss)
+            there_ns += receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, in_nic_ns)
+        due_ns = there_ns + in_nic_ns + take_ns + tail_ns
+        message = _Message(pair, in_nic_ns, take_ns, tail_ns, due_ns, deliver, args, on_loss)
         self._next_number += 1
         heappush(pair.inlet.coming, (there_ns, self._next_number, message))
         self._sim.call_later(due_ns - now_ns, self._enter, message)
@@ -276,7 +287,7 @@ class Messenger:
     def _carry_unsound(
         self,
         pair: _Pair,
-        fate: MessageFault,
+        outcome: MessageFault,
         size_bytes: int,
         lead_ns: int,
         take_ns: int,
@@ -289,16 +300,16 @@ class Messenger:
         """As :meth:`carry`, for a message that a fault may affect."""
         source, target = pair.source, pair.target
         path = self._path(pair)
-        lost = not self._network.reachable(source, target) or self._lost(source, target, path) or fate.lost
+        lost = not self._network.reachable(source, target) or self._lost(source, target, path) or outcome.lost
         outlet = self._outlet_at[path[0]] = pair.outlet
-        leaves_ns, out_card_ns = self._sim.now + lead_ns, self._card_ns(path[0], size_bytes)
-        begins_ns = max(outlet.free_ns, leaves_ns)
+        leaves_ns, out_nic_ns = self._sim.now + lead_ns, self._nic_ns(path[0], size_bytes)
+        starts_ns = max(outlet.free_ns, leaves_ns)
         sender, receiver = self._shared.get(path[0]), self._shared.get(path[-1])
         if sender is not None and sender.flows:
-            begins_ns += sender.wait_ns(sender.bulk_ns(leaves_ns), begins_ns, out_card_ns)
-        outlet.free_ns = out_ns = begins_ns + out_card_ns
-        outlet.busy_ns += out_card_ns
-        way_ns = pair.way_ns + self._added_ns(path, size_bytes) + fate.delay_ns
+            starts_ns += sender.wait_ns(sender.bulk_ns(leaves_ns), starts_ns, out_nic_ns)
+        outlet.free_ns = out_ns = starts_ns + out_nic_ns
+        outlet.busy_ns += out_nic_ns
+        way_ns = pair.way_ns + self._added_ns(path, size_bytes) + outcome.delay_ns
         there_ns = out_ns + way_ns + int(pair.jitter.uniform() * self._jitter_ns)
         if lost:
             if on_loss is not None and self._network.links.is_slow(path[0]):
@@ -306,22 +317,22 @@ class Messenger:
             elif on_loss is not None:
                 self._sim.call_later(there_ns - self._sim.now, on_loss, *args)
             return
-        card_ns, wait_ns = self._card_ns(path[-1], size_bytes), 0
+        nic_ns, wait_ns = self._nic_ns(path[-1], size_bytes), 0
         if receiver is not None and receiver.flows and (sender is None or sender.is_apart(receiver)):
-            wait_ns = receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, card_ns)
+            wait_ns = receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, nic_ns)
             there_ns += wait_ns
-        if fate.corrupt:
+        if outcome.corrupt:
             drop = (pair, "checksum", on_loss, args)
             self._post(
-                there_ns, path, _Message(pair, card_ns, 0, 0, 0, self._drop, drop, self._lose_damaged), out_ns, wait_ns
+                there_ns, path, _Message(pair, nic_ns, 0, 0, 0, self._drop, drop, self._lose_damaged), out_ns, wait_ns
             )
             return
-        self._post(there_ns, path, _Message(pair, card_ns, take_ns, tail_ns, 0, deliver, args, on_loss), out_ns, wait_ns)
-        for after_ns in fate.copies_ns:
+        self._post(there_ns, path, _Message(pair, nic_ns, take_ns, tail_ns, 0, deliver, args, on_loss), out_ns, wait_ns)
+        for after_ns in outcome.copies_ns:
             if on_copy is not None:
-                copy = _Message(pair, card_ns, take_ns, tail_ns, 0, on_copy, args, None)
+                copy = _Message(pair, nic_ns, take_ns, tail_ns, 0, on_copy, args, None)
             else:
-                copy = _Message(pair, card_ns, 0, 0, 0, self._drop, (pair, "sequence", None, ()), None)
+                copy = _Message(pair, nic_ns, 0, 0, 0, self._drop, (pair, "sequence", None, ()), None)
             self._post(there_ns + after_ns, path, copy, out_ns, wait_ns)
 
     def _post(self, there_ns: int, path: tuple[int, ...], message: _Message, out_ns: int = 0, wait_ns: int = 0) -> None:
@@ -338,7 +349,7 @@ class Messenger:
             while slowed and _UNSERVED < slowed[0][2].through_ns <= self._sim.now:
                 slowed.popleft()
             slowed.append((out_ns, there_ns, message, path, wait_ns))
-        message.due_ns = there_ns + message.card_ns + message.take_ns + message.tail_ns
+        message.due_ns = there_ns + message.nic_ns + message.take_ns + message.tail_ns
         self._next_number += 1
         heappush(message.pair.inlet.coming, (there_ns, self._next_number, message))
         self._sim.call_later(message.due_ns - self._sim.now, self._enter, message)
@@ -362,19 +373,19 @@ class Messenger:
             pair = old.pair
             if _UNSERVED < old.through_ns <= now_ns:
                 continue
-            card_ns, gain_ns = old.card_ns, 0
+            nic_ns, gain_ns = old.nic_ns, 0
             if path[0] == link and out_ns > now_ns:
                 gain_ns = int((out_ns - now_ns) * (1.0 - ratio))
                 out_ns -= gain_ns
             elif path[-1] == link:
-                card_ns, wait_ns = int(card_ns * ratio), min(wait_ns, max(0, there_ns - now_ns))
+                nic_ns, wait_ns = int(nic_ns * ratio), min(wait_ns, max(0, there_ns - now_ns))
                 gain_ns = int(wait_ns * (1.0 - ratio))
                 wait_ns -= gain_ns
                 pair.inlet.clear(now_ns)
             else:
                 self._slowed.append((out_ns, there_ns, old, path, wait_ns))
                 continue
-            new = old.replaced(card_ns, old.take_ns)
+            new = old.replaced(nic_ns, old.take_ns)
             self._post(max(there_ns - gain_ns, now_ns), path, new, out_ns, wait_ns)
         if link in self._shared:
             self._shared[link].speed_up(now_ns, ratio)
@@ -399,15 +410,15 @@ class Messenger:
             waiting += [(there_ns - gain_ns, sent_message) for there_ns, sent_message in sent]
         for there_ns, old in waiting:
             if old.deliver is not _nothing:
-                new = old.replaced(old.card_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
+                new = old.replaced(old.nic_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
                 self._post(max(there_ns, now_ns), self._path(old.pair), new)
         outlet = self._outlets[station.index]
         outlet.free_ns = max(outlet.free_ns - gain_ns, min(outlet.free_ns, now_ns))
 
-    def _drop(self, pair: _Pair, why: str, on_loss: Callable[..., object] | None, args: tuple[Any, ...]) -> None:
+    def _drop(self, pair: _Pair, reason: str, on_loss: Callable[..., object] | None, args: tuple[Any, ...]) -> None:
         """The receiver's system drops a frame; for the sender, it is lost on the way."""
         if self._sim.facts.wants(FrameDropped):
-            self._sim.emit(FrameDropped(pair.source.name, pair.target.name, why))
+            self._sim.emit(FrameDropped(pair.source.name, pair.target.name, reason))
         if on_loss is not None:
             on_loss(*args)
 
@@ -423,10 +434,10 @@ class Messenger:
             return pair.path
         return self._network.topology.route(pair.source.index, pair.target.index)
 
-    def _look(self, pair: _Pair) -> bool:
+    def _check(self, pair: _Pair) -> bool:
         """Check whether any fault is between the two machines, except for faults of single messages."""
         network = self._network
-        pair.looked_at = network.changes
+        pair.checked = network.changes
         pair.is_well = network.is_sound or (
             network.has_one_way and network.links.all_well(pair.path) and network.connected(pair.source, pair.target)
         )
@@ -437,13 +448,13 @@ class Messenger:
         if source is target:
             return self._latency.local
         pair = self._pairs[source].get(target) or self._meet(source, target)
-        if pair.is_well if pair.looked_at == self._network.changes else self._look(pair):
-            out_card_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
-            in_card_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
-            return pair.way_ns + out_card_ns + in_card_ns - _overlap_ns(size_bytes, out_card_ns, in_card_ns)
+        if pair.is_well if pair.checked == self._network.changes else self._check(pair):
+            out_nic_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
+            in_nic_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
+            return pair.way_ns + out_nic_ns + in_nic_ns - _overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
         path = self._network.topology.route(source.index, target.index)
-        cards_ns = self._card_ns(path[0], size_bytes) + self._card_ns(path[-1], size_bytes)
-        return pair.way_ns + self._added_ns(path, size_bytes) + cards_ns
+        nics_ns = self._nic_ns(path[0], size_bytes) + self._nic_ns(path[-1], size_bytes)
+        return pair.way_ns + self._added_ns(path, size_bytes) + nics_ns
 
     def _enter(self, message: _Message) -> None:
         due_ns = message.due_ns
@@ -458,13 +469,13 @@ class Messenger:
 
     def _hand_over(self, message: _Message) -> None:
         pair = message.pair
-        is_well = pair.is_well if pair.looked_at == self._network.changes else self._look(pair)
+        is_well = pair.is_well if pair.checked == self._network.changes else self._check(pair)
         if pair.target.up and (is_well or self._network.connected(pair.source, pair.target)):
             message.deliver(*message.args)
         elif message.on_loss is not None:
             message.on_loss(*message.args)
 
-    def _card_ns(self, link: int, size_bytes: int) -> int:
+    def _nic_ns(self, link: int, size_bytes: int) -> int:
         capacity = float(self._network.links.capacity[link])
         return int(size_bytes / capacity * SECOND) if capacity > 0.0 else 0
 
@@ -473,7 +484,7 @@ class Messenger:
         links = self._network.links
         if not links.any_degraded:
             return 0
-        slow = sum(self._card_ns(link, size_bytes) for link in path[1:-1] if links.is_slow(link))
+        slow = sum(self._nic_ns(link, size_bytes) for link in path[1:-1] if links.is_slow(link))
         return slow + links.added_ns(path)
 
     def _lost(self, source: Station, target: Station, path: tuple[int, ...]) -> bool:

@@ -85,7 +85,7 @@ def disk_use(tables: Tables) -> npt.NDArray[np.float64] | None:
     return ratios if len(ratios) else None
 
 
-def _least(tables: Tables) -> Measured:
+def _minimum(tables: Tables) -> Measured:
     ratios = disk_use(tables)
     return None if ratios is None else float(np.min(ratios))
 
@@ -258,7 +258,7 @@ METRICS: tuple[Metric, ...] = (
         "hardware.disk_use_min_ratio",
         "ratio",
         "The lowest hardware.disk_use_ratio of all machines.",
-        _least,
+        _minimum,
         label="disk use of the emptiest machine",
         category="share",
         kinds=MACHINE_KINDS,

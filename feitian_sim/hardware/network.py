@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 TRAFFIC_CLASSES = ("nic", "rack", "core", "disk-read", "disk-write")
 
 
-class Keeper(Protocol):
+class ConnectionOwner(Protocol):
     """A service that keeps connections between machines, which faults can break."""
 
     def has_connections(self, over: Callable[[Station, Station], bool]) -> bool:
@@ -98,7 +98,7 @@ class Network:
         # Results since the last change: whether there is a path from one machine to another, by index.
         self._connected: dict[tuple[int, int], bool] = {}
         #: Services that keep connections over this network, so that faults can break them.
-        self.keepers: list[Keeper] = []
+        self.connection_owners: list[ConnectionOwner] = []
         #: Whether there are no faults: every link has its full capacity and nothing is cut off.
         self.is_sound = True
         #: Whether every pair of machines has only one path, so that only faults on its own links matter.
@@ -162,7 +162,7 @@ class Network:
                     links.remove(own)
         path = (*self._way(stops, self._flows.count), *links)
         blocked = not self._all_connected(stops)
-        flow = self._flows.begin(
+        flow = self._flows.start(
             path, stops, size_bytes, cap, weight, owner, on_done, on_fail,
             blocked=blocked, traffic_class=traffic_class, holds=len(served),
         )  # fmt: skip
@@ -190,7 +190,7 @@ class Network:
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
         cap = bytes_per_s(cap_bps) if cap_bps is not None else float("inf")
-        return self._flows.begin(tuple(links), (), size_bytes, cap, weight, owner, on_done, on_fail, blocked=False)
+        return self._flows.start(tuple(links), (), size_bytes, cap, weight, owner, on_done, on_fail, blocked=False)
 
     def add_link(self, name: str, capacity_bytes_per_s: float, link_class: str) -> int:
         """A link outside the topology, such as a disk's; returns its id."""
@@ -262,7 +262,7 @@ class Network:
 
         While there may be faults of single messages this is always assumed.
         """
-        if self.strikes_messages and source is not target:
+        if self.affects_messages and source is not target:
             return True
         if not self.links.any_degraded:
             return not self._both_ways(source, target)
@@ -309,8 +309,8 @@ class Network:
             self.links.set_state(link, up=up, factor=capacity_factor, loss=loss, delay_ns=delay_ns)
             if 0.0 < before < capacity_factor:
                 self.messenger.speed_up(link, before / capacity_factor)
-            self.sim.begins(f"{self.links.names[link]} is cut")
-        self._tell()
+            self.sim.starts(f"{self.links.names[link]} is cut")
+        self._emit()
 
     def set_switch(self, name: str, up: bool) -> None:
         """Take ``r3/switch`` down with all its links, or up. Raises :class:`NoSuchLink`."""
@@ -323,9 +323,9 @@ class Network:
             self._switches_down[name] = None
         for link in links:
             self.links.set_powered(link, up)
-            self.sim.begins(f"{self.links.names[link]} is cut")
+            self.sim.starts(f"{self.links.names[link]} is cut")
         self.sim.emit(SwitchRestored(name) if up else SwitchLost(name))
-        self._tell()
+        self._emit()
 
     def partition(self, groups: Sequence[Sequence[Station]], *, one_way: bool = False, bystanders: bool = False) -> int:
         """Cut the groups from each other; machines in no group form one of their own. Returns a token for :meth:`heal`.
@@ -352,21 +352,21 @@ class Network:
         token = self._next_token
         self._next_token += 1
         self._partitions[token] = cuts
-        self.sim.begins(_partition_name(token))
-        self._tell()
+        self.sim.starts(_partition_name(token))
+        self._emit()
         return token
 
     def heal(self, token: int) -> None:
         """Undo a :meth:`partition` or :meth:`limit_sight`."""
         self._partitions.pop(token, None)
-        self._tell()
+        self._emit()
 
     def set_clogged(self, name: str, clogged: bool) -> None:
         """Clog a link in both directions: nothing moves, nothing is lost (True); or release everything (False)."""
         for link in self._named(self.topology.pairs, "link", name):
             self.links.set_clogged(link, clogged)
-            self.sim.begins(f"{self.links.names[link]} is cut")
-        self._tell()
+            self.sim.starts(f"{self.links.names[link]} is cut")
+        self._emit()
         if not clogged:
             self.messenger.release()
 
@@ -387,7 +387,7 @@ class Network:
         return tuple(self._named(self.topology.pairs, "link", name))
 
     @property
-    def strikes_messages(self) -> bool:
+    def affects_messages(self) -> bool:
         """Whether there may be faults of single messages, so that no message between two machines is elided."""
         return self.messenger.injector is not None and self.sim.now <= self._explicit_until_ns
 
@@ -395,7 +395,7 @@ class Network:
         """Install the fault injector for single messages: no message is elided from now until ``until_ns``."""
         self._explicit_until_ns = until_ns
         self.messenger.injector = injector
-        self._look()
+        self._check()
 
     def recheck(self) -> None:
         """Machines, switches or links went up or down: update which flows can progress, and on which path."""
@@ -425,11 +425,11 @@ class Network:
     def _moves(self, station: Station, other: Station) -> bool:
         return self._both_ways(station, other) and not self.clogged(station, other)
 
-    def _tell(self) -> None:
-        self._look()
+    def _emit(self) -> None:
+        self._check()
         self._changed()
 
-    def _look(self) -> None:
+    def _check(self) -> None:
         self._connected.clear()
         self.changes += 1
         self.is_sound = not self._partitions and not self.links.any_degraded

@@ -32,15 +32,15 @@ _viewed: tuple[Net, Net] | None = None
 
 
 def update(
-    net: Net, order: Collection[int], begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+    net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """Update rates and finish times, as :func:`feitian_sim.hardware.incremental_rates.update` says."""
     global _spent  # What was compiled serves the whole process, too.
     if _spent < _BEFORE_LOADING or (_spent < _BEFORE_COMPILING and not _is_compiled()):
-        found = plain(net, order, begun, ended, whole, relist, now_ns)
+        found = plain(net, order, started, ended, whole, relist, now_ns)
         _spent += found[1]
         return found
-    return fast(net, order, begun, ended, whole, relist, now_ns)
+    return fast(net, order, started, ended, whole, relist, now_ns)
 
 
 def compile_now() -> None:
@@ -66,7 +66,7 @@ def _is_compiled() -> bool:
 
 
 def plain(
-    net: Net, order: Collection[int], begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+    net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """The plain form of :func:`update`.
 
@@ -76,16 +76,16 @@ def plain(
     view: Any = memoryview
     if _viewed is None or _viewed[0] is not net:
         _viewed = net, Net(*map(view, net))
-    return incremental_rates.update(_viewed[1], len(order), order, begun, ended, whole, relist, now_ns)  # type: ignore[arg-type]
+    return incremental_rates.update(_viewed[1], len(order), order, started, ended, whole, relist, now_ns)  # type: ignore[arg-type]
 
 
 def fast(
-    net: Net, order: Collection[int], begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+    net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """The compiled form of :func:`update`."""
     flows = len(order)
     listed = np.fromiter(order, np.int64, flows if incremental_rates.needs_order(flows, whole, relist) else 0)
-    changes = np.array(begun, dtype=np.int64), np.array(ended, dtype=np.int64)
+    changes = np.array(started, dtype=np.int64), np.array(ended, dtype=np.int64)
     return compiled()(net, flows, listed, *changes, whole, relist, now_ns)
 
 

@@ -21,7 +21,18 @@ Service = int | Callable[[], int]
 class Job:
     """Job in a queue."""
 
-    __slots__ = ("account", "args", "at_once", "callback", "dropped", "has_begun", "owner", "rank", "service", "since_ns")
+    __slots__ = (
+        "account",
+        "args",
+        "at_once",
+        "callback",
+        "dropped",
+        "has_started",
+        "owner",
+        "rank",
+        "service",
+        "since_ns",
+    )
     #: The account of its process, set where accounts are kept.
     account: Any
     #: When it started to wait; set only if it is queued.
@@ -34,7 +45,7 @@ class Job:
         self.owner = owner
         self.callback = callback
         self.args = args
-        self.has_begun = False
+        self.has_started = False
         self.dropped = False
         #: Whether its end concerns the hardware only, so that it is not deferred while the process is paused.
         self.at_once = False
@@ -107,7 +118,7 @@ class ServiceQueue:
             owner.on_death(self._owners[owner])
         job = Job(service, owner, callback, args)
         if len(self._served) < self.servers and not self._held:
-            self._begin(job)
+            self._start(job)
         else:
             job.since_ns = self._sim.now
             job.callback = self._sim.queued(callback)
@@ -137,9 +148,9 @@ class ServiceQueue:
             owner.forget_death(callback)
         self._owners.clear()
 
-    def _begin(self, job: Job) -> None:
+    def _start(self, job: Job) -> None:
         self._served[job] = None
-        job.has_begun = True
+        job.has_started = True
         if self.power is not None:
             self.power.load(ONE)
         if self.account is not None:
@@ -174,7 +185,7 @@ class ServiceQueue:
 
     def _fill(self) -> None:
         while self._waiting and len(self._served) < self.servers and not self._held:
-            self._begin(self._waiting.popleft())
+            self._start(self._waiting.popleft())
 
     def _free(self, owner: Owner) -> None:
         del self._owners[owner]

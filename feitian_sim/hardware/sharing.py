@@ -177,16 +177,16 @@ class SharedLink:
         return self._engine.last_finish_ns(self._link, self.flows)
 
     def wait_ns(
-        self, bulk_ns: int, begin_ns: int, service_ns: int, resume_ns: int = 0, weight: float = 1.0, end_ns: int = NEVER
+        self, bulk_ns: int, start_ns: int, service_ns: int, resume_ns: int = 0, weight: float = 1.0, end_ns: int = NEVER
     ) -> int:
-        """The time for which a small request waits for pieces when its turn has come, at ``begin_ns``.
+        """The time for which a small request waits for pieces when its turn has come, at ``start_ns``.
 
         ``bulk_ns``: :meth:`bulk_ns` at its arrival. ``service_ns``: how long it will be served. ``resume_ns``: the time
         that bulk transfers need to resume if it interrupts them. ``weight``: that of its class over that of ``online``.
         ``end_ns``: :meth:`end_ns`, beyond which it does not wait.
         """
         if self._solves != self._engine.solves:
-            self._look()
+            self._check()
         use, piece_ns, left_ns = self._use, self._piece_ns, self._left_ns
         self.resumed_ns = 0
         if not use:
@@ -197,10 +197,10 @@ class SharedLink:
             due_ns = bulk_ns + len(self.flows) * piece_ns - phase_ns
         else:
             due_ns = bulk_ns + piece_ns - phase_ns if 0 < phase_ns < piece_ns else bulk_ns
-        clock_ns = begin_ns - self._served_ns
+        clock_ns = start_ns - self._served_ns
         wait_ns = due_ns - clock_ns if due_ns > clock_ns and due_ns > left_ns + 1 else 0
         if self._has_classes:
-            idle_ns = begin_ns - self._until_ns if begin_ns > self._until_ns else 0
+            idle_ns = start_ns - self._until_ns if start_ns > self._until_ns else 0
             owed_ns = self._owed_ns - idle_ns - wait_ns
             if owed_ns < 0.0:
                 owed_ns = 0.0
@@ -211,16 +211,16 @@ class SharedLink:
                     wait_ns += turn_ns
                     owed_ns -= turn_ns
             self._owed_ns = owed_ns + service_ns * self._owed_ratio / weight
-        if begin_ns + wait_ns >= end_ns:
+        if start_ns + wait_ns >= end_ns:
             self._owed_ns = 0.0
-            return max(0, end_ns - begin_ns)
+            return max(0, end_ns - start_ns)
         self._left_before_ns = left_ns
         if resume_ns and clock_ns + wait_ns > left_ns + (self.first_piece_ns - left_ns) % period_ns:
             # A piece has been served since the head last left.
             self._left_ns, self.resumed_ns = clock_ns + wait_ns, resume_ns
         self._served_ns += service_ns + self.resumed_ns
         self._last_ns = service_ns
-        self._until_ns = begin_ns + wait_ns + service_ns
+        self._until_ns = start_ns + wait_ns + service_ns
         self._taken_ns += service_ns + self.resumed_ns
         # Messages are too many to be charged one by one.
         if self._taken_ns >= piece_ns or end_ns != NEVER:
@@ -238,7 +238,7 @@ class SharedLink:
         """Whether no bulk transfer crosses both links."""
         return self.flows.keys().isdisjoint(other.flows)
 
-    def _look(self) -> None:
+    def _check(self) -> None:
         engine = self._engine
         self._solves = engine.solves
         rate, capacity = engine.load_of(self._link, self.flows)

@@ -63,12 +63,12 @@ class Topology:
         self._nic_up: list[int] = []
         self._nic_down: list[int] = []
         by_rack = [[kind.machine.nic for kind in kinds] for kinds in config.inventory.by_rack()]
-        cards_bps = [card for cards in by_rack for card in cards]
+        nics_bps = [nic for nics in by_rack for nic in nics]
         #: Total NIC bandwidth of each rack of servers, bits per second.
-        self.rack_cards_bps = [sum(cards) for cards in by_rack]
+        self.rack_nics_bps = [sum(nics) for nics in by_rack]
         for machine in machines:
             client = machine.rack == config.racks
-            rate = bytes_per_s(config.client_nic_bps if client else cards_bps[machine.index])
+            rate = bytes_per_s(config.client_nic_bps if client else nics_bps[machine.index])
             switch = f"{machine.rack_name}/switch"
             up, down = self._join(f"{machine.name}/nic", machine.name, switch, rate, NIC)
             if config.sharing is not None:
@@ -128,7 +128,7 @@ def _uplink_rate(topology: Topology, config: ClusterConfig, network: TreeNetwork
         return bytes_per_s(clients.uplink or config.client_nic_bps * clients.machines)
     if network.uplink is not None:
         return bytes_per_s(network.uplink)
-    return bytes_per_s(topology.rack_cards_bps[rack]) / network.oversubscription
+    return bytes_per_s(topology.rack_nics_bps[rack]) / network.oversubscription
 
 
 class _Tree:

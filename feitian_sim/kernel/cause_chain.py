@@ -64,14 +64,14 @@ class CauseChains:
                 return
             step = self._before(found, span)
 
-    def last_call_of(self, label: Label, began_ns: int) -> int:
+    def last_call_of(self, label: Label, started_ns: int) -> int:
         """The step that follows from the last call of an unfinished operation; 0 if there is none.
 
         The operation is identified by its label and its start time.
         """
         causes, calls = self._causes, self._causes.calls
-        first = bisect_left(causes.times, began_ns)
-        while first < len(causes) and causes.times[first] == began_ns and causes[first].label != label:
+        first = bisect_left(causes.times, started_ns)
+        while first < len(causes) and causes.times[first] == started_ns and causes[first].label != label:
             first += 1
         # Mark the steps of the operation: a step is marked if its predecessor in the same work is.
         own = bytearray(len(causes) - first)
@@ -106,16 +106,16 @@ class CauseChains:
             return self._let_go(step, calls.sent[call], step.cause, span)
         return step.cause
 
-    def _let_go(self, step: Step, asked: int, let_go: int, span: _Span) -> int:
+    def _let_go(self, step: Step, requested: int, let_go: int, span: _Span) -> int:
         """The cause of a step that was requested in one step and unblocked by another."""
-        if not asked or step.time_ns - self._causes.times[asked] > span.long_ns:
+        if not requested or step.time_ns - self._causes.times[requested] > span.long_ns:
             return let_go
         for earlier in self._work_before(let_go):
-            if earlier <= asked:
-                return let_go if earlier == asked else asked
+            if earlier <= requested:
+                return let_go if earlier == requested else requested
             if self._causes.sort(earlier) == NEEDS and self._is_late(earlier, span):
                 return let_go
-        return asked
+        return requested
 
     def _is_late(self, step: int, span: _Span) -> bool:
         """Whether the state that a step needed started late."""
@@ -131,7 +131,7 @@ class CauseChains:
         cause = self._causes.causes[step]
         return self._causes.others[step] if cause < 0 or self._causes.sort(step) == STATE else cause
 
-    def _missing(self, call: int, gave_up: int, asked: list[int]) -> int:
+    def _missing(self, call: int, gave_up: int, requested: list[int]) -> int:
         """The step that left a call unanswered until the step in which its caller gave up."""
         calls = self._causes.calls
         if calls.answered[call] > gave_up:
@@ -139,11 +139,11 @@ class CauseChains:
         arrived = calls.arrived[call]
         if not arrived:
             return calls.sent[call]
-        under_way = (self._callers == calls.servers[call]) & (self._sent >= arrived) & (self._sent < gave_up)
-        under_way &= (self._ended == 0) | (self._ended > gave_up)
-        for nested in np.flatnonzero(under_way).tolist():
-            if nested not in asked and arrived in takewhile(arrived.__le__, self._work_before(calls.sent[nested])):
-                return calls.ended[nested] or self._missing(nested, gave_up, [*asked, call])
+        in_flight = (self._callers == calls.servers[call]) & (self._sent >= arrived) & (self._sent < gave_up)
+        in_flight &= (self._ended == 0) | (self._ended > gave_up)
+        for nested in np.flatnonzero(in_flight).tolist():
+            if nested not in requested and arrived in takewhile(arrived.__le__, self._work_before(calls.sent[nested])):
+                return calls.ended[nested] or self._missing(nested, gave_up, [*requested, call])
         return arrived
 
 

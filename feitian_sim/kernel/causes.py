@@ -44,7 +44,7 @@ MESSAGE, ANSWER, TRANSFER = "message", "answer", "transfer"
 TIMER, WORK, PROCESS, EVENT = "timer", "work", "process", "event"
 #: The step before all others: what was built and scheduled before time 0.
 START = 0
-_CONDITIONS_MOST = 8
+_MAX_CONDITIONS = 8
 C = TypeVar("C", bound=Callable[..., Any])
 R = TypeVar("R")
 
@@ -132,7 +132,7 @@ class CausalSimulation(Simulation):
         self._states: dict[str | int, tuple[int, str]] = {}
         super().__init__(*args, **options)
         self.unfinished = _Operations(self)
-        self.facts.subscribe("*", self._told)
+        self.facts.subscribe("*", self._reported)
 
     # Scheduling: each entry of the queue carries the step that made it.
 
@@ -182,13 +182,13 @@ class CausalSimulation(Simulation):
 
     def continuation(self, callback: C) -> C:
         """See :class:`Simulation`."""
-        return cast(C, partial(self._go_on, self.cause, False, callback))
+        return cast(C, partial(self._advance, self.cause, False, callback))
 
     def queued(self, callback: C) -> C:
         """See :class:`Simulation`."""
-        return cast(C, partial(self._go_on, self.cause, True, callback))
+        return cast(C, partial(self._advance, self.cause, True, callback))
 
-    def _go_on(self, cause: int, is_queued: bool, callback: Callable[..., Any], *args: Any) -> Any:
+    def _advance(self, cause: int, is_queued: bool, callback: Callable[..., Any], *args: Any) -> Any:
         label, before = _call_label(callback, args), self.cause
         if is_queued:
             self.cause = self.causes.add(self.now, cause, (QUEUED, *label), before)
@@ -200,31 +200,31 @@ class CausalSimulation(Simulation):
 
     def on_behalf(self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
         """See :class:`Simulation`."""
-        begun = self._states.get(state)
-        if begun is None:
+        started = self._states.get(state)
+        if started is None:
             return callback(*args)
-        result: R = self._go_on(begun[0], True, callback, *args)
+        result: R = self._advance(started[0], True, callback, *args)
         return result
 
-    def begins(self, state: str | int, words: str = "") -> None:
+    def starts(self, state: str | int, text: str = "") -> None:
         """See :class:`Simulation`."""
-        self._states[state] = self.cause, words or str(state)
+        self._states[state] = self.cause, text or str(state)
 
     def blame(self, state: str) -> bool:
         """See :class:`Simulation`."""
-        begun = self._states.get(state)
-        if begun is None:
+        started = self._states.get(state)
+        if started is None:
             return False
-        self.cause = self.causes.add(self.now, begun[0], (STATE, begun[1]), self.cause)
+        self.cause = self.causes.add(self.now, started[0], (STATE, started[1]), self.cause)
         return True
 
     def needs(self, state: str) -> None:
         """See :class:`Simulation`."""
-        begun = self._states.get(state)
-        if begun is not None and begun[0] != START:
-            self.cause = self.causes.add(self.now, self.cause, (NEEDS, begun[1]), begun[0])
+        started = self._states.get(state)
+        if started is not None and started[0] != START:
+            self.cause = self.causes.add(self.now, self.cause, (NEEDS, started[1]), started[0])
 
-    def _told(self, _: int, item: Fact) -> None:
+    def _reported(self, _: int, item: Fact) -> None:
         steps = self.causes.told.get(item.kind)
         if steps is None:
             steps = self.causes.told[item.kind] = array("i")
@@ -246,13 +246,13 @@ class _Operations(UnfinishedWork):
         super().__init__()
         self._sim = sim
 
-    def begin(self, now_ns: int, ends_as: str, what: str, load: str = "") -> int:
+    def start(self, now_ns: int, ends_as: str, what: str, load: str = "") -> int:
         """See :class:`UnfinishedWork`."""
         sim = self._sim
         # Without a name it is no operation, but an interruption of one.
         if what:
             sim.cause = sim.causes.add(sim.now, sim.cause, (OPERATION, ends_as, what, load))
-        return super().begin(now_ns, ends_as, what, load)
+        return super().start(now_ns, ends_as, what, load)
 
 
 def _call_label(handler: Any, args: tuple[Any, ...]) -> Label:
@@ -263,7 +263,7 @@ def _call_label(handler: Any, args: tuple[Any, ...]) -> Label:
         elif getattr(handler, "__func__", None) is Owner.run:
             owner, (handler, *rest) = handler.__self__.name, args
             args = tuple(rest)
-        elif getattr(handler, "__func__", None) is CausalSimulation._go_on:
+        elif getattr(handler, "__func__", None) is CausalSimulation._advance:
             _, _, handler, *rest = args
             args = tuple(rest)
         elif args and hasattr(args[0], "event_carried"):
@@ -283,7 +283,7 @@ def _call_label(handler: Any, args: tuple[Any, ...]) -> Label:
 
 def _event_label(callbacks: list[Any], event: Event) -> Label:
     """The process that waits for an event, by itself or through conditions."""
-    for _ in range(_CONDITIONS_MOST):
+    for _ in range(_MAX_CONDITIONS):
         within: Condition | None = None
         for callback in callbacks:
             target = getattr(callback, "__self__", None)

@@ -37,11 +37,11 @@ def find_data_file(name: str, base_dir: Path | None, data_dirs: Sequence[Path], 
             return path
     if escapes:
         raise UntrustedError(f"{name} is outside the results folder and the data folders: {NEEDS_TRUST}")
-    looked = ", ".join(str(folder) for folder in folders) or "nowhere: no folder was given"
+    checked = ", ".join(str(folder) for folder in folders) or "nowhere: no folder was given"
     about = f". {what_it_is}" if what_it_is else ""
     option = "" if is_confined else "--data DIR or "
     raise MissingDataError(
-        f"data file {name} was not found (looked in {looked}){about}. "
+        f"data file {name} was not found (looked in {checked}){about}. "
         f"Say where it is with {option}the environment variable FEITIAN_DATA"
     )
 

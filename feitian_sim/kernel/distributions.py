@@ -269,22 +269,22 @@ class Bathtub(Distribution):
     @cached_property
     def _periods(self) -> tuple[list[float], ...]:
         """The start of each period, its rate per nanosecond, and the cumulative hazard at its start."""
-        begins, rates = np.array((0, *self.ages), dtype=np.float64), np.array(self.rates) / SECOND
-        return begins.tolist(), rates.tolist(), [0.0, *np.cumsum(np.diff(begins) * rates[:-1]).tolist()]
+        starts, rates = np.array((0, *self.ages), dtype=np.float64), np.array(self.rates) / SECOND
+        return starts.tolist(), rates.tolist(), [0.0, *np.cumsum(np.diff(starts) * rates[:-1]).tolist()]
 
     def quantile(self, uniform: float) -> float:
         """See :meth:`Distribution.quantile`."""
-        begins, rates, hazards = self._periods
+        starts, rates, hazards = self._periods
         reached = -steady.log(1.0 - uniform)
         period = bisect_right(hazards, reached, lo=1) - 1
-        return begins[period] + (reached - hazards[period]) / rates[period]
+        return starts[period] + (reached - hazards[period]) / rates[period]
 
     def quantiles(self, uniforms: FloatArray) -> FloatArray:
         """See :meth:`Distribution.quantiles`."""
-        begins, rates, hazards = map(np.array, self._periods)
+        starts, rates, hazards = map(np.array, self._periods)
         reached = -steady.logs(1.0 - uniforms)
         period = np.searchsorted(hazards[1:], reached, side="right")
-        values: FloatArray = begins[period] + (reached - hazards[period]) / rates[period]
+        values: FloatArray = starts[period] + (reached - hazards[period]) / rates[period]
         return values
 
     def expected(self) -> float:

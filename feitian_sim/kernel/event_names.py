@@ -21,9 +21,9 @@ from simpy.events import Condition, Event
 from feitian_sim.kernel.owner import Owner
 from feitian_sim.kernel.timer import Timer
 
-_TEXT_MOST = 48
-_CONTENT_MOST = 96
-_CONDITIONS_MOST = 8
+_MAX_TEXT = 48
+_MAX_CONTENT = 96
+_MAX_CONDITIONS = 8
 #: Attributes in which an object has its owner or its name, by the conventions of this package; the first found is used.
 _OWNERS = ("owner", "_owner", "daemon", "machine", "_machine", "client", "_client", "_endpoint", "endpoint")
 _NAMES = ("name", "_name", "address")
@@ -84,7 +84,7 @@ def _simpy_name(event: Event) -> EventName:
 def _waiting(event: Event) -> Any:
     """The process that waits for an event, by itself or through conditions; else its first callback; else None."""
     first: Any = None
-    for _ in range(_CONDITIONS_MOST):
+    for _ in range(_MAX_CONDITIONS):
         within: Condition | None = None
         for callback in event.callbacks or ():
             target = getattr(callback, "__self__", None)
@@ -138,21 +138,21 @@ def _function(handler: Any) -> tuple[str, str]:
     method: Any = getattr(handler, "__func__", None)
     # Do not cache functions that are created for each call: they would fill the table.
     if method is None or "<locals>" in getattr(method, "__qualname__", "<locals>"):
-        return _looked_up(handler if method is None else method)
+        return _lookup_result(handler if method is None else method)
     found = _functions.get(method)
     if found is None:
-        found = _functions[method] = _looked_up(method)
+        found = _functions[method] = _lookup_result(method)
     return found
 
 
-def _looked_up(function: Any) -> tuple[str, str]:
+def _lookup_result(function: Any) -> tuple[str, str]:
     function = getattr(function, "__wrapped__", function)
     code = getattr(function, "__code__", None)
     name = getattr(function, "__qualname__", None)
     if name is None:
         # A callable object.
         call: Callable[..., object] = type(function).__call__
-        return _looked_up(call) if hasattr(call, "__code__") else (type(function).__qualname__, "")
+        return _lookup_result(call) if hasattr(call, "__code__") else (type(function).__qualname__, "")
     module = getattr(function, "__module__", None)
     source = "" if code is None else _place(module or "", code.co_filename, code.co_firstlineno)
     return f"{module}.{name}" if module else name, source
@@ -188,18 +188,18 @@ def _own_name(thing: Any) -> str:
 
 def _details(values: Iterable[Any]) -> str:
     # On one line, without line separators.
-    told = ", ".join(map(_told, values))
-    return told if told.isprintable() else "".join(each if each.isprintable() else " " for each in told)
+    text = ", ".join(map(_format_argument, values))
+    return text if text.isprintable() else "".join(each if each.isprintable() else " " for each in text)
 
 
-def _told(value: Any) -> str:
+def _format_argument(value: Any) -> str:
     """An argument as short text: plain values as they are, objects by class and name."""
     if isinstance(value, str):
-        return value[:_TEXT_MOST]
+        return value[:_MAX_TEXT]
     if value is None or isinstance(value, (int, float)):
         return str(value)
     if type(value) is tuple:
-        return f"({', '.join('...' if type(each) is tuple else _told(each) for each in value[:4])})"
+        return f"({', '.join('...' if type(each) is tuple else _format_argument(each) for each in value[:4])})"
     kind = type(value).__name__
     if hasattr(value, "__qualname__"):
         return str(value.__qualname__)
@@ -207,7 +207,7 @@ def _told(value: Any) -> str:
     if message is not None and not isinstance(message, str):
         kind = f"{kind} of {_content(message)}"
     name = _own_name(value)
-    return f"{kind} {name[:_TEXT_MOST]}" if name else kind
+    return f"{kind} {name[:_MAX_TEXT]}" if name else kind
 
 
 #: Names of the fields of each message class; empty for a class that is no dataclass.
@@ -221,7 +221,7 @@ def _content(message: Any) -> str:
     if names is None:
         names = _fields[kind] = tuple(getattr(kind, "__dataclass_fields__", ()))
     values = [str(value) for name in names if isinstance(value := getattr(message, name), (str, int, float))]
-    return f"{kind.__name__}({', '.join(values)[:_CONTENT_MOST]})" if values else kind.__name__
+    return f"{kind.__name__}({', '.join(values)[:_MAX_CONTENT]})" if values else kind.__name__
 
 
 def _value(thing: Any, attribute: str) -> Any:

@@ -27,7 +27,7 @@ _NOTHING_READY = 3
 _FIRST_SHIFT = 16  # Buckets of 2**16 keys, 8 microseconds.
 _WIDEST_SHIFT = 58
 #: Refills between two checks of the bucket width.
-_LOOK_EVERY = 64
+_CHECK_EVERY = 64
 #: Entries dequeued between two counts of the queue: at least _COUNT_AFTER, and 2**-_COUNTED_SHARE of the queue.
 _COUNT_AFTER, _COUNTED_SHARE = 4096, 3
 #: Buckets with fewer entries than _FEW on average are made wider; up to _ENOUGH, as long as few entries come late.
@@ -36,7 +36,7 @@ _FEW_LATE, _MANY_LATE = 32, 8
 #: A list of ready entries longer than _MANY_READY, into which many entries come late, is cut back to about _FIT_READY;
 #: one longer than _TOO_MANY in any case.
 _TOO_MANY, _MANY_READY, _FIT_READY = 4096, 256, 96
-_COMPACT_AT_LEAST = 4096
+_MIN_TO_COMPACT = 4096
 #: An entry that comes late into a list of 2**_LATE_COST costs as much as one that is moved to another bucket (measured).
 _LATE_COST = 12
 #: Thresholds for filtering cancelled timers: a count between two checks, and a share 2**-_FEW_STALE of a bucket.
@@ -86,7 +86,7 @@ class EventQueue:
         self._uncounted = 0
         # Whether enough entries are cancelled to make removing them before sorting worthwhile.
         self._sift = False
-        self._compact_at = _COMPACT_AT_LEAST
+        self._compact_at = _MIN_TO_COMPACT
 
     def __len__(self) -> int:
         return len(self.ready) + sum(map(len, self.buckets.values()))
@@ -171,7 +171,7 @@ class EventQueue:
         ready = self.ready
         if len(ready) > _TOO_MANY or (len(ready) > _MANY_READY and self.late * _MANY_LATE > self._seen):
             self._narrow()
-        elif self._refills >= _LOOK_EVERY:
+        elif self._refills >= _CHECK_EVERY:
             wider = (_FEW * self._refills // max(1, self._seen)).bit_length()
             if not wider and self._seen < _ENOUGH * self._refills and self.late * _FEW_LATE < self._seen:
                 wider = 1
@@ -196,7 +196,7 @@ class EventQueue:
             if not bucket:
                 del self.buckets[number]
         self._reorder()
-        self._compact_at = max(_COMPACT_AT_LEAST, 2 * len(self))
+        self._compact_at = max(_MIN_TO_COMPACT, 2 * len(self))
 
     def _rebuild(self, shift: int, horizon: float) -> None:
         """Sort everything beyond a horizon, which may be nearer than the present one, into buckets of another width."""

@@ -29,7 +29,7 @@ import numpy.typing as npt
 
 Column = npt.NDArray[Any]
 Floats = npt.NDArray[np.float64]
-_MOST_DURATIONS = 1 << 22
+_MAX_DURATIONS = 1 << 22
 #: Open operations of a running load are a backlog beyond this number and this share of all. Source: own assumption.
 _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
 
@@ -85,9 +85,9 @@ class Durations:
         by less than a millionth of all durations.
         """
         total = int(times.sum())
-        if total <= _MOST_DURATIONS:
+        if total <= _MAX_DURATIONS:
             return replace(self, ended=np.repeat(self.ended, times))
-        step, order = -(-total // _MOST_DURATIONS), np.argsort(self.ended, kind="stable")
+        step, order = -(-total // _MAX_DURATIONS), np.argsort(self.ended, kind="stable")
         places = np.searchsorted(np.cumsum(times[order]), np.arange((total - 1) % step, total, step), side="right")
         counts = total, len(self.open) + len(self.recurring)
         return Durations(self.ended[order][places], np.sort(self.open)[::-step], np.sort(self.recurring)[::-step], counts)
@@ -317,9 +317,9 @@ class Tables:
             return None
         loads = unfinished["load"].astype(str)
         # If no operation has ended, those of a continuous load may never end either.
-        goes_on = (loads != "") & ~np.isin(loads, complete.astype(str)) & (len(known) > 0)
+        continues = (loads != "") & ~np.isin(loads, complete.astype(str)) & (len(known) > 0)
         lasted = self.duration_s - unfinished["start_s"]
-        parts = [np.repeat(lasted[part], unfinished["count"][part]) for part in (chosen & ~goes_on, chosen & goes_on)]
+        parts = [np.repeat(lasted[part], unfinished["count"][part]) for part in (chosen & ~continues, chosen & continues)]
         return Durations(known, parts[0], parts[1])
 
 
@@ -367,12 +367,12 @@ def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Du
     was paused or cut off counts from that fault, not from when the leader noticed. None where no leader ever served or
     stopped.
     """
-    ends, begins = tables.columns(stopped), tables.columns(ready)
-    if not ends and not begins:
+    ends, starts = tables.columns(stopped), tables.columns(ready)
+    if not ends and not starts:
         return None
     over: dict[float, float] = {}
     for time_s, epoch in sorted(zip(ends["time_s"].tolist(), ends["epoch"].tolist(), strict=True)) if ends else ():
-        later = begins["time_s"][begins["epoch"] > epoch] if begins else _none()
+        later = starts["time_s"][starts["epoch"] > epoch] if starts else _none()
         served_s = float(np.min(later)) if len(later) else math.inf
         if served_s > time_s:
             over.setdefault(served_s, time_s)
@@ -380,7 +380,7 @@ def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Du
     still = rows(tables.columns("run.unfinished"), ends_as="nuwa.office_vacant", what=service) if service else {}
     vacancies = list(zip(ended["start_s"].tolist(), ended["time_s"].tolist(), strict=True)) if ended else []
     for start_s, elected_s in vacancies + [(float(start_s), math.inf) for start_s in still.get("start_s", ())]:
-        later = begins["time_s"][begins["time_s"] >= elected_s] if begins else _none()
+        later = starts["time_s"][starts["time_s"] >= elected_s] if starts else _none()
         served_s = float(np.min(later)) if len(later) else math.inf
         over[served_s] = min(start_s, over.get(served_s, math.inf))
     vacant_s = over.pop(math.inf, None)

@@ -33,7 +33,7 @@ class Owner:
     __slots__ = (
         "_claims",
         "_deaths",
-        "_most_processes",
+        "_max_processes",
         "_parts",
         "_processes",
         "_resumed",
@@ -51,7 +51,7 @@ class Owner:
         self.alive = True
         # Ended processes are pruned when the list reaches its maximum length.
         self._processes: list[simpy.Process] = []
-        self._most_processes = _ENDED_PROCESSES
+        self._max_processes = _ENDED_PROCESSES
         self._claims: list[Event] = []
         self._deaths: dict[Callable[[], object], None] = {}
         self._parts: dict[Owner, None] = {}
@@ -121,7 +121,7 @@ class Owner:
     def pause(self) -> None:
         """Pause as on SIGSTOP: callbacks that fall due from now on are deferred. Pausing twice does no harm."""
         if self.alive and self.deferred is None:
-            self._sim.begins(f"pause of {self.name}", f"{self.name} is paused")
+            self._sim.starts(f"pause of {self.name}", f"{self.name} is paused")
             self.deferred = []
             for part in [part for part in self._parts if part.deferred is None]:
                 part.pause()
@@ -155,9 +155,9 @@ class Owner:
         if not self.alive:
             return None
         process = simpy.Process(self._sim, self._guarded(generator))
-        if len(self._processes) >= self._most_processes:
+        if len(self._processes) >= self._max_processes:
             self._processes = [other for other in self._processes if other.is_alive]
-            self._most_processes = 2 * len(self._processes) + _ENDED_PROCESSES
+            self._max_processes = 2 * len(self._processes) + _ENDED_PROCESSES
         self._processes.append(process)
         return process
 

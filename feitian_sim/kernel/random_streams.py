@@ -31,10 +31,10 @@ _WORD = (1 << 64) - 1
 #: The one generator, shared by all streams: creating one costs ten times as much as setting its state, which is done
 #: before each use.
 _philox: Any = np.random.Philox(key=0)
-_begins: Any = {"key": (0, 0), "counter": (0, 0, 0, 0)}
+_starts: Any = {"key": (0, 0), "counter": (0, 0, 0, 0)}
 _state = {
     "bit_generator": "Philox",
-    "state": _begins,
+    "state": _starts,
     "buffer": (0, 0, 0, 0),
     "buffer_pos": 4,
     "has_uint32": 0,
@@ -57,8 +57,8 @@ def _hash_of_name(seed: int, run: int, name: str) -> blake2b:
 
 def philox(key: int, first: int, count: int) -> npt.NDArray[np.uint64]:
     """Random numbers ``first`` to ``first + count - 1`` of Philox4x64-10 under a key of 128 bits."""
-    _begins["key"] = key & _WORD, key >> 64
-    _begins["counter"] = first >> 2, 0, 0, 0
+    _starts["key"] = key & _WORD, key >> 64
+    _starts["counter"] = first >> 2, 0, 0, 0
     _philox.state = _state
     skipped = first & 3
     numbers: npt.NDArray[np.uint64] = _philox.random_raw(skipped + count)

@@ -61,8 +61,8 @@ def _methods(built: Any) -> dict[str, Any]:
         "__hash__": lambda self: hash(compared(self)),
         "__reduce__": lambda self: (built, values(self)),
         "__repr__": _text,
-        "__setattr__": _refuse,
-        "__delattr__": _refuse,
+        "__setattr__": _reject,
+        "__delattr__": _reject,
     }
 
 
@@ -87,5 +87,5 @@ def _text(self: Any) -> str:
     return f"{type(self).__qualname__}({shown})"
 
 
-def _refuse(self: Any, name: str, *_: Any) -> NoReturn:
+def _reject(self: Any, name: str, *_: Any) -> NoReturn:
     raise FrozenInstanceError(f"cannot change {name!r}: {type(self).__name__} is frozen")

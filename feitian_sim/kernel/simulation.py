@@ -286,13 +286,13 @@ class Simulation(simpy.Environment):
         self.schedule(end, URGENT, time_ns - self.now)
         return end
 
-    def _process(self, most: int) -> None:
-        """Process ``most`` events (all when negative)."""
+    def _process(self, maximum: int) -> None:
+        """Process ``maximum`` events (all when negative)."""
         events = self._events
         pop, refill, note = events.ready.pop, events.refill, self._note
         instant_ns, at_instant = -1, 0
-        while most:
-            batch = _BATCH if most < 0 else min(most, _BATCH)
+        while maximum:
+            batch = _BATCH if maximum < 0 else min(maximum, _BATCH)
             taken = skipped = 0
             try:
                 for taken in range(1, batch + 1):  # noqa: B007  (read in the finally block)
@@ -333,7 +333,7 @@ class Simulation(simpy.Environment):
                     for waiting in callbacks:
                         waiting(callback)
                     if not callback._ok and not hasattr(callback, "_defused"):
-                        _raise_unheard(callback)
+                        _raise_unhandled(callback)
             except StopSimulation:
                 if args is None:
                     self._leave_over(callback, callbacks, waiting)
@@ -344,12 +344,12 @@ class Simulation(simpy.Environment):
                 events.relax(taken, skipped)
             instant_ns, at_instant = self.now, at_instant + taken - skipped if self.now == instant_ns else 0
             if at_instant >= _MANY_AT_AN_INSTANT:
-                self._time_stands_still(at_instant, callback, args)
-            if most > 0:
+                self._report_livelock(at_instant, callback, args)
+            if maximum > 0:
                 # A cancelled timer does not count as an event.
-                most -= taken - skipped
+                maximum -= taken - skipped
 
-    def _time_stands_still(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
+    def _report_livelock(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
         """Report the number of events run at this instant. Raises ScenarioError beyond the limit."""
         self.trace(TimeStoodStill, events)
         if events >= self.max_events_per_instant:
@@ -424,8 +424,8 @@ class Simulation(simpy.Environment):
         """Call back now, on behalf of work that was enqueued when ``state`` started."""
         return callback(*args)
 
-    def begins(self, state: str | int, words: str = "") -> None:
-        """Record the start of a state that later steps may blame or need. ``words``: its description for users."""
+    def starts(self, state: str | int, text: str = "") -> None:
+        """Record the start of a state that later steps may blame or need. ``text``: its description for users."""
 
     def blame(self, state: str) -> bool:
         """Attribute the rest of this event to a state. Returns False if the start of the state is unknown."""
@@ -481,7 +481,7 @@ def no_collection() -> Iterator[None]:
             gc.enable()
 
 
-def _raise_unheard(event: Event) -> None:
+def _raise_unhandled(event: Event) -> None:
     """An event failed and no process handled it: raise its failure again, as SimPy does."""
     failure: Any = event._value
     again = type(failure)(*failure.args)

@@ -10,7 +10,7 @@ from feitian_sim.kernel.facts import Fact, fact
 from feitian_sim.kernel.metric import Tables
 
 #: A pause counts as a stall only after this share of the run's duration, and never before a minute.
-_PART, _LEAST_S = 0.1, 60.0
+_PART, _MIN_S = 0.1, 60.0
 
 
 @fact("run.stalled", canonical=False)
@@ -27,18 +27,18 @@ class Stalled(Fact):
 
 def silent_since_s(tables: Tables) -> float:
     """Work that made no progress after this time may be stalled."""
-    return tables.duration_s - max(_LEAST_S, _PART * tables.duration_s)
+    return tables.duration_s - max(_MIN_S, _PART * tables.duration_s)
 
 
-def in_words(tables: Tables) -> tuple[str, ...]:
+def format_text(tables: Tables) -> tuple[str, ...]:
     """A warning for each kind of stalled work."""
     columns = tables.columns("run.stalled")
     if not columns:
         return ()
     rows = zip(*(columns[name].tolist() for name in ("part", "what", "count", "since_s", "why")), strict=True)
     return tuple(
-        f"{part}: {count} {what} had not moved for {_lasted(tables.duration_s - since_s)} at the end: {why}"
-        for part, what, count, since_s, why in rows
+        f"{part}: {count} {what} had not moved for {_lasted(tables.duration_s - since_s)} at the end: {reason}"
+        for part, what, count, since_s, reason in rows
     )
 
 

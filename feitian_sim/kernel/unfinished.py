@@ -45,7 +45,7 @@ class UnfinishedWork:
         self._numbers = count()
         self._open: dict[int, tuple[str, str, str, int]] = {}
 
-    def begin(self, now_ns: int, ends_as: str, what: str, load: str = "") -> int:
+    def start(self, now_ns: int, ends_as: str, what: str, load: str = "") -> int:
         """Register an operation; returns the number with which :meth:`end` removes it."""
         number = next(self._numbers)
         self._open[number] = (ends_as, what, load, now_ns)
@@ -58,7 +58,7 @@ class UnfinishedWork:
     @contextmanager
     def during(self, now_ns: int, ends_as: str, what: str) -> Iterator[None]:
         """Register work of the platform for the duration of a ``with`` block, or until its process dies."""
-        number = self.begin(now_ns, ends_as, what)
+        number = self.start(now_ns, ends_as, what)
         try:
             yield
         finally:

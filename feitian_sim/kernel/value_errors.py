@@ -42,7 +42,7 @@ def describe(value: Any) -> str:
     return text if len(text) <= 60 else text[:57] + "..."
 
 
-def value_in_words(error: ErrorDetails, written: str = "") -> str:
+def format_value_error(error: ErrorDetails, written: str = "") -> str:
     """The text of an error: what would be right and what was found, as ``must be a whole number; found 'x'``.
 
     ``written``: how the value is written in its file, if that is known.

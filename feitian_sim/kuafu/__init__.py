@@ -2,8 +2,8 @@
 
 A process opens an :class:`Endpoint` on a port of its machine and serves classes of messages there. Other processes call
 it by its address, ``tcp://r0/m3:7001``. A call is asynchronous: :meth:`Endpoint.call` returns at once, and a callback
-gets the result. The synchronous form, :meth:`Endpoint.ask`, returns an event for which a client's process can wait. Every
-call ends exactly once, with a reply or with one of these errors:
+gets the result. The synchronous form, :meth:`Endpoint.query`, returns an event for which a client's process can wait.
+Every call ends exactly once, with a reply or with one of these errors:
 
 - ``remote``: the handler answered with an error text;
 - ``refused``: the machine is up, but no process listens at the port;

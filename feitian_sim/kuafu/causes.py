@@ -86,7 +86,7 @@ class CausalEndpoint(Endpoint):
 
     def die(self) -> None:
         """See :class:`Endpoint`."""
-        self.sim.begins(f"end of {self.address}", f"{self.owner.name} has ended")
+        self.sim.starts(f"end of {self.address}", f"{self.owner.name} has ended")
         super().die()
 
     def _blame(self, pending: PendingCall) -> bool:

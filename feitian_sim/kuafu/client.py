@@ -48,7 +48,7 @@ class CallFuture:
         if self._end is None:
             self._waiting.append(answer)
         else:
-            _tell(answer, *self._end)
+            _notify(answer, *self._end)
         return answer
 
     def arrived(self, reply: object) -> None:
@@ -63,10 +63,10 @@ class CallFuture:
         self._end = (reply, error)
         waiting, self._waiting = self._waiting, []
         for answer in waiting:
-            _tell(answer, reply, error)
+            _notify(answer, reply, error)
 
 
-def _tell(answer: CallEvent, reply: object, error: CallError | None) -> None:
+def _notify(answer: CallEvent, reply: object, error: CallError | None) -> None:
     if error is None:
         answer.arrived(reply)
     else:

@@ -116,7 +116,7 @@ class ConnectionEnd:
             account = self.request_credits[name] = Credits(config.max_message_size if bulk else config.window)
         return account
 
-    def ask(self, request: Request) -> None:
+    def query(self, request: Request) -> None:
         """Send a request or a note, now or when there is credit."""
         size_bytes = request.size_bytes
         account = self.request_credits.get(request.address)
@@ -216,7 +216,7 @@ class ConnectionEnd:
 
     def arrived(self, envelope: Envelope) -> None:
         """An envelope has passed the other end's proxy."""
-        if not self.connection.plain and self._is_unheard():
+        if not self.connection.plain and self._is_undelivered():
             return
         if type(envelope) is Response:
             self._answered(envelope)
@@ -242,10 +242,10 @@ class ConnectionEnd:
     def _copied(self, envelope: Envelope) -> None:
         """A duplicate of a note has arrived. It is delivered again, and needs no credit."""
         assert isinstance(envelope, Request), envelope
-        if self.connection.plain or not self._is_unheard():
+        if self.connection.plain or not self._is_undelivered():
             self._kuafu.arrive(envelope)
 
-    def _is_unheard(self) -> bool:
+    def _is_undelivered(self) -> bool:
         """Whether a message that arrives over a broken or forgotten connection is dropped."""
         if self.connection.broken:
             return True

@@ -45,17 +45,17 @@ class Endpoint:
     __slots__ = (
         "_admits",
         "_backlog",
+        "_checks_ns",
         "_entry",
         "_handlers",
-        "_hearers",
         "_held",
         "_held_bytes",
         "_kuafu",
-        "_looks_ns",
         "_needs",
         "_once",
         "_presented",
         "_replies",
+        "_subscribers",
         "_timer",
         "account",
         "address",
@@ -85,13 +85,13 @@ class Endpoint:
         self.calls: dict[int, PendingCall] = {}
         # The one timer for the deadlines of all calls, and when it fires: at the earliest of them or before.
         self._timer: Timer | None = None
-        self._looks_ns = _NEVER
+        self._checks_ns = _NEVER
         #: Number of this process among all that ever opened an endpoint.
         self.incarnation = kuafu.next_incarnation()
         #: Incarnations of the servers that have answered at-most-once calls, by address.
         self.incarnations: dict[str, int] = {}
         self._handlers: dict[type, Handler] = {}
-        self._hearers: dict[type, Hearer] = {}
+        self._subscribers: dict[type, Hearer] = {}
         self._needs: dict[type, Need] = {}
         self._entry: Need | None = None
         # Requests that have arrived and are not answered, by the call's number.
@@ -169,8 +169,8 @@ class Endpoint:
         pending.since_ns = now_ns = kuafu.sim.now
         pending.within_ns = deadline_ns
         pending.until_ns = until_ns = now_ns + deadline_ns
-        if until_ns < self._looks_ns:
-            self._look_at(until_ns)
+        if until_ns < self._checks_ns:
+            self._check_at(until_ns)
         if kuafu.keepalive.troubled:
             kuafu.keepalive.consider(pending)
         size_bytes = wire_bytes(message)
@@ -180,7 +180,7 @@ class Endpoint:
         self._send(target, address, number, message, size_bytes, now_ns, until_ns, once)
         return pending
 
-    def tell(self, address: str, message: object) -> None:
+    def notify(self, address: str, message: object) -> None:
         """Send ``message`` as a note: it arrives once or not at all, and the sender does not learn which."""
         if self.owner.alive:
             kuafu = self._kuafu
@@ -216,7 +216,7 @@ class Endpoint:
             capability = self._present(kind, message)
         if self.incarnation not in end.proofs:
             kuafu.log_in(end, self)
-        end.ask(Request(end, self, address, number, message, size_bytes, deadline_ns, capability, once))
+        end.query(Request(end, self, address, number, message, size_bytes, deadline_ns, capability, once))
 
     def _present(self, kind: type, message: Any) -> object | None:
         kuafu = self._kuafu
@@ -246,7 +246,7 @@ class Endpoint:
         self.call(address, message, deadline_ns, sent.arrived, sent.failed)
         return sent
 
-    def ask(self, address: str, message: object, deadline_ns: int) -> CallEvent:
+    def query(self, address: str, message: object, deadline_ns: int) -> CallEvent:
         """Make a call and wait for it: ``reply = yield endpoint.ask(...)``. Raises :class:`CallFailed`."""
         ended = CallEvent(self._kuafu.sim)
         self.call(address, message, deadline_ns, ended.arrived, ended.failed)
@@ -298,28 +298,28 @@ class Endpoint:
             end = near.ends.get(far.index)
             if end is not None:
                 end.last_ns = self.now_ns
-                self._kuafu.open_connections.look_later(end.connection)
+                self._kuafu.open_connections.check_later(end.connection)
 
-    def _look_at(self, time_ns: int) -> None:
+    def _check_at(self, time_ns: int) -> None:
         """Check the deadlines at this time. Nearly all calls are answered earlier and need no timer of their own."""
         if self._timer is not None:
             self._timer.cancel()
-        self._looks_ns = time_ns
-        self._timer = self.owner.timer(max(0, time_ns - self._kuafu.sim.now), self._look_at_deadlines)
+        self._checks_ns = time_ns
+        self._timer = self.owner.timer(max(0, time_ns - self._kuafu.sim.now), self._check_deadlines)
 
-    def _look_at_deadlines(self) -> None:
-        looked_ns, self._looks_ns, self._timer = self._looks_ns, _NEVER, None
+    def _check_deadlines(self) -> None:
+        checked_ns, self._checks_ns, self._timer = self._checks_ns, _NEVER, None
         if not self.calls:
             return
         # Not by the present time: after a pause, answers that have arrived meanwhile come first.
-        for pending in [call for call in self.calls.values() if call.until_ns <= looked_ns]:
+        for pending in [call for call in self.calls.values() if call.until_ns <= checked_ns]:
             if pending.moves:
                 pending.until_ns = self._kuafu.sim.now + pending.within_ns
             else:
                 self.returned(pending.number, None, CallError("deadline", pending.address))
         next_ns = min((call.until_ns for call in self.calls.values()), default=_NEVER)
-        if next_ns < self._looks_ns:
-            self._look_at(next_ns)
+        if next_ns < self._checks_ns:
+            self._check_at(next_ns)
 
     # Serving
 
@@ -337,10 +337,10 @@ class Endpoint:
                 self._replies = ReplyTable(self.incarnation, self.answer)
         self._need(message_class, needs)
 
-    def hear(self, message_class: type, handler: Hearer, needs: Need) -> None:
+    def subscribe(self, message_class: type, handler: Hearer, needs: Need) -> None:
         """Call ``handler(sender_address, message)`` for each note of this class that the guard allows."""
-        assert message_class not in self._hearers, f"{message_class.__name__} has two note handlers at {self.address}"
-        self._hearers[message_class] = handler
+        assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
+        self._subscribers[message_class] = handler
         self._need(message_class, needs)
 
     def admit_only(self, entry: Need) -> None:
@@ -399,7 +399,7 @@ class Endpoint:
 
     def _admit(self, request: Request) -> None:
         if not request.number:
-            hearer = self._hearers.get(type(request.message))
+            hearer = self._subscribers.get(type(request.message))
             if hearer is not None:
                 hearer(request.caller.address, request.message)
             return

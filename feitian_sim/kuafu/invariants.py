@@ -73,7 +73,7 @@ class AtMostOnce(Invariant):
         self.evaluated += 1
         before = self._ran.get((fact.load, fact.number))
         if before is not None:
-            self.broken(now_ns, f"request {fact.number} of {fact.load} ran at {before} and again at {fact.server}")
+            self.violate(now_ns, f"request {fact.number} of {fact.load} ran at {before} and again at {fact.server}")
         self._ran[fact.load, fact.number] = fact.server
 
 
@@ -99,9 +99,9 @@ class RepliesMatch(Invariant):
             return
         self.evaluated += 1
         if fact.answered != fact.number:
-            self.broken(now_ns, f"request {fact.number} of {fact.load} got the reply to {fact.answered}")
+            self.violate(now_ns, f"request {fact.number} of {fact.load} got the reply to {fact.answered}")
         if (fact.load, fact.number) not in self._ran:
-            self.broken(now_ns, f"request {fact.number} of {fact.load} got a reply and never ran")
+            self.violate(now_ns, f"request {fact.number} of {fact.load} got a reply and never ran")
 
 
 class EndsByItsDeadline(Invariant):
@@ -118,22 +118,22 @@ class EndsByItsDeadline(Invariant):
         self._open: dict[tuple[str, int], int] = {}
 
     @on("kuafu.rpc_begun")
-    def _begun(self, now_ns: int, fact: _RpcBegun) -> None:
+    def _on_started(self, now_ns: int, fact: _RpcBegun) -> None:
         self._open[fact.load, fact.number] = fact.until_ns
 
     @on("kuafu.rpc_ended")
     def _ended(self, now_ns: int, fact: _RpcEnded) -> None:
         self.evaluated += 1
         if fact.late_ns > 0:
-            self.broken(now_ns, f"request {fact.number} of {fact.load} ended {fact.late_ns} ns after its deadline")
+            self.violate(now_ns, f"request {fact.number} of {fact.load} ended {fact.late_ns} ns after its deadline")
         if self._open.pop((fact.load, fact.number), None) is None:
-            self.broken(now_ns, f"request {fact.number} of {fact.load} ended twice")
+            self.violate(now_ns, f"request {fact.number} of {fact.load} ended twice")
 
     def at_end(self, now_ns: int) -> None:
         """Check the calls that never ended."""
         for (load, number), until_ns in self._open.items():
             if until_ns < now_ns:
-                self.broken(now_ns, f"request {number} of {load} has not ended; its deadline was {until_ns} ns")
+                self.violate(now_ns, f"request {number} of {load} has not ended; its deadline was {until_ns} ns")
 
 
 class CreditsAreConserved(Invariant):
@@ -158,9 +158,9 @@ class CreditsAreConserved(Invariant):
         book[0] += fact.size_bytes
         book[1] += 1
         if fact.used_bytes != book[0]:
-            self.broken(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {book[0]}")
+            self.violate(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {book[0]}")
         if book[0] > fact.window_bytes and book[1] > 1:
-            self.broken(now_ns, f"{fact.account} has {book[0]} bytes in flight, its window is {fact.window_bytes}")
+            self.violate(now_ns, f"{fact.account} has {book[0]} bytes in flight, its window is {fact.window_bytes}")
 
     @on("kuafu.envelope_arrived")
     def _arrived(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
@@ -177,11 +177,11 @@ class CreditsAreConserved(Invariant):
             book[1] -= 1
 
     @on("kuafu.account_told")
-    def _told(self, now_ns: int, fact: facts.AccountTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.AccountTold) -> None:
         self.evaluated += 1
         known = self._books.get(fact.account, [0])[0]
         if fact.used_bytes != known:
-            self.broken(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {known}")
+            self.violate(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {known}")
 
 
 class NobodyStarves(Invariant):
@@ -225,17 +225,17 @@ class NobodyStarves(Invariant):
             passed, largest = passed + fact.size_bytes, max(largest, fact.size_bytes)
             head.passed[fact.flow] = passed, largest
             rounds = -(-head.size_bytes // head.quantum_bytes) + 2
-            most = rounds * head.quantum_bytes + largest
-            if passed > most:
-                text = f"{fact.flow} sent {passed} bytes while {head.size_bytes} of {flow} waited, {most} are the most"
-                self.broken(now_ns, f"{text} ({fact.account})")
+            maximum = rounds * head.quantum_bytes + largest
+            if passed > maximum:
+                text = f"{fact.flow} sent {passed} bytes while {head.size_bytes} of {flow} waited, {maximum} are the most"
+                self.violate(now_ns, f"{text} ({fact.account})")
 
     def settled(self, now_ns: int) -> bool:
         """Always False: a stuck message is only detectable at the liveness bound."""
         return False
 
     @on("kuafu.account_told")
-    def _told(self, now_ns: int, fact: facts.AccountTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.AccountTold) -> None:
         """At the end of the run: no message has waited for long on a connection within the core."""
         liveness = self._config.liveness
         flows = self._waiting.get(fact.account)
@@ -246,7 +246,7 @@ class NobodyStarves(Invariant):
             self.evaluated += 1
             if waits[0].since_ns < since_ns:
                 waited_s = (now_ns - waits[0].since_ns) / 1e9
-                self.broken(
+                self.violate(
                     now_ns, f"{waits[0].size_bytes} bytes of {flow} have waited {waited_s:.1f} s ({fact.account})"
                 )
 
@@ -293,10 +293,10 @@ class StreamsKeepTheirOrder(Invariant):
         first = stream.popleft() if stream else None
         if first != (fact.sort, fact.number):
             before = "nothing was to come" if first is None else f"{first[0]} {first[1]} was to come before"
-            self.broken(now_ns, f"{fact.sort} {fact.number} arrived where {before} ({fact.stream})")
+            self.violate(now_ns, f"{fact.sort} {fact.number} arrived where {before} ({fact.stream})")
 
 
-class OneFate(Invariant):
+class OneOutcome(Invariant):
     """G2: messages between machines, and within one."""
 
     id = "G2"
@@ -308,33 +308,33 @@ class OneFate(Invariant):
     def __init__(self, config: CheckConfig) -> None:
         super().__init__()
         self._config = config
-        self._under_way: dict[int, tuple[int, hardware_facts.MessageLeft]] = {}
+        self._in_flight: dict[int, tuple[int, hardware_facts.MessageLeft]] = {}
         self._is_faulty = False
         self._last = 0
 
     @on("hardware.machine_crashed", "faults.started")
-    def _struck(self, now_ns: int, fact: Fact) -> None:
+    def _on_injected(self, now_ns: int, fact: Fact) -> None:
         self._is_faulty = True
 
     @on("hardware.message_left")
     def _left(self, now_ns: int, fact: hardware_facts.MessageLeft) -> None:
-        self._under_way[fact.number] = (now_ns, fact)
+        self._in_flight[fact.number] = (now_ns, fact)
         self._last = fact.number
 
     @on("hardware.message_arrived")
     def _arrived(self, now_ns: int, fact: hardware_facts.MessageArrived) -> None:
         self.evaluated += 1
-        if self._under_way.pop(fact.number, None) is None:
-            self.broken(now_ns, f"message {fact.number} arrived, and had arrived or been lost before")
+        if self._in_flight.pop(fact.number, None) is None:
+            self.violate(now_ns, f"message {fact.number} arrived, and had arrived or been lost before")
 
     @on("hardware.message_lost")
     def _lost(self, now_ns: int, fact: hardware_facts.MessageLost) -> None:
         self.evaluated += 1
-        known = self._under_way.pop(fact.number, None)
+        known = self._in_flight.pop(fact.number, None)
         if known is None:
-            self.broken(now_ns, f"message {fact.number} was lost, and had arrived or been lost before")
+            self.violate(now_ns, f"message {fact.number} was lost, and had arrived or been lost before")
         elif not self._is_faulty:
-            self.broken(
+            self.violate(
                 now_ns, f"message {fact.number} from {known[1].source} to {known[1].target} was lost without a fault"
             )
 
@@ -348,12 +348,12 @@ class OneFate(Invariant):
         if liveness is None:
             return
         since_ns = now_ns - self._config.converge
-        for number, (left_ns, fact) in self._under_way.items():
+        for number, (left_ns, fact) in self._in_flight.items():
             if left_ns >= since_ns:
                 break
             if fact.told and fact.source in liveness.core and fact.target in liveness.core:
                 way = f"from {fact.source} to {fact.target}"
-                self.broken(
+                self.violate(
                     now_ns, f"message {number} {way} left at {left_ns / 1e9:.6f} s and neither arrived nor was lost"
                 )
 
@@ -371,7 +371,7 @@ class QueuesAreBounded(Invariant):
     def _filled(self, now_ns: int, fact: _InboxFilled) -> None:
         self.evaluated += 1
         if fact.held_bytes > max(fact.most_bytes, fact.size_bytes):
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.server} holds {fact.held_bytes} bytes of requests, {fact.most_bytes} are the most"
             )
 
@@ -379,7 +379,7 @@ class QueuesAreBounded(Invariant):
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Kuafu."""
     return [
-        OneFate(context.config),
+        OneOutcome(context.config),
         QueuesAreBounded(),
         AtMostOnce(),
         RepliesMatch(),

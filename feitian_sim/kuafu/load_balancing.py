@@ -25,8 +25,8 @@ class Balancer:
         """Choose one of ``addresses``, which must not be empty; one in ``shunned`` only if there is no other."""
         candidates = [address for address in addresses if address not in shunned] or list(addresses)
         if self._policy == "least-outstanding":
-            least = min(self.outstanding.get(address, 0) for address in candidates)
-            candidates = [address for address in candidates if self.outstanding.get(address, 0) == least]
+            minimum = min(self.outstanding.get(address, 0) for address in candidates)
+            candidates = [address for address in candidates if self.outstanding.get(address, 0) == minimum]
         elif self._policy == "local-first":
             nearest = min(self._distance(address) for address in candidates)
             candidates = [address for address in candidates if self._distance(address) == nearest]

@@ -24,17 +24,17 @@ class OpenConnections:
         self._at_machine: dict[int, int] = {}
         # Number of machines by connection count; and the maximum connection count.
         self._machines_with: dict[int, int] = {}
-        self._most = 0
+        self._maximum = 0
         # Heap of (time of the check, sequence number, connection); it may contain closed connections.
-        self._looks: list[tuple[int, int, Connection]] = []
-        self._look_count = 0
+        self._checks: list[tuple[int, int, Connection]] = []
+        self._check_count = 0
 
     def add(self, connection: Connection) -> None:
         """A connection has opened."""
         if connection not in self._open:
             self._open[connection] = False
             self._count(connection, 1)
-            self.look_later(connection)
+            self.check_later(connection)
 
     def remove(self, connection: Connection) -> None:
         """A connection is closed, or the machine that opened it does not know it any more."""
@@ -50,29 +50,29 @@ class OpenConnections:
     def most(self) -> int:
         """The maximum number of connections at one machine."""
         self._remove_idle()
-        return self._most
+        return self._maximum
 
     def _remove_idle(self) -> None:
-        looks, now_ns = self._looks, self._sim.now
+        checks, now_ns = self._checks, self._sim.now
         due = []
-        while looks and looks[0][0] < now_ns:
-            due.append(heappop(looks)[2])
+        while checks and checks[0][0] < now_ns:
+            due.append(heappop(checks)[2])
         for connection in due:
             if connection.ends[0].is_idle:
                 self.remove(connection)
             elif connection in self._open:
                 self._open[connection] = False
-                self.look_later(connection)
+                self.check_later(connection)
 
-    def look_later(self, connection: Connection) -> None:
+    def check_later(self, connection: Connection) -> None:
         """Schedule a check of an open connection for when it may have become idle."""
         if self._open.get(connection, True) or connection.ends[0].carries_heartbeats:
             return
         self._open[connection] = True
         used_ns = max(end.last_ns for end in connection.ends)
-        self._look_count += 1
+        self._check_count += 1
         # A connection that waits for an answer may have been last used long ago.
-        heappush(self._looks, (max(used_ns + self._idle_ns, self._sim.now), self._look_count, connection))
+        heappush(self._checks, (max(used_ns + self._idle_ns, self._sim.now), self._check_count, connection))
 
     def _count(self, connection: Connection, more: int) -> None:
         for end in connection.ends:
@@ -82,5 +82,5 @@ class OpenConnections:
             machines_with[before] = machines_with.get(before, 0) - 1
             machines_with[now] = machines_with.get(now, 0) + 1
             # Counts change by one, so the maximum falls by at most one.
-            if now > self._most or (before == self._most and not machines_with[before]):
-                self._most = now
+            if now > self._maximum or (before == self._maximum and not machines_with[before]):
+                self._maximum = now

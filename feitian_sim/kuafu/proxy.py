@@ -176,8 +176,8 @@ class Proxy:
             return
         if not self.alive:
             opener = end.near
-            refused, again = opener.receive_refusal, opener._syn_lost
-            kuafu.carry(self.machine, end.machine, RESET_BYTES, 0, 0, 0, refused, (end, tries), again)
+            rejected, again = opener.receive_rejection, opener._syn_lost
+            kuafu.carry(self.machine, end.machine, RESET_BYTES, 0, 0, 0, rejected, (end, tries), again)
             return
         opener = end.near
         kuafu.carry(
@@ -194,7 +194,7 @@ class Proxy:
             end.ready = True
             end.send_waiting()
 
-    def receive_refusal(self, end: ConnectionEnd, _: int) -> None:
+    def receive_rejection(self, end: ConnectionEnd, _: int) -> None:
         """The other machine's proxy is down and accepts no connections."""
         if not end.connection.broken:
             self._kuafu.abort(end.connection, "refused")

@@ -76,7 +76,7 @@ class Kuafu:
         if sim.facts.wants(MessageCame):
             self._endpoint_class = message_tracing(self._endpoint_class)
         self._faulty_class = faulty(self._endpoint_class)
-        datacenter.network.keepers.append(self)
+        datacenter.network.connection_owners.append(self)
         self.keepalive = Keepalive(datacenter.network, config.keepalive)
         datacenter.on_change(self._review)
         #: The permission that each message class needs, as stated by its servers.
@@ -230,7 +230,7 @@ class Kuafu:
         near, far = connection.ends
         self.sim.trace(ConnectionOpened, near.machine.name, far.machine.name)
 
-    def close(self, connection: Connection, why: str) -> None:
+    def close(self, connection: Connection, reason: str) -> None:
         """Close a connection. No call waits on it, or the caller of this method ends those calls."""
         if connection.broken:
             return
@@ -243,19 +243,19 @@ class Kuafu:
                 del ends[end.far.index]
         if connection.open:
             near, far = connection.ends
-            self.sim.trace(ConnectionClosed, near.machine.name, far.machine.name, why)
-        if why != "idle":
+            self.sim.trace(ConnectionClosed, near.machine.name, far.machine.name, reason)
+        if reason != "idle":
             for callback in self.on_loss:
                 callback()
 
-    def abort(self, connection: Connection, why: ErrorKind) -> None:
+    def abort(self, connection: Connection, reason: ErrorKind) -> None:
         """Close a connection and end the calls on it: both ends know at once."""
-        self.close(connection, why)
+        self.close(connection, reason)
         for end in connection.ends:
-            if why == "refused":
+            if reason == "refused":
                 # An older call went over an earlier connection whose reset is still on its way. It may have run.
                 self._fail_calls(end.near, end.far, "reset", connection.since_ns - 1)
-            self._fail_calls(end.near, end.far, why)
+            self._fail_calls(end.near, end.far, reason)
 
     def give_up(self, end: ConnectionEnd) -> None:
         """Reset a connection after one end has timed out waiting for the other."""
@@ -276,11 +276,11 @@ class Kuafu:
             report = partial(self._fail_calls, end.far, end.near, "reset")
             self.carry(end.machine, end.peer, RESET_BYTES, 0, 0, 0, report, ())
 
-    def _fail_calls(self, near: Proxy, far: Proxy, why: ErrorKind, until_ns: int | None = None) -> None:
+    def _fail_calls(self, near: Proxy, far: Proxy, reason: ErrorKind, until_ns: int | None = None) -> None:
         """End the calls from one proxy's processes to another's. ``until_ns``: only calls made until then."""
         for pending in self._calls(near, far):
             if until_ns is None or pending.since_ns <= until_ns:
-                pending.caller.ended(pending.number, CallError(why, pending.address))
+                pending.caller.ended(pending.number, CallError(reason, pending.address))
 
     @staticmethod
     def _calls(near: Proxy, far: Proxy) -> Iterator[PendingCall]:
@@ -291,18 +291,18 @@ class Kuafu:
     # Faults that break connections
 
     def has_connections(self, over: Callable[[Station, Station], bool]) -> bool:
-        """See :class:`feitian_sim.hardware.network.Keeper`."""
+        """See :class:`feitian_sim.hardware.network.ConnectionOwner`."""
         return any(over(connection.ends[0].machine, connection.ends[1].machine) for connection in self._present)
 
     def break_connections(self, over: Callable[[Station, Station], bool]) -> int:
-        """See :class:`feitian_sim.hardware.network.Keeper`."""
+        """See :class:`feitian_sim.hardware.network.ConnectionOwner`."""
         found = [candidate for candidate in self._present if over(candidate.ends[0].machine, candidate.ends[1].machine)]
         for connection in found:
             self.abort(connection, "reset")
         return len(found)
 
     def forget_connections(self, machine: Station, peers: Callable[[Station], bool]) -> int:
-        """See :class:`feitian_sim.hardware.network.Keeper`."""
+        """See :class:`feitian_sim.hardware.network.ConnectionOwner`."""
         ends = [
             end for candidate in self._present for end in candidate.ends if end.machine is machine and peers(end.peer)
         ]

@@ -41,8 +41,8 @@ class NameResolver(Protocol):
         """The cell whose services it knows."""
         ...
 
-    def follow(self, service: str, told: Callable[[tuple[str, ...]], object]) -> None:
-        """Call ``told(addresses)`` with the addresses known now, if there are any, and after each change."""
+    def follow(self, service: str, reported: Callable[[tuple[str, ...]], object]) -> None:
+        """Call ``reported(addresses)`` with the addresses known now, if there are any, and after each change."""
         ...
 
 

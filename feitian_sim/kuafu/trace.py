@@ -38,11 +38,11 @@ class TracedConnectionEnd(ConnectionEnd):
         # Envelopes in transit that left outside the ordered stream, such as those sent before faults are installed.
         self._unordered: set[Envelope] = set()
 
-    def ask(self, request: Request) -> None:
+    def query(self, request: Request) -> None:
         """See :class:`ConnectionEnd`."""
         bulk = request.size_bytes > self._kuafu.bulk_above
         self._emit_made(request, self.account_of(request.address, bulk=bulk), request.caller.address)
-        super().ask(request)
+        super().query(request)
 
     def answer(self, response: Response) -> None:
         """See :class:`ConnectionEnd`."""
@@ -56,9 +56,9 @@ class TracedConnectionEnd(ConnectionEnd):
             frees, frees_bytes = "", 0
             if type(envelope) is Response:
                 request = envelope.request
-                asker = request.end
-                assert isinstance(asker, TracedConnectionEnd), "all connection ends of a run are traced, or none"
-                frees, frees_bytes = asker._name_of(request), request.size_bytes
+                requester = request.end
+                assert isinstance(requester, TracedConnectionEnd), "all connection ends of a run are traced, or none"
+                frees, frees_bytes = requester._name_of(request), request.size_bytes
             stream = "" if envelope in self._unordered else self._stream_of(envelope)
             self._unordered.discard(envelope)
             self._sim.emit(
@@ -83,8 +83,8 @@ class TracedConnectionEnd(ConnectionEnd):
         accounts.append((f"{self._name}/answers", self.response_credits))
         for name, account in accounts:
             waiting_bytes = account.waiting.size_bytes if account.waiting is not None else 0
-            told = AccountTold(name, self.machine.name, self.peer.name, account.used, waiting_bytes)
-            self._sim.emit(told)
+            reported = AccountTold(name, self.machine.name, self.peer.name, account.used, waiting_bytes)
+            self._sim.emit(reported)
 
     def _send(self, envelope: Envelope) -> None:
         # A message that is sent again has left before.
@@ -144,7 +144,7 @@ class TracedConnectionEnd(ConnectionEnd):
 class TracedEndpoint(Endpoint):
     """An endpoint that emits facts about the guard's checks."""
 
-    __slots__ = ("_refused",)
+    __slots__ = ("_rejected",)
 
     def receive(self, request: Request) -> None:
         """See :class:`Endpoint`."""
@@ -153,14 +153,14 @@ class TracedEndpoint(Endpoint):
             super().receive(request)
             return
         machine, subject, sim = self.machine.name, request.caller.credential.subject, self.sim
-        self._refused = ""
+        self._rejected = ""
         sim.emit(RequestCame(machine, subject))
         super().receive(request)
         needs, shown = _needs(need, request.message), str(request.capability or "")
-        sim.emit(RequestJudged(machine, subject, _checks(need), self._refused, needs, shown, self.machine.clock.wall_ns))
+        sim.emit(RequestJudged(machine, subject, _checks(need), self._rejected, needs, shown, self.machine.clock.wall_ns))
 
     def _deny(self, request: Request, reason: str) -> None:
-        self._refused = reason
+        self._rejected = reason
         super()._deny(request, reason)
 
     def _admit(self, request: Request) -> None:

@@ -40,9 +40,9 @@ class Agent:
         self.machine.sim.trace(ServiceResolved, self.machine.name, service, ",".join(addresses))
 
     def _boot(self, owner: Owner) -> None:
-        self._begin(owner, open_now=self._cell_runs())
+        self._start(owner, open_now=self._cell_runs())
 
-    def _begin(self, owner: Owner, *, open_now: bool) -> None:
+    def _start(self, owner: Owner, *, open_now: bool) -> None:
         self._incarnation += 1
         client = self._client_of(owner, self.machine, f"agent@{self.machine.name}#{self._incarnation}")
         self.client = client
@@ -52,4 +52,4 @@ class Agent:
 
     def _again(self, owner: Owner) -> None:
         if owner.alive:
-            self._begin(owner, open_now=True)
+            self._start(owner, open_now=True)

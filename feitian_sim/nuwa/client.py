@@ -124,7 +124,7 @@ class NuwaClient:
         # Watches whose read is not answered yet. The server that answers the read registers the watch.
         self._unset: dict[int, None] = {}
         self._watch_number = 0
-        endpoint.hear(Fired, self._hear_fired, CLIENT_NEEDS[Fired])
+        endpoint.subscribe(Fired, self._on_fired, CLIENT_NEEDS[Fired])
         owner.on_death(self._died)
         self._clock.on_change(owner, self._clock_changed)
 
@@ -148,7 +148,7 @@ class NuwaClient:
         return self._endpoint.credential.subject
 
     @property
-    def notices_heard(self) -> int:
+    def notices_received(self) -> int:
         """Number of notices received from the server to which it is connected."""
         return self._delivery.heard
 
@@ -159,7 +159,7 @@ class NuwaClient:
         self._on_open.append(on_open)
         self._try_open()
 
-    def begin(self, session: int, zxid: int) -> None:
+    def start(self, session: int, zxid: int) -> None:
         """Start with a session opened before time 0, which the client's server knows."""
         self.session, self._seen_zxid = session, zxid
         self._contact_ns = self._clock.monotonic_ns
@@ -337,7 +337,7 @@ class NuwaClient:
     def _attach(self) -> None:
         if self.is_over or self.is_connected:
             return
-        self._delivery.begin_anew()
+        self._delivery.restart()
         self._elision.doubt(self.session)
         self._attaches += 1
         for _, progress, _ in self._watches.values():
@@ -363,14 +363,14 @@ class NuwaClient:
             for operation in list(self._unanswered.values()):
                 self._send(operation)
 
-    def _end_session(self, why: str) -> None:
+    def _end_session(self, reason: str) -> None:
         if self.is_over:
             return
         self.is_over = True
         self.is_connected = False
         self._elision.client_gone(self)
         self.stop_pinging()
-        self._sim.emit(SessionLost(self.name, self.session, why))
+        self._sim.emit(SessionLost(self.name, self.session, reason))
         self._delivery.release()
         unfinished = [*self._unanswered.values(), *self._parked]
         self._unanswered.clear()
@@ -574,7 +574,7 @@ class NuwaClient:
 
         self._endpoint.call(self._addresses[server], message, self._config.request_deadline, arrived, failed_)
 
-    def _hear_fired(self, sender: str, fired: Fired) -> None:
+    def _on_fired(self, sender: str, fired: Fired) -> None:
         # Notices of an earlier connection are ignored: they were counted from another start, also if the client has
         # returned to the same server.
         if fired.session != self.session or self.is_over or fired.attach != self._attaches:
@@ -592,7 +592,7 @@ class NuwaClient:
             self._seen_zxid = fired.zxid
         if watch.what != "below":
             del self._watches[fired.number]
-        elif not progress.is_news(fired.path, fired.zxid):
+        elif not progress.is_new(fired.path, fired.zxid):
             return
         self._sim.trace(NoticeTold, self.name, self.session, fired.number, fired.path, fired.kind, fired.zxid)
         self._sim.trace(WatchFired, self.name, fired.path, fired.kind, fired.zxid)

@@ -111,26 +111,26 @@ class Resolver:
         """Use another session, which is open, from now on."""
         self._client = client
         for service in self._services:
-            self.look(service)
+            self.check(service)
 
-    def follow(self, service: str, told: Listener, owner: Owner | None = None) -> None:
-        """Call ``told(addresses)`` now, if the addresses are known, and at each change.
+    def follow(self, service: str, reported: Listener, owner: Owner | None = None) -> None:
+        """Call ``reported(addresses)`` now, if the addresses are known, and at each change.
 
         The addresses are in order of the servers' names. ``owner``: the process that listens, until it dies.
         """
         followed = self._services.get(service)
         if followed is None:
             followed = self._services[service] = Followed()
-            followed.listeners.append(told)
-            self.look(service)
+            followed.listeners.append(reported)
+            self.check(service)
         else:
-            followed.listeners.append(told)
+            followed.listeners.append(reported)
         if owner is not None:
-            owner.on_death(partial(followed.listeners.remove, told))
+            owner.on_death(partial(followed.listeners.remove, reported))
         if followed.known:
-            told(followed.addresses)
+            reported(followed.addresses)
 
-    def begin(self, client: NuwaClient) -> None:
+    def start(self, client: NuwaClient) -> None:
         """Start with a session opened before time 0."""
         self._client = client
 
@@ -138,9 +138,9 @@ class Resolver:
         """Start with addresses that have been known and watched since before time 0."""
         if service not in self._services and self._client is not None:
             self._services[service] = Followed(addresses, True)
-            self._client.watch_since_before(directory_of(service), "names", lambda _: self.look(service))
+            self._client.watch_since_before(directory_of(service), "names", lambda _: self.check(service))
 
-    def look(self, service: str) -> None:
+    def check(self, service: str) -> None:
         """Read a service's list and watch it."""
         client = self._client
         if client is None or client.is_over:
@@ -149,7 +149,7 @@ class Resolver:
             "values",
             directory_of(service),
             lambda answer: self._read(service, answer),
-            watch=lambda _: self.look(service),
+            watch=lambda _: self.check(service),
         )
 
     def _read(self, service: str, answer: Answer) -> None:
@@ -162,5 +162,5 @@ class Resolver:
         followed.addresses, followed.known = addresses, True
         if self._learned is not None:
             self._learned(service, addresses)
-        for told in list(followed.listeners):
-            told(addresses)
+        for reported in list(followed.listeners):
+            reported(addresses)

@@ -58,7 +58,7 @@ class Candidate:
         """Whether it leads, and no other candidate can."""
         return self.token > 0
 
-    def stand(self) -> None:
+    def join_election(self) -> None:
         """Join the election behind the present candidates. A candidate that has joined already does not join twice."""
         if self._wants:
             return
@@ -67,12 +67,12 @@ class Candidate:
         stands = partial(self._entered, self._attempt)
         self._client.create(self._directory + _PREFIX, b"", stands, ephemeral=True, sequential=True)
 
-    def stand_since_before(self, path: str, before: str) -> None:
+    def campaign_since_before(self, path: str, before: str) -> None:
         """Start as a candidate since before time 0. It watches the file ``before`` its own, or leads if there is none."""
         self._path = path
         self._wants = True
         if before:
-            self._client.watch_since_before(before, "node", self.look)
+            self._client.watch_since_before(before, "node", self.check)
         else:
             self.token = token_of(1, path)
 
@@ -103,14 +103,14 @@ class Candidate:
         current = self._wants and attempt == self._attempt
         if answer.ok and current:
             self._path = answer.value
-            self.look()
+            self.check()
         elif answer.ok:
             # It has resigned meanwhile: its file would block the other candidates.
             self._client.delete(answer.value, noop)
         elif current:
             self._wants = False
 
-    def look(self, _: Fired | None = None) -> None:
+    def check(self, _: Fired | None = None) -> None:
         """Read the candidates to find the one before it."""
         if self._path:
             self._client.read("names", self._directory, self._candidates_read, fresh=False)
@@ -122,17 +122,17 @@ class Candidate:
         names = [name for name in answer.value if name.startswith(_PREFIX)]
         if mine not in names:
             # The server's state is older than the file, or the session is over, which the client will report.
-            self._owner.call_later(self._client.ping_ns, self.look)
+            self._owner.call_later(self._client.ping_ns, self.check)
             return
         position = names.index(mine)
         if position:
-            self._client.read("stat", self._directory + names[position - 1], self._watch_set, watch=self.look)
+            self._client.read("stat", self._directory + names[position - 1], self._watch_set, watch=self.check)
         else:
             self._client.read("stat", self._path, partial(self._first_confirmed, self._path), fresh=True)
 
     def _watch_set(self, answer: Answer) -> None:
         if not answer.ok:
-            self.look()
+            self.check()
 
     def _first_confirmed(self, path: str, answer: Answer) -> None:
         if not answer.ok or self.holds or path != self._path or not isinstance(answer.value, Stat):
@@ -158,7 +158,7 @@ class Candidate:
             self._lease_timer.cancel()
             self._lease_timer = None
         if self._path and not self.holds:
-            self.look()
+            self.check()
 
     def _session_over(self) -> None:
         self._path = ""

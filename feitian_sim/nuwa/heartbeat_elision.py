@@ -53,7 +53,7 @@ class HeartbeatElision:
         self._elided_on.setdefault(client.machine.index, {})[client] = None
         self._of_session[client.session] = next(self._elisions), client
         self.doubt(client.session)
-        leader.expiry.heard(client.session, self._sim.now)
+        leader.expiry.record_contact(client.session, self._sim.now)
         leader.expiry.mark_alive(client.session, True)
         leader.arm_expiry()
         client.stop_pinging()
@@ -93,7 +93,7 @@ class HeartbeatElision:
         doubted, self._doubted = self._doubted, {}
         for _, client in sorted(self._of_session[session] for session in doubted):
             attached = self._servers[client.server].attached.get(client.session)
-            if attached is None or attached.events != client.notices_heard:
+            if attached is None or attached.events != client.notices_received:
                 self.end(client)
 
     def end(self, client: NuwaClient) -> None:
@@ -101,7 +101,7 @@ class HeartbeatElision:
         entry = self._elided.get(client)
         if entry is None:
             return
-        self._sim.begins(f"session {client.session}", f"nothing comes from {client.name}")
+        self._sim.starts(f"session {client.session}", f"nothing comes from {client.name}")
         last_ns = self.last_elided_ns(client)
         del self._elided[client], self._of_session[client.session]
         self._doubted.pop(client.session, None)
@@ -109,7 +109,7 @@ class HeartbeatElision:
         leader = entry[0]
         if leader.expiry is not None:
             if last_ns is not None:
-                leader.expiry.heard(client.session, last_ns)
+                leader.expiry.record_contact(client.session, last_ns)
             leader.expiry.mark_alive(client.session, False)
             leader.arm_expiry()
         client.resume_pings(last_ns, entry[1])
@@ -118,7 +118,7 @@ class HeartbeatElision:
         """A client has died or has ended its session."""
         self.end(client)
         if client.session:
-            self._sim.begins(f"session {client.session}", f"{client.name} is gone")
+            self._sim.starts(f"session {client.session}", f"{client.name} is gone")
             self.abandoned.setdefault(client.session, self._sim.now)
 
     def _leader(self) -> NuwaServer | None:

@@ -33,7 +33,7 @@ class Lock:
 
     def acquire(self) -> None:
         """Wait for the lock, behind the processes that wait already."""
-        self._candidate.stand()
+        self._candidate.join_election()
 
     def release(self) -> None:
         """Release the lock or stop waiting, for good."""

@@ -50,13 +50,13 @@ class MemberChanges:
         for order in self._config.commands:
             self._endpoint.owner.call_later(order.at, self._order, order.leaving, order.joining)
         if self._config.replace_lost_every is not None:
-            self._look()
+            self._check()
 
     def _order(self, leaving: str, joining: str) -> None:
         self._changes.append((leaving, joining))
-        self._go_on()
+        self._advance()
 
-    def _go_on(self) -> None:
+    def _advance(self) -> None:
         if self._withdraw is not None or not self._changes:
             return
         leaving, joining = self._changes[0]
@@ -68,8 +68,8 @@ class MemberChanges:
         old, new = (self._server_on(name).address if name else "" for name in (leaving, joining))
         self._withdraw = self._operator.replace(old, new, self._done)
 
-    def _done(self, refusal: str) -> None:
-        assert not refusal, f"the operator may not change members: {refusal}"
+    def _done(self, rejection: str) -> None:
+        assert not rejection, f"the operator may not change members: {rejection}"
         self._withdraw = None
         leaving, _ = self._changes.popleft()
         if leaving:
@@ -77,15 +77,15 @@ class MemberChanges:
             daemon = self._cell.daemons[self._server_on(leaving).number]
             daemon.release = None
             daemon.kill()
-        self._go_on()
+        self._advance()
 
     def _server_on(self, machine: str) -> NuwaServer:
         return next(server for server in self._cell.servers if server.machine.name == machine)
 
-    def _look(self) -> None:
+    def _check(self) -> None:
         """Replace the servers that have lost their disks, as far as there are spare machines."""
         assert self._config.replace_lost_every is not None
-        self._endpoint.owner.call_later(self._config.replace_lost_every, self._look)
+        self._endpoint.owner.call_later(self._config.replace_lost_every, self._check)
         for server in list(self._cell.servers):
             lost = server.machine.name
             if lost in self._given_up or not server.has_lost_its_disk or (spare := self._spare()) is None:
@@ -102,7 +102,7 @@ class MemberChanges:
             if leaving:
                 self._changes.appendleft((leaving, ""))
             self._changes.appendleft((lost, spare.name))
-            self._go_on()
+            self._advance()
 
     def _spare(self) -> Machine | None:
         """A working machine that never had a server, in a rack without one if possible."""

@@ -171,6 +171,6 @@ class Replacement:
     servers: Servers = ()
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error in a server's reply to a client, if there is one."""
     return (answer.answer.error,) if isinstance(answer, Reply) and answer.answer.error else ()

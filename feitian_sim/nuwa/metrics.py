@@ -53,14 +53,14 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
         still = tables.durations(None, _OPERATION, *(_WRITES if writes else _READS))
         open_s = np.concatenate([still.open, still.recurring]) if still is not None else np.zeros(0)
         columns = _of_loads(tables, tables.columns(_OPERATION))
-        asked = np.isin(columns["op"].astype(str), _WRITES) == writes if columns else np.zeros(0, dtype=bool)
-        if not len(open_s) and not asked.any():
+        requested = np.isin(columns["op"].astype(str), _WRITES) == writes if columns else np.zeros(0, dtype=bool)
+        if not len(open_s) and not requested.any():
             return None
-        columns = {name: column[asked] for name, column in columns.items()}
+        columns = {name: column[requested] for name, column in columns.items()}
         starts, ends = (columns.get(name, np.zeros(0)) for name in ("start_s", "time_s"))
-        good = columns["error"].astype(str) == "" if columns else asked
-        goes_on = len(open_s) > 0 or _asks_on(tables, columns)
-        last_s = tables.duration_s if goes_on else float(np.max(ends))
+        good = columns["error"].astype(str) == "" if columns else requested
+        continues = len(open_s) > 0 or _still_requests(tables, columns)
+        last_s = tables.duration_s if continues else float(np.max(ends))
         successes = np.sort(ends[good])
         # A pause starts at a success or, if no operation is in flight then, with the next call.
         order = np.argsort(ends, kind="stable")
@@ -70,17 +70,17 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
         since = np.maximum(after, first_call[np.searchsorted(ends[order], after, side="right")])
         pauses = np.append(successes, last_s) - since
         longest = float(np.max(pauses))
-        if not goes_on:
+        if not continues:
             return longest
         if longest > pauses[-1]:
             # If the loads start no more operations, the open ones may still make the last pause the longest.
-            return AtLeast(longest) if len(open_s) and not _asks_on(tables, columns) else longest
+            return AtLeast(longest) if len(open_s) and not _still_requests(tables, columns) else longest
         return AtLeast(longest) if longest else longest
 
     return measured
 
 
-def _asks_on(tables: Tables, columns: Mapping[str, Column]) -> bool:
+def _still_requests(tables: Tables, columns: Mapping[str, Column]) -> bool:
     """Whether a load of these operations had not yet started all its operations."""
     complete = tables.column("run.load_complete", "load").astype(str)
     loads = np.setdiff1d(tables.column("nuwa.account", "load").astype(str), complete)

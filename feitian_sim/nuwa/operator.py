@@ -35,7 +35,7 @@ class NuwaOperator:
         Call the result to cancel the command.
         """
         sim, order, start_ns = self._endpoint.sim, ReplaceServer(leaving, joining), self._endpoint.sim.now
-        number = sim.unfinished.begin(start_ns, ServerReplaced.kind, "ordered")
+        number = sim.unfinished.start(start_ns, ServerReplaced.kind, "ordered")
         known = [address for _, address in self._servers]
         if len(known) == 1 and joining:
             # The only server knows no leader once it has left.
@@ -47,7 +47,7 @@ class NuwaOperator:
             is_withdrawn = True
             sim.unfinished.end(number)
 
-        def ask(address: str) -> None:
+        def request(address: str) -> None:
             if not is_withdrawn:
                 self._endpoint.call(address, order, self._config.request_deadline, answered, failed)
 
@@ -55,12 +55,12 @@ class NuwaOperator:
             nonlocal turn
             turn += 1
             other = address or known[turn % len(known)]
-            self._endpoint.owner.call_later(self._config.retry, ask, other)
+            self._endpoint.owner.call_later(self._config.retry, request, other)
 
         def waits(what: str) -> None:
             nonlocal number
             sim.unfinished.end(number)
-            number = sim.unfinished.begin(start_ns, ServerReplaced.kind, what)
+            number = sim.unfinished.start(start_ns, ServerReplaced.kind, what)
 
         def answered(answer: Replacement) -> None:
             if is_withdrawn:
@@ -82,5 +82,5 @@ class NuwaOperator:
             else:
                 again()
 
-        ask(self._servers[0][1])
+        request(self._servers[0][1])
         return withdraw

@@ -19,13 +19,13 @@ Say = Callable[[], object]
 class OrderedDelivery:
     """Notices and answers from the server to which one client is connected.
 
-    ``patience_ns``: how long an answer may wait for a notice before ``on_missing()`` is called.
+    ``timeout_ns``: how long an answer may wait for a notice before ``on_missing()`` is called.
     """
 
-    def __init__(self, owner: Owner, patience_ns: int, tell: Callable[[Fired], object], on_missing: Say) -> None:
+    def __init__(self, owner: Owner, timeout_ns: int, notify: Callable[[Fired], object], on_missing: Say) -> None:
         self._owner = owner
-        self._patience_ns = patience_ns
-        self._tell = tell
+        self._timeout_ns = timeout_ns
+        self._emit = notify
         self._on_missing = on_missing
         #: Notices received from the first on, without a gap.
         self.heard = 0
@@ -34,7 +34,7 @@ class OrderedDelivery:
         self._held: list[tuple[int, Say, Say]] = []
         self._missing: Timer | None = None
 
-    def begin_anew(self) -> None:
+    def restart(self) -> None:
         """Reset for another server, which counts notices from its own start and reports the missed ones.
 
         Waiting answers are dropped and requested again: delivered now, they would overtake their notices.
@@ -60,14 +60,14 @@ class OrderedDelivery:
             return
         self._held.append((notices, say, dropped))
         if self._missing is None:
-            self._missing = self._owner.timer(self._patience_ns, self._give_up)
+            self._missing = self._owner.timer(self._timeout_ns, self._give_up)
 
     def take(self, fired: Fired) -> None:
         """Deliver a notice, then the early ones after it, each followed by the answers that waited for it."""
         self._early[fired.order] = fired
         while self.heard + 1 in self._early:
             self.heard += 1
-            self._tell(self._early.pop(self.heard))
+            self._emit(self._early.pop(self.heard))
             late = [say for notices, say, _ in self._held if notices <= self.heard]
             self._held = [entry for entry in self._held if entry[0] > self.heard]
             if not self._held:

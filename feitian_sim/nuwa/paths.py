@@ -5,7 +5,7 @@ from __future__ import annotations
 ROOT = "/"
 
 
-def why_bad(path: str) -> str:
+def failure_reason(path: str) -> str:
     """Why a text is not a valid path; empty if it is one."""
     if not path.startswith("/"):
         return f"{path!r} is not absolute: a path begins with /"

@@ -14,14 +14,14 @@ Heard = Callable[[str, int], object]
 
 
 class Subscription:
-    """Calls ``heard(path, zxid)`` once for each change below ``directory``, in order, on any server."""
+    """Calls ``received(path, zxid)`` once for each change below ``directory``, in order, on any server."""
 
-    def __init__(self, client: NuwaClient, directory: str, heard: Heard) -> None:
-        self._heard = heard
+    def __init__(self, client: NuwaClient, directory: str, received: Heard) -> None:
+        self._received = received
         client.read("stat", directory, noop, watch=self._fired, what="below")
 
     def _fired(self, fired: Fired) -> None:
-        self._heard(fired.path, fired.zxid)
+        self._received(fired.path, fired.zxid)
 
 
 class Publisher:

@@ -257,9 +257,9 @@ class NuwaServer:
             if isinstance(command, OpenSession) and answer.ok:
                 self._sim.emit(SessionFounded(answer.value, command.timeout_ns))
         for change in self.state.take_changes():
-            self._sim.begins(f"nuwa:/{change.path}")
+            self._sim.starts(f"nuwa:/{change.path}")
             if change.path != ROOT:
-                self._sim.begins(f"nuwa:/{parent_of(change.path)}")
+                self._sim.starts(f"nuwa:/{parent_of(change.path)}")
             if change.kind == "deleted":
                 self._deleted[change.path] = change.zxid
             for watch in self.watches.fired_by(change):
@@ -288,16 +288,16 @@ class NuwaServer:
         state, deleted = image
         self.state.restore(state)
         self._deleted = dict(deleted)
-        self.tell_state("restored")
+        self.emit_state("restored")
         self._detach_all()
         self._answer_waiting()
         # Clients whose pings are elided must send one to learn of it.
         self.on_turn()
 
-    def tell_state(self, why: str) -> None:
+    def emit_state(self, reason: str) -> None:
         """Emit a checksum of the state for checkers."""
         if self._is_traced:
-            self._sim.emit(StateTold(self.number, self.state.zxid, tree_sum(self.state.tree), why))
+            self._sim.emit(StateTold(self.number, self.state.zxid, tree_sum(self.state.tree), reason))
 
     def attach(self, session: int, address: str, watches: tuple[tuple[Watch, int], ...], number: int = 0) -> None:
         """Connect a client to this server. Watches fire at once for what has changed since the client last saw it."""
@@ -320,7 +320,7 @@ class NuwaServer:
             client.events += 1
             self.on_doubt(client.session)
             fired = Fired(client.session, client.attach, client.events, watch.number, path, kind, zxid)
-            self._endpoint.tell(client.address, fired)
+            self._endpoint.notify(client.address, fired)
 
     # Leadership and session expiry
 
@@ -365,7 +365,7 @@ class NuwaServer:
             if self.expiry is None or not self.expiry.knows(session):
                 done(failed(self.state.zxid, "session-expired"))
                 return
-            self.expiry.heard(session, self.machine.clock.monotonic_ns)
+            self.expiry.record_contact(session, self.machine.clock.monotonic_ns)
             done(Answer(self.state.zxid))
 
         self.log.read(leads, lambda _: done(failed(self.state.zxid, "no-leader")))
@@ -418,19 +418,19 @@ class NuwaServer:
     def _unknown_session(self, call: IncomingCall, session: int) -> None:
         """The session is unknown here, perhaps because this server is behind. Only the leader can say that it is over."""
         if self.leads:
-            self._fresh(lambda: self._attach_or_refuse(call, session), call)
+            self._fresh(lambda: self._attach_or_reject(call, session), call)
         else:
-            self._ask_leader(FreshRead("stat", "/"), call, lambda answer: self._judge_unknown(call, session, answer))
+            self._query_leader(FreshRead("stat", "/"), call, lambda answer: self._evaluate_unknown(call, session, answer))
 
-    def _judge_unknown(self, call: IncomingCall, session: int, answer: Answer) -> None:
+    def _evaluate_unknown(self, call: IncomingCall, session: int, answer: Answer) -> None:
         if answer.ok and answer.zxid > self.state.zxid:
             self._waiting.append((answer.zxid, call))
         elif answer.ok:
-            self._attach_or_refuse(call, session)
+            self._attach_or_reject(call, session)
         else:
             self._reply(call, answer)
 
-    def _attach_or_refuse(self, call: IncomingCall, session: int) -> None:
+    def _attach_or_reject(self, call: IncomingCall, session: int) -> None:
         """This server's state is now as new as the leader's was: the session is known here, or it is over."""
         if session in self.state.sessions:
             self._attach(call)
@@ -456,7 +456,7 @@ class NuwaServer:
         if self.leads:
             self._confirm(session, lambda answer: self._reply(call, answer))
         else:
-            self._ask_leader(Touch(session), call, lambda answer: self._reply(call, answer))
+            self._query_leader(Touch(session), call, lambda answer: self._reply(call, answer))
 
     # Reads
 
@@ -466,7 +466,7 @@ class NuwaServer:
     def _answer_read(self, call: IncomingCall) -> None:
         request: Read = call.message
         if request.fresh and not self.leads:
-            self._ask_leader(FreshRead(request.kind, request.path), call, lambda answer: self._reply(call, answer))
+            self._query_leader(FreshRead(request.kind, request.path), call, lambda answer: self._reply(call, answer))
         elif request.fresh:
             self._fresh(lambda: self._reply(call, self._read_tree(request.kind, request.path)), call)
         elif request.session not in self.attached:
@@ -539,9 +539,9 @@ class NuwaServer:
             assert self.log is not None
             self.log.propose(command, command.size_bytes, done, lambda _: done(failed(self.state.zxid, "no-leader")))
         else:
-            self._ask_leader(Forward(command), call, done)
+            self._query_leader(Forward(command), call, done)
 
-    def _ask_leader(self, message: object, call: IncomingCall, done: Callable[[Answer], object]) -> None:
+    def _query_leader(self, message: object, call: IncomingCall, done: Callable[[Answer], object]) -> None:
         leader = self.log.leader if self.log is not None else None
         if self._has_left:
             done(failed(self.state.zxid, "detached"))

@@ -20,7 +20,7 @@ class SessionExpiry:
 
     def __init__(self, sessions: Iterable[tuple[int, int]], now_ns: int) -> None:
         self._timeouts = dict(sessions)
-        self._heard_ns = dict.fromkeys(self._timeouts, now_ns)
+        self._last_seen_ns = dict.fromkeys(self._timeouts, now_ns)
         # Sessions whose clients must send pings: only these may expire.
         self._unconfirmed = dict.fromkeys(self._timeouts)
         # Heap of (expiry time, session); it may contain stale entries.
@@ -31,24 +31,24 @@ class SessionExpiry:
         """A session was opened, or its client has repeated the request."""
         if session not in self._timeouts:
             self._timeouts[session] = timeout_ns
-            self._heard_ns[session] = now_ns
+            self._last_seen_ns[session] = now_ns
             self._expect_pings(session)
-        self.heard(session, now_ns)
+        self.record_contact(session, now_ns)
 
     def ended(self, session: int) -> None:
         """A session is over."""
         self._timeouts.pop(session, None)
-        self._heard_ns.pop(session, None)
+        self._last_seen_ns.pop(session, None)
         self._unconfirmed.pop(session, None)
 
     def knows(self, session: int) -> bool:
         """Whether the session exists."""
         return session in self._timeouts
 
-    def heard(self, session: int, at_ns: int) -> None:
+    def record_contact(self, session: int, at_ns: int) -> None:
         """The client was alive at ``at_ns``."""
-        if session in self._timeouts and at_ns > self._heard_ns[session]:
-            self._heard_ns[session] = at_ns
+        if session in self._timeouts and at_ns > self._last_seen_ns[session]:
+            self._last_seen_ns[session] = at_ns
 
     def mark_alive(self, session: int, sure: bool) -> None:
         """Treat the client as alive without pings, or expect its pings again."""
@@ -62,11 +62,11 @@ class SessionExpiry:
         heappush(self._due, (self._expires_ns(session), session))
 
     def _expires_ns(self, session: int) -> int:
-        return self._heard_ns[session] + self._timeouts[session]
+        return self._last_seen_ns[session] + self._timeouts[session]
 
     def silent_ns(self, session: int, now_ns: int) -> int:
         """How long the client has been silent."""
-        return now_ns - self._heard_ns[session]
+        return now_ns - self._last_seen_ns[session]
 
     def overdue(self, now_ns: int) -> list[int]:
         """Expired sessions, in the order in which they were opened."""

@@ -18,25 +18,25 @@ def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandAppl
     result = "" if answer.value is None else str(answer.value)
     match command:
         case OpenSession():
-            said = (0, 0, "open", command.nonce, "", -1, False, False)
+            reported = (0, 0, "open", command.nonce, "", -1, False, False)
             session = 0
         case EndSession():
-            said = (0, 0, "end", "", "expired" if command.expired else "closed", -1, False, False)
+            reported = (0, 0, "end", "", "expired" if command.expired else "closed", -1, False, False)
             session = command.session
         case Command():
-            said = (command.sequence, command.answered, *_said(command.change))
+            reported = (command.sequence, command.answered, *_reported(command.change))
             session = command.session
         case _:
             raise TypeError(f"{type(command).__name__} is no command")
-    return CommandApplied(server, slot, session, *said, answer.error, result)
+    return CommandApplied(server, slot, session, *reported, answer.error, result)
 
 
 def sent(session: int, sequence: int, change: Change) -> CommandSent:
     """The fact that a client requests a change."""
-    return CommandSent(session, sequence, *_said(change))
+    return CommandSent(session, sequence, *_reported(change))
 
 
-def _said(change: Change) -> tuple[str, str, str, int, bool, bool]:
+def _reported(change: Change) -> tuple[str, str, str, int, bool, bool]:
     match change:
         case Create():
             return "create", change.path, change.value.hex(), -1, change.ephemeral, change.sequential
@@ -45,7 +45,7 @@ def _said(change: Change) -> tuple[str, str, str, int, bool, bool]:
         case Delete():
             return "delete", change.path, "", change.version, False, False
         case Multi():
-            texts = (" ".join(map(str, _said(part))) for part in change.changes)
+            texts = (" ".join(map(str, _reported(part))) for part in change.changes)
             return "multi", "", ";".join(texts), -1, False, False
 
 
@@ -58,7 +58,7 @@ def tree_sum(tree: Tree) -> int:
     return total
 
 
-def tell_founded(sim: Simulation, state: NuwaState) -> None:
+def emit_founded(sim: Simulation, state: NuwaState) -> None:
     """Emit the nodes and sessions that exist at time 0."""
     if not sim.facts.wants(NodeFounded):
         return

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from feitian_sim.nuwa.commands import Create, Delete, Put
-from feitian_sim.nuwa.paths import ROOT, is_directory, parent_of, sibling, why_bad
+from feitian_sim.nuwa.paths import ROOT, failure_reason, is_directory, parent_of, sibling
 from feitian_sim.nuwa.results import Answer, Stat, failed
 
 _SEQUENCE_DIGITS = 10
@@ -74,7 +74,7 @@ class Tree:
         """A file's value."""
         node = self.nodes.get(path)
         if node is None:
-            return failed(zxid, "bad-path" if why_bad(path) else "no-node", why_bad(path) or path)
+            return failed(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
         if is_directory(path):
             return failed(zxid, "is-directory", path)
         return Answer(zxid, node.value)
@@ -83,7 +83,7 @@ class Tree:
         """A node's properties."""
         node = self.nodes.get(path)
         if node is None:
-            return failed(zxid, "bad-path" if why_bad(path) else "no-node", why_bad(path) or path)
+            return failed(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
         return Answer(zxid, self._stat(node))
 
     @staticmethod
@@ -103,17 +103,17 @@ class Tree:
         """The names in a directory, sorted."""
         node = self.nodes.get(path)
         if node is None:
-            return failed(zxid, "bad-path" if why_bad(path) else "no-node", why_bad(path) or path)
+            return failed(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
         if not is_directory(path):
             return failed(zxid, "bad-request", f"{path} is a file: it has no names in it")
         return Answer(zxid, tuple(sorted(node.children)))
 
     # Changing
 
-    def why_not_create(self, change: Create) -> tuple[str, str]:
+    def create_rejection_reason(self, change: Create) -> tuple[str, str]:
         """Kind and text of the error that prevents a create; both empty if there is none."""
         path = change.path
-        bad = why_bad(path) or ("the root is there" if path == ROOT else "")
+        bad = failure_reason(path) or ("the root is there" if path == ROOT else "")
         if bad:
             return "bad-path", bad
         if len(change.value) > self._limit:
@@ -132,7 +132,7 @@ class Tree:
 
     def create(self, change: Create, creator: str, session: int, zxid: int, at_ns: int) -> Answer:
         """Create a node. The answer's value is its path."""
-        error, text = self.why_not_create(change)
+        error, text = self.create_rejection_reason(change)
         if error:
             return failed(zxid, error, text)
         parent = self.nodes[parent_of(change.path)]
@@ -160,7 +160,7 @@ class Tree:
         """Change a file's value. The answer's value is the new version."""
         node = self.nodes.get(change.path)
         if node is None:
-            bad = why_bad(change.path)
+            bad = failure_reason(change.path)
             return failed(zxid, "bad-path" if bad else "no-node", bad or change.path)
         if is_directory(change.path):
             return failed(zxid, "is-directory", change.path)
@@ -180,7 +180,7 @@ class Tree:
         path = change.path
         node = self.nodes.get(path)
         if node is None or path == ROOT:
-            bad = why_bad(path) or ("the root stays" if path == ROOT else "")
+            bad = failure_reason(path) or ("the root stays" if path == ROOT else "")
             return failed(zxid, "bad-path" if bad else "no-node", bad or path)
         if node.children:
             return failed(zxid, "not-empty", path)

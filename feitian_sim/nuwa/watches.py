@@ -50,7 +50,7 @@ class WatchProgress:
         """The client connects to another server, which will report the last slot again."""
         self._again = dict(self._last_paths)
 
-    def is_news(self, path: str, zxid: int) -> bool:
+    def is_new(self, path: str, zxid: int) -> bool:
         """Whether a notice is new to the client."""
         if zxid <= self.since_zxid or zxid < self._last_zxid:
             return False

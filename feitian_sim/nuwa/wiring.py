@@ -23,7 +23,7 @@ from feitian_sim.nuwa.messages import Servers
 from feitian_sim.nuwa.operator import NuwaOperator
 from feitian_sim.nuwa.server import NUWA_PORT, NUWA_ROLE, NuwaServer
 from feitian_sim.nuwa.state import NuwaState
-from feitian_sim.nuwa.trace import tell_founded
+from feitian_sim.nuwa.trace import emit_founded
 from feitian_sim.replog import Group
 
 _FIRST_CLIENT_PORT = 30_000
@@ -74,7 +74,7 @@ class NuwaCell:
             if machine.is_bare:
                 # An agent created later would never be installed.
                 self.agent(machine)
-        sim.final_probes.append(self._tell_abandoned)
+        sim.final_probes.append(self._emit_abandoned)
 
     def _daemon(self, server: NuwaServer) -> Daemon:
         server.on_turn = self.signs.review
@@ -82,7 +82,7 @@ class NuwaCell:
         daemon = Daemon(server.machine, f"{NUWA_ROLE}-{server.number}", NUWA_ROLE, server.boot, disk=server.disk)
         daemon.holds = server.held_bytes
         daemon.serves = server.is_up_to_date
-        daemon.give("nuwa.sessions_count", server.count_sessions)
+        daemon.export("nuwa.sessions_count", server.count_sessions)
         return daemon
 
     # Replacement of servers
@@ -145,7 +145,7 @@ class NuwaCell:
         """The agents that have been started."""
         return tuple(self._agents.values())
 
-    def _tell_abandoned(self) -> None:
+    def _emit_abandoned(self) -> None:
         """Report sessions without a client that have not expired yet."""
         sessions = self.most_advanced.state.sessions
         for session, since_ns in self.signs.abandoned.items():
@@ -199,14 +199,14 @@ class NuwaCell:
         self._origin.zxid = 1
         self._origin.forget_answers()
         image, _ = self._origin.image()
-        tell_founded(self._sim, self._origin)
+        emit_founded(self._sim, self._origin)
         for server in self.servers:
             server.origin = image
         for daemon in self.daemons:
             daemon.start()
         for client in self._old_clients:
             self.servers[client.server].attach(client.session, client.address, client.watches)
-            client.begin(client.session, 1)
+            client.start(client.session, 1)
 
     # Clients
 
@@ -218,7 +218,7 @@ class NuwaCell:
             agent.daemon.start()
             if not self.started and agent.client is not None:
                 self.since_before(agent.client)
-                agent.resolver.begin(agent.client)
+                agent.resolver.start(agent.client)
         return agent
 
     def client(

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.checking.promises import Core, Open, Promises
 from feitian_sim.fuxi.invariants.resources import Name, name_of
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ class _Operation:
     is_blocked: bool = False
 
 
-class OperationsEnd(Promises):
+class OperationsEnd(EventualInvariant):
     """OP1: an operation keeps making progress. A drain may be blocked only if there is no room elsewhere."""
 
     id = "OP1"
@@ -67,7 +67,7 @@ class OperationsEnd(Promises):
         self._operations[fact.machine] = _Operation(fact.action)
 
     @on("pangu.operation_refused")
-    def _refused(self, now_ns: int, fact: pangu_move_facts.OperationRefused) -> None:
+    def _rejected(self, now_ns: int, fact: pangu_move_facts.OperationRefused) -> None:
         self._operations.pop(fact.server, None)
 
     def _of(self, machine: str) -> _Operation:
@@ -136,10 +136,12 @@ class OperationsEnd(Promises):
             if not self._is_within_core(machine, operation):
                 continue
             self.evaluated += 1
-            lacks, grace_ns = self._to_join(machine) if operation.action == "add" else self._to_leave(machine, operation)
-            if lacks:
-                text = f"the command to {operation.action} {machine} makes no progress: {lacks}"
-                yield Open((machine, operation.action, operation.steps, lacks), text, grace_ns)
+            missing, grace_ns = (
+                self._to_join(machine) if operation.action == "add" else self._to_leave(machine, operation)
+            )
+            if missing:
+                text = f"the command to {operation.action} {machine} makes no progress: {missing}"
+                yield Open((machine, operation.action, operation.steps, missing), text, grace_ns)
 
     def _is_within_core(self, machine: str, operation: _Operation) -> bool:
         """Whether the core has all that an operation needs: packages, and the successor of a server of Nuwa."""
@@ -180,11 +182,11 @@ class OperationsEnd(Promises):
         return len({machine.partition("/")[0] for machine in staying if not self._full.get(machine)}) >= self._width
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: pangu_facts.ChunkTold) -> None:
+    def _on_report(self, now_ns: int, fact: pangu_facts.ChunkTold) -> None:
         for machine in fact.believed.split():
             operation = self._of(machine)
             if operation.action != "add" and operation.has_no_data and machine in fact.holders.split():
-                self.broken(
+                self.violate(
                     now_ns, f"{machine} was reported as drained, and chunk {fact.chunk} still has a replica there"
                 )
 

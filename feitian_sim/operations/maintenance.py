@@ -12,7 +12,7 @@ from feitian_sim.operations.maintenance_config import MaintenanceLoad
 from feitian_sim.workloads.context import LoadContext
 
 #: Interval at which the operator polls whether a paused process has resumed.
-_LOOK_NS = 200 * MILLISECOND
+_CHECK_NS = 200 * MILLISECOND
 
 
 class Maintenance:
@@ -60,7 +60,7 @@ class Maintenance:
         yield self._sim.timeout(self.config.duration.sample(self._draws))
         # The restart ends no fault: a process that is dead or paused stays so.
         while daemon.alive and daemon.paused:
-            yield self._sim.timeout(_LOOK_NS)
+            yield self._sim.timeout(_CHECK_NS)
         if daemon.alive:
             daemon.kill()
             daemon.start()

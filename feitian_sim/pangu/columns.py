@@ -22,18 +22,18 @@ def constant(value: int, rows: int, kind: npt.DTypeLike) -> Column:
     return np.broadcast_to(np.array(value, dtype=kind), rows)
 
 
-def narrowest(least: int, most: int) -> np.dtype[Any]:
-    """The narrowest signed type for integers from ``least`` to ``most``."""
-    return np.promote_types(np.min_scalar_type(min(least, -1)), np.min_scalar_type(-1 - most))
+def narrowest(minimum: int, maximum: int) -> np.dtype[Any]:
+    """The narrowest signed type for integers from ``minimum`` to ``maximum``."""
+    return np.promote_types(np.min_scalar_type(min(minimum, -1)), np.min_scalar_type(-1 - maximum))
 
 
 def compact(values: Column) -> Column:
     """The same non-negative integers, stored in as few bytes as possible."""
     if not len(values):
         return values.astype(np.int8)
-    least, most = int(values.min()), int(values.max())
-    kind = narrowest(least, most)
-    return constant(least, len(values), kind) if least == most else values.astype(kind)
+    minimum, maximum = int(values.min()), int(values.max())
+    kind = narrowest(minimum, maximum)
+    return constant(minimum, len(values), kind) if minimum == maximum else values.astype(kind)
 
 
 def picked(column: Column, rows: Column) -> Column:

@@ -289,8 +289,8 @@ class BlockFileConfig(StrictModel):
     unflushed: Size = Field(
         default=written("16MiB"),
         gt=0,
-        description="A client that has written this much to a chunk since the last flush flushes it itself, in size units; "
-        "default 16MiB. Source: own assumption: some tenths of a second of a disk's time.",
+        description="A client that has written this much to a chunk since the last flush flushes it itself, in size "
+        "units; default 16MiB. Source: own assumption: some tenths of a second of a disk's time.",
     )
 
 

@@ -80,8 +80,8 @@ def laid_out(
 
 def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme: Redundancy) -> None:
     """Prepare the policy for groups of this scheme. Raises :class:`ScenarioError` if it rejects them."""
-    if scheme.is_code and (refusal := policy.refusal(scheme.width)):
-        raise ScenarioError(f"stripes of {scheme.name} cannot be placed: {refusal}")
+    if scheme.is_code and (rejection := policy.rejection_reason(scheme.width)):
+        raise ScenarioError(f"stripes of {scheme.name} cannot be placed: {rejection}")
     policy.prepare(view, scheme.width, sim.stream("pangu.placement", "", "policy"))
 
 

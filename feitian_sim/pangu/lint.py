@@ -16,7 +16,7 @@ def has_size_limits(draft: LintContext, *sections: str) -> bool:
     """Whether sizes can be checked: the sections have no errors, and the model of Pangu sends messages."""
     pangu = draft.config(PanguConfig)
     is_batched = pangu is not None and pangu.model == "batched"
-    return not is_batched and draft.sound(*((name,) for name in ("kuafu", "pangu", *sections)))
+    return not is_batched and draft.is_valid(*((name,) for name in ("kuafu", "pangu", *sections)))
 
 
 def file_record_limit(draft: LintContext, path: KeyPath, what: str, size: int | Distribution) -> SizeLimit:

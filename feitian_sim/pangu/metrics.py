@@ -71,13 +71,13 @@ def latency_s(op: str, tables: Tables) -> Durations | None:
 def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
     """Bytes of successful operations over the time after the warm-up; 0 if some started and none succeeded."""
     span_s = tables.duration_s - tables.warmup_s
-    if span_s <= 0 or not _were_begun(ops, tables):
+    if span_s <= 0 or not _were_started(ops, tables):
         return None
     done = tables.settled(_OPERATION, op=ops, ok=True)
     return float(np.sum(done["size_bytes"])) / span_s if done else 0.0
 
 
-def _were_begun(ops: tuple[str, ...], tables: Tables) -> bool:
+def _were_started(ops: tuple[str, ...], tables: Tables) -> bool:
     ended = len(tables.settled(_OPERATION, op=ops).get("time_s", ()))
     return ended > 0 or tables.durations(None, _OPERATION, *ops) is not None
 
@@ -89,7 +89,7 @@ def span_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
     """
     done = tables.settled(_OPERATION, op=ops, ok=True)
     if not done or not len(done["time_s"]):
-        return 0.0 if _were_begun(ops, tables) else None
+        return 0.0 if _were_started(ops, tables) else None
     still = tables.durations(None, _OPERATION, *ops)
     end_s = float(np.max(done["time_s"])) if still is None else tables.duration_s
     span_s = end_s - float(np.min(done["start_s"]))
@@ -407,7 +407,8 @@ METRICS: tuple[Metric, ...] = (
         "pangu.chunk_repair_after_detection_s",
         "s",
         "Per restored copy, time from the chunk's entry into the master's repair queue (after detection) to the end of "
-        "the repair (pangu.repair: time_s - queued_s; a batch counts once per chunk in it). A chunk that is still missing "
+        "the repair (pangu.repair: time_s - queued_s; a batch counts once per chunk in it). A chunk that is still "
+        "missing "
         "copies counts with the time until the end of the run, also if no copy is on a live server, unless it is lost "
         "(pangu.chunk_lost).",
         recovery_s,

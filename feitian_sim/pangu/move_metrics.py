@@ -29,10 +29,10 @@ def balancing_s(tables: Tables) -> Measured:
         rows(tables.columns(_MOVE) or tables.columns(_BATCH), why="balance"),
         tables.durations(None, _MOVE, "balance"),
     )
-    begun = moves["started_s"] if moves else np.zeros(0)
+    started = moves["started_s"] if moves else np.zeros(0)
     if still is not None:
-        return AtLeast(tables.duration_s - float(np.min(np.concatenate([begun, tables.duration_s - still.open]))))
-    return float(np.max(moves["time_s"]) - np.min(begun)) if len(begun) else None
+        return AtLeast(tables.duration_s - float(np.min(np.concatenate([started, tables.duration_s - still.open]))))
+    return float(np.max(moves["time_s"]) - np.min(started)) if len(started) else None
 
 
 def servers_joining(tables: Tables) -> Measured:
@@ -59,8 +59,8 @@ def _latest(tables: Tables, kind: str, machine: str, /, **values: object) -> dic
 
 
 def _spread(tables: Tables) -> float | None:
-    most, least = (tables.last(_BALANCE, column) for column in ("most", "least"))
-    return None if most is None or least is None else most - least
+    maximum, minimum = (tables.last(_BALANCE, column) for column in ("most", "least"))
+    return None if maximum is None or minimum is None else maximum - minimum
 
 
 def _widest(tables: Tables) -> Measured:
@@ -177,7 +177,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.drain_s",
         "s",
-        "Time from when the master accepted the operator's command until the last replica has left, of each server that was "
+        "Time from when the master accepted the operator's command until the last replica has left, of each server "
+        "that was "
         "drained or decommissioned (pangu.drained: time_s - started_s). A server that is not empty yet counts with the "
         "time until the end of the run; if no master has accepted the command, from the command on.",
         lasted("pangu.drained", "started_s"),
@@ -278,8 +279,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.hot_copy_s",
         "s",
-        "Time from the request for a temporary copy until it can be read (pangu.hot_copy_made). A copy that was not ready "
-        "counts with the time until the end of the run.",
+        "Time from the request for a temporary copy until it can be read (pangu.hot_copy_made). A copy that was not "
+        "ready counts with the time until the end of the run.",
         lasted("pangu.hot_copy_made", "since_s"),
         label="hot chunk copy time",
         category="duration",

@@ -19,7 +19,7 @@ from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.messages import AwaitRetirement, ChangeMembership, Done, MembershipChanged
 from feitian_sim.pangu.move_facts import OperationRefused, ServerDrained
 from feitian_sim.runtime.leader_finder import LeaderFinder
-from feitian_sim.runtime.order_queue import OrderQueue
+from feitian_sim.runtime.order_queue import CommandQueue
 from feitian_sim.runtime.retry import send_until_answered
 
 OPERATOR_PORT = 7002
@@ -48,7 +48,7 @@ class Operator:
         self._retry_ns = config.heartbeat.every
         self._linger_ns = config.drain.linger
         self._given = 0
-        self._orders = OrderQueue(endpoint.owner, self._retry_ns)
+        self._orders = CommandQueue(endpoint.owner, self._retry_ns)
         # Drains that no master has accepted yet, by command: their numbers among the unfinished operations.
         self._ordered: dict[str, list[int]] = {}
         # Servers that are to be switched off, each with the token of its command.
@@ -64,8 +64,8 @@ class Operator:
         token = f"{self._endpoint.identity}~{self._given}"
         order = ChangeMembership(tuple(machine.index for machine in machines), action, token, again=done is not None)
         if action != "add":
-            begin = partial(self._sim.unfinished.begin, self._sim.now, ServerDrained.kind, ORDERED)
-            self._ordered[token] = [begin() for _ in machines]
+            start = partial(self._sim.unfinished.start, self._sim.now, ServerDrained.kind, ORDERED)
+            self._ordered[token] = [start() for _ in machines]
         call = partial(self._finder.call, order, self._deadline_ns)
         self._orders.give(call, partial(self._answered, order, done), partial(self._denied, order, done))
 
@@ -77,11 +77,11 @@ class Operator:
     ) -> None:
         for number in self._ordered.pop(order.token, ()):
             self._sim.unfinished.end(number)
-        refused = dict(answer.refused)
+        rejected = dict(answer.refused)
         for server in order.servers:
             machine = self._machines[server]
-            if server in refused:
-                self._sim.emit(OperationRefused(machine.name, order.action, refused[server]))
+            if server in rejected:
+                self._sim.emit(OperationRefused(machine.name, order.action, rejected[server]))
             elif order.action == "add":
                 self._leaving.pop(server, None)
                 machine.switch_on()

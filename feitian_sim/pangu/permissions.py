@@ -29,7 +29,7 @@ READ_FILE = Need("read", _path)
 WRITE_FILE = Need("write", _path)
 CREATE_FILE = Need("create", _path)
 #: To create a file and write to it.
-BEGIN_FILE = Need("create", _path, also=WRITE_FILE)
+START_FILE = Need("create", _path, also=WRITE_FILE)
 #: On the old path and on the new one.
 RENAME_FILE = Need("write", _path, also=Need("write", _new_path))
 #: To read a file and create another.

@@ -20,7 +20,7 @@ class StoredExtents(Sequence[Extent]):
     Adding to it gives a longer one, which shares the lists of the shorter one. Each sees its own part of them.
     """
 
-    __slots__ = ("_begins", "_checksums", "_count", "_extents", "length_bytes")
+    __slots__ = ("_checksums", "_count", "_extents", "_starts", "length_bytes")
 
     def __init__(self, extents: Iterable[Extent] = (), checksums: Iterable[int] = ()) -> None:
         self._extents = list(extents)
@@ -29,21 +29,21 @@ class StoredExtents(Sequence[Extent]):
         ends = list(accumulate((extent.length_bytes for extent in self._extents), initial=0))
         #: Bytes in all extents.
         self.length_bytes = ends.pop()
-        self._begins = ends
+        self._starts = ends
 
     def added(self, extents: Sequence[Extent], checksums: Sequence[int]) -> StoredExtents:
         """The extents with more at the end, each with its checksum."""
         longer = object.__new__(StoredExtents)
         if self._count == len(self._extents):
-            longer._extents, longer._begins, longer._checksums = self._extents, self._begins, self._checksums
+            longer._extents, longer._starts, longer._checksums = self._extents, self._starts, self._checksums
         else:
             # Another sequence has already extended the shared lists.
             longer._extents = self._extents[: self._count]
-            longer._begins = self._begins[: self._count]
+            longer._starts = self._starts[: self._count]
             longer._checksums = self._checksums[: self._count]
         length_bytes = self.length_bytes
         for extent in extents:
-            longer._begins.append(length_bytes)
+            longer._starts.append(length_bytes)
             length_bytes += extent.length_bytes
         longer._extents += extents
         longer._checksums += checksums
@@ -56,19 +56,19 @@ class StoredExtents(Sequence[Extent]):
         assert len(extents) == self._count, f"{len(extents)} extents in place of {self._count}"
         damaged = object.__new__(StoredExtents)
         damaged._extents = list(extents)
-        damaged._begins = self._begins[: self._count]
+        damaged._starts = self._starts[: self._count]
         damaged._checksums = self._checksums[: self._count]
         damaged._count = self._count
         damaged.length_bytes = self.length_bytes
         return damaged
 
-    def part(self, begin_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
+    def part(self, start_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
         """The extents that start in a byte range: the first one's offset, the extents, and whether all are intact."""
-        first = bisect_left(self._begins, begin_bytes, 0, self._count)
-        last = bisect_left(self._begins, end_bytes, first, self._count)
+        first = bisect_left(self._starts, start_bytes, 0, self._count)
+        last = bisect_left(self._starts, end_bytes, first, self._count)
         found = tuple(self._extents[first:last])
         sound = all(checksum((extent,)) == crc for extent, crc in zip(found, self._checksums[first:last], strict=True))
-        return self._begins[first] if first < last else begin_bytes, found, sound
+        return self._starts[first] if first < last else start_bytes, found, sound
 
     def __len__(self) -> int:
         return self._count

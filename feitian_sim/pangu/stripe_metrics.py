@@ -133,7 +133,8 @@ _METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.degraded_read_latency_s",
         "s",
-        "Time of each pangu.degraded_read from the client's first attempt to read the chunk, timeouts included. One that is "
+        "Time of each pangu.degraded_read from the client's first attempt to read the chunk, timeouts included. One "
+        "that is "
         "being decoded at the end of the run counts with the time until then. Reads that could not be decoded are in "
         "pangu.operations_failed_count or pangu.operations_open_count.",
         _lasted_s(_DEGRADED, "start_s"),

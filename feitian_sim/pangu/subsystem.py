@@ -33,7 +33,7 @@ PANGU = Subsystem(
         *("no-node", "exists", "not-empty", "busy", "beyond-end", "kind", "fenced", "sealed", "unaligned", "full"),
         *("no-replica", "Failed", "WriteRefused", "AppendRefused", "PullRefused", "BlocksRefused", "CloneFailed"),
     ),
-    refusals_in="feitian_sim.pangu.refusals:refusals_in",
+    error_codes_in="feitian_sim.pangu.error_codes:error_codes_in",
     parameters=("repair", "drain", "scrub", "request"),
     numbers=(
         Number(

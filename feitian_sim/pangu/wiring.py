@@ -25,7 +25,7 @@ from feitian_sim.pangu.content import Extent, dataset_extents
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.namespace import dataset_path
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.master.server import ELECTION, MASTER_PORT, MASTER_ROLE, SERVICE, MasterParts, MasterServer
+from feitian_sim.pangu.master.server import ELECTION, MASTER_PORT, MASTER_ROLE, SERVICE, MasterContext, MasterServer
 from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.ground_truth import GroundTruth
 from feitian_sim.pangu.observer.masters import Masters
@@ -77,7 +77,7 @@ class PanguCell:
         self._clients = 0
         self._inner_clients = 0
         self._addresses = [f"tcp://{machine.name}:{CHUNK_SERVER_PORT}" for machine in datacenter.machines]
-        self.keepers = {machine.index: LocalReplicas(machine) for machine in datacenter.machines}
+        self.local_replicas = {machine.index: LocalReplicas(machine) for machine in datacenter.machines}
         self.acknowledged = AcknowledgedWrites(self._dataset_extents)
         self._election = context.election(SERVICE, ELECTION, config.election.session)
         self.masters = Masters(self._master_servers(context.machines(MASTER_ROLE)))
@@ -92,7 +92,7 @@ class PanguCell:
         self.daemons: list[Daemon] = self._hosted()
         self.risk: RiskObserver = RiskObserver(
             datacenter,
-            self.keepers,
+            self.local_replicas,
             self.daemons[len(self.masters.servers) :],
             self.master_machines(),
             lambda: self.truth.state(),
@@ -101,7 +101,7 @@ class PanguCell:
         )
         self.truth: GroundTruth = GroundTruth(
             sim,
-            self.keepers,
+            self.local_replicas,
             self.masters,
             self._snapshot,
             self.acknowledged,
@@ -114,18 +114,18 @@ class PanguCell:
         self.open_work = OpenWork(sim, self.truth, self.risk, self.masters, servers, config.replicas)
         sim.probes.append(self.truth.sample)
         if sampled := datacenter.config.sample_machines:
-            sim.probes.append(ShortChunkSampling(sim, self.truth, self.keepers.values(), sampled).sample)
+            sim.probes.append(ShortChunkSampling(sim, self.truth, self.local_replicas.values(), sampled).sample)
         sim.final_probes += [self.risk.evaluate, self.truth.account, self.open_work.publish]
         self._preload()
         context.daemons += self.daemons
         context.leaders[MASTER_ROLE] = self._leading_machine
-        context.at_inspection.append(self._tell_status)
-        context.at_end += [self.truth.tell_chunks, self.truth.tell_masters]
-        context.at_end.append(ReplicaWitness(sim, self.keepers, self.masters).tell_all)
+        context.at_inspection.append(self._emit_status)
+        context.at_end += [self.truth.emit_chunks, self.truth.emit_masters]
+        context.at_end.append(ReplicaWitness(sim, self.local_replicas, self.masters).emit_all)
         if config.hot is None:
-            context.at_end.append(self.truth.tell_space)
+            context.at_end.append(self.truth.emit_space)
 
-    def _tell_status(self) -> None:
+    def _emit_status(self) -> None:
         core, config, machines = self.masters.core, self._config, self._datacenter.machines
         alive, retired, beat = "", "", config.heartbeat
         if core is not None:
@@ -143,7 +143,7 @@ class PanguCell:
         """The masters, all with the same log."""
         config, datacenter = self._config, self._datacenter
         addresses = {number: f"tcp://{machine.name}:{MASTER_PORT}" for number, machine in enumerate(machines)}
-        parts = MasterParts(
+        parts = MasterContext(
             config=config,
             group=Group("pangu.masters", addresses, first_leader=0),
             origin=self._snapshot,
@@ -163,13 +163,13 @@ class PanguCell:
 
     def _hosted(self) -> list[Daemon]:
         daemons = [server.daemon for server in self.masters.servers]
-        for keeper in self.keepers.values():
+        for replicas in self.local_replicas.values():
             server = ChunkServer(
                 self._sim,
                 self._datacenter,
                 self._kuafu,
                 self._config,
-                keeper,
+                replicas,
                 self._identities,
                 self.masters,
                 self._election.directory_on,
@@ -208,7 +208,7 @@ class PanguCell:
             daemon.start()
         core = self.masters.core
         if core is not None:
-            core.adopt([keeper.used_bytes for keeper in self.keepers.values()], everywhere.alive.tolist())
+            core.adopt([replicas.used_bytes for replicas in self.local_replicas.values()], everywhere.alive.tolist())
             if placed is not None:
                 core.context.locations.load(placed)
         if placed is not None:
@@ -217,23 +217,23 @@ class PanguCell:
 
     def _fill(self, placed: Servers, chunk_lengths: Column, group_ranks: Servers | None) -> None:
         """Put the replicas on the disks of their servers, in one step. ``group_ranks`` has the shape of ``placed``."""
-        held = datasets.by_server(placed, len(self.keepers))
+        held = datasets.by_server(placed, len(self.local_replicas))
         try:
-            for server, keeper in enumerate(self.keepers.values()):
+            for server, replicas in enumerate(self.local_replicas.values()):
                 # Taken out, so that all chunks are never in memory twice.
                 chunks = held.popleft()
                 ranks = None if group_ranks is None else group_ranks[chunks][placed[chunks] == server].astype(np.int64)
-                keeper.fill(chunks, picked(chunk_lengths, chunks), ranks)
+                replicas.fill(chunks, picked(chunk_lengths, chunks), ranks)
         except SimulatedError as error:
             raise ScenarioError(f"the dataset cannot be placed: {error}") from error
 
     def _survey(self, view: ClusterView, placed: Servers) -> None:
         """Measure the layout (balance, rack tolerance, loss probability), if the scenario has ``pangu.survey``."""
-        asked = self._config.survey
-        if asked is None:
+        requested = self._config.survey
+        if requested is None:
             return
         layout = Layout(view, placed, self._dataset.lengths, self._config.code)
-        found = survey(self._sim, layout, self._stripe_policy, self._datacenter.config, self._config, asked)
+        found = survey(self._sim, layout, self._stripe_policy, self._datacenter.config, self._config, requested)
         for surveyed in found.facts():
             self._sim.facts.emit(surveyed)
 
@@ -262,7 +262,7 @@ class PanguCell:
             names=tuple(machine.name for machine in machines),
             rack=[machine.rack for machine in machines],
             power_domain=[machine.power_domain for machine in machines],
-            capacity_bytes=[keeper.capacity_bytes for keeper in self.keepers.values()],
+            capacity_bytes=[replicas.capacity_bytes for replicas in self.local_replicas.values()],
             disks=[len(machine.disks) for machine in machines],
         )
 
@@ -367,11 +367,11 @@ class ActiveMaster:
         if core is not None:
             self._masters.run(core.elide(index, elided, self._sim.now))
 
-    def heard(self, server: str, at_ns: int) -> None:
+    def record_contact(self, server: str, at_ns: int) -> None:
         """The last elided heartbeat of a server arrived at ``at_ns``."""
         core = self._masters.core
         if core is not None:
-            core.heard(self._index[server], at_ns)
+            core.record_contact(self._index[server], at_ns)
 
     def catch_up(self) -> None:
         """Before a decision of the master: apply the disk use that elided heartbeats have reported meanwhile."""

@@ -89,7 +89,7 @@ class Acceptor:
         self._write(LearnedSlots(start, tuple(fresh)))
         return True
 
-    def begin_blank(self, members: tuple[int, ...]) -> None:
+    def start_blank(self, members: tuple[int, ...]) -> None:
         """The disk was lost: record first of all that this member does not vote any more."""
         assert not self.voter, "a member that votes has a journal"
         self._write(Base(0, members, NO_BALLOT, 0, (), voter=False))

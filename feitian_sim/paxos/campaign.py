@@ -42,7 +42,7 @@ class Campaign:
             campaign.promised |= 1 << member
         return campaign
 
-    def begin(self) -> None:
+    def start(self) -> None:
         """Send the pre-vote to the other members."""
         context = self._context
         if context.has_quorum(self._granted):
@@ -57,12 +57,12 @@ class Campaign:
         if not self.preparing and self._context.has_quorum(self._granted):
             self._prepare()
 
-    def refused(self, promised: Ballot) -> None:
+    def rejected(self, promised: Ballot) -> None:
         """A member has promised ``promised``. If that is not below the requested ballot, try again with a higher one."""
         if not self.preparing and promised >= self.ballot:
             self.ballot = promised.next_for(self._context.me)
             self._granted = 1 << self._context.me
-            self.begin()
+            self.start()
 
     def _prepare(self) -> None:
         context = self._context
@@ -76,7 +76,7 @@ class Campaign:
             # The own promise must be durable first: otherwise the same ballot could be used again after a crash.
             context.send_durable(member, Prepare(self.ballot, self.first))
 
-    def ask_again(self) -> None:
+    def request_again(self) -> None:
         """After a membership change, resend the prepare to the members that have not promised."""
         for member in self._context.others:
             if not self.promised >> member & 1:

@@ -35,8 +35,8 @@ class PaxosConfig(StrictModel):
     lease: Duration = Field(
         default=written("120ms"),
         gt=0,
-        description="How long after a message from its leader a member supports no other, in time units, by its own clock; "
-        "default 120ms. Source: the election timeout, so that the lease delays no election.",
+        description="How long after a message from its leader a member supports no other, in time units, by its own "
+        "clock; default 120ms. Source: the election timeout, so that the lease delays no election.",
     )
     clock_error: Duration = Field(
         default=written("5ms"),

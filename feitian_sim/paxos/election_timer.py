@@ -25,9 +25,9 @@ class ElectionTimer:
         self.timeout_ns = self._config.election_timeout + int(uniform * self._config.election_spread)
         self.due_ns = now_ns + self.timeout_ns
 
-    def heard(self, at_ns: int) -> None:
+    def record_contact(self, at_ns: int) -> None:
         """A message from the leader has arrived: renew the follower's lease and restart the timer."""
-        self.follower_lease.heard(at_ns)
+        self.follower_lease.record_contact(at_ns)
         self.due_ns = at_ns + self.timeout_ns
 
     def extend(self, now_ns: int) -> None:

@@ -26,7 +26,7 @@ from feitian_sim.paxos.rounds import Round, Rounds
 DEPOSED = "the leader was deposed"
 
 
-_MOST_DOUBLINGS = 6
+_MAX_DOUBLINGS = 6
 
 
 class Leadership:
@@ -93,7 +93,7 @@ class Leadership:
     def propose(self, ticket: Any, value: Any, size_bytes: int, now_ns: int) -> None:
         """Queue a command."""
         self._queue.append((value, size_bytes, ticket))
-        self.go_on(now_ns)
+        self.advance(now_ns)
 
     def change_members(self, ticket: Any, members: tuple[int, ...], now_ns: int) -> str:
         """Queue the addition or removal of one member. Returns the reason for a rejection, or an empty string."""
@@ -108,7 +108,7 @@ class Leadership:
         self.propose(ticket, change, change.size_bytes, now_ns)
         return ""
 
-    def go_on(self, now_ns: int) -> None:
+    def advance(self, now_ns: int) -> None:
         """Send as many rounds as the window allows."""
         while len(self._rounds) < self._context.config.window and not self._barrier and self._campaign.is_won:
             batch = self._next_batch()
@@ -157,7 +157,7 @@ class Leadership:
         assert accepted, "a leader that is bound to a ballot above its own"
         round_ = Round(self._next_slot, values, tuple(ticket for _, _, ticket in batch), context.written)
         self._next_slot = round_.last + 1
-        self._rounds.begin(round_)
+        self._rounds.start(round_)
         self._send(round_, context.others, now_ns)
         self.announce_due_ns = None
         self._last_sent_ns = now_ns
@@ -191,7 +191,7 @@ class Leadership:
         self._campaign.promise_from(member, entries)
         if not was_won and self._campaign.is_won:
             self._recover_rest()
-            self.go_on(now_ns)
+            self.advance(now_ns)
 
     def take_chosen(self) -> Round | None:
         """Remove and return the next round that a quorum has accepted."""
@@ -211,7 +211,7 @@ class Leadership:
         self._barrier = 0
         self.send_heartbeats(tuple(member for member in members_before if member not in context.members), now_ns)
         if not self._campaign.is_won:
-            self._campaign.ask_again()
+            self._campaign.request_again()
         self._recover_rest()
 
     def _recover_rest(self) -> None:
@@ -233,13 +233,13 @@ class Leadership:
         self.announce_due_ns = None
         self._last_sent_ns = now_ns
         self.next_beat_ns = now_ns + context.config.heartbeat
-        self.reads.asked(now_ns)
+        self.reads.requested(now_ns)
         self.send_heartbeats(context.others, now_ns)
         if not self._campaign.is_won:
-            self._campaign.ask_again()
+            self._campaign.request_again()
         for round_ in self._rounds:
             # Exponential backoff: otherwise copies of slow messages would fill the network until nothing gets through.
-            if now_ns - round_.sent_ns >= context.config.retry << min(round_.resent, _MOST_DOUBLINGS):
+            if now_ns - round_.sent_ns >= context.config.retry << min(round_.resent, _MAX_DOUBLINGS):
                 round_.resent += 1
                 missing = tuple(member for member in context.others if not round_.accepted >> member & 1)
                 self._send(round_, missing, now_ns)
@@ -270,9 +270,9 @@ class Leadership:
 
     def has_lost_quorum(self, now_ns: int) -> bool:
         """Whether no quorum has answered for so long that another member may lead."""
-        heard_ns = max(self._since_ns, self.lease.quorum_sent_ns(self._context.members, now_ns))
+        last_seen_ns = max(self._since_ns, self.lease.quorum_sent_ns(self._context.members, now_ns))
         config = self._context.config
-        return now_ns - heard_ns > config.election_timeout + config.election_spread
+        return now_ns - last_seen_ns > config.election_timeout + config.election_spread
 
     @property
     def answer_due_ns(self) -> int:

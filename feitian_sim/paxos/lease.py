@@ -31,10 +31,10 @@ class LeaderLease:
 
     def quorum_sent_ns(self, members: tuple[int, ...], now_ns: int) -> int:
         """The latest time such that a quorum has answered messages sent then or later."""
-        heard = sorted(
+        received = sorted(
             (now_ns if member == self._me else self._sent_ns.get(member, _NEVER) for member in members), reverse=True
         )
-        return heard[quorum_of(members) - 1]
+        return received[quorum_of(members) - 1]
 
     def until_ns(self, members: tuple[int, ...], now_ns: int) -> int:
         """End of the lease; in the past if there is none."""
@@ -58,7 +58,7 @@ class FollowerLease:
         #: The member supports no candidate before this time.
         self.bound_until_ns = self._forgotten_until_ns
 
-    def heard(self, at_ns: int) -> None:
+    def record_contact(self, at_ns: int) -> None:
         """A message from the leader has arrived."""
         self.bound_until_ns = max(self.bound_until_ns, at_ns + self._lease_ns)
 

@@ -17,7 +17,7 @@ from feitian_sim.paxos.lease import LeaderLease
 class Reads:
     """The waiting reads of one leadership."""
 
-    __slots__ = ("_asked_ns", "_context", "_lease", "_waiting")
+    __slots__ = ("_context", "_lease", "_requested_ns", "_waiting")
 
     def __init__(self, context: ReplicaContext, lease: LeaderLease) -> None:
         self._context = context
@@ -25,14 +25,14 @@ class Reads:
         # Pairs of request time and ticket, in order.
         self._waiting: deque[tuple[int, Any]] = deque()
         # Time at which the last round started.
-        self._asked_ns = -(1 << 62)
+        self._requested_ns = -(1 << 62)
 
     def __len__(self) -> int:
         return len(self._waiting)
 
-    def asked(self, now_ns: int) -> None:
+    def requested(self, now_ns: int) -> None:
         """Record the start of a heartbeat round."""
-        self._asked_ns = now_ns
+        self._requested_ns = now_ns
 
     def add(self, ticket: Any, now_ns: int, *, established: bool) -> bool:
         """Answer a read now if the lease allows it, else queue it. Returns whether a round must start for it."""
@@ -47,10 +47,10 @@ class Reads:
         waiting = self._waiting
         if not waiting:
             return False
-        heard_ns = self._lease.quorum_sent_ns(self._context.members, now_ns)
-        while waiting and waiting[0][0] <= heard_ns:
+        last_seen_ns = self._lease.quorum_sent_ns(self._context.members, now_ns)
+        while waiting and waiting[0][0] <= last_seen_ns:
             self._context.out.append(Ready(waiting.popleft()[1]))
-        return bool(waiting) and self._asked_ns < waiting[0][0]
+        return bool(waiting) and self._requested_ns < waiting[0][0]
 
     def clear(self) -> list[Any]:
         """Remove and return the tickets of all waiting reads."""

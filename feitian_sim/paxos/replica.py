@@ -75,9 +75,9 @@ class Replica:
         self._role = Role(context, self._learner, ElectionTimer(config, now_ns))
         self._follower = Follower(context, self._learner, self._role)
         if not kept:
-            context.acceptor.begin_blank(context.members)
+            context.acceptor.start_blank(context.members)
         if first_leader is not None:
-            self._role.begin_with_leader(Ballot(1, first_leader), now_ns)
+            self._role.start_with_leader(Ballot(1, first_leader), now_ns)
         self._handlers: dict[type, Callable[[int, Any, int], None]] = {
             Accept: self._follower.accept,
             Accepted: self._accepted,
@@ -87,7 +87,7 @@ class Replica:
             PreVoted: self._pre_voted,
             Prepare: self._follower.prepare,
             Promise: self._promise,
-            Refused: self._refused,
+            Refused: self._rejected,
             TooFarBehind: self._too_far_behind,
             Fetch: self._fetch,
             Learn: self._learn,
@@ -299,7 +299,7 @@ class Replica:
             if message.granted:
                 campaign.granted(sender)
             else:
-                campaign.refused(message.promised)
+                campaign.rejected(message.promised)
 
     def _promise(self, sender: int, message: Promise, now_ns: int) -> None:
         role = self._role
@@ -309,7 +309,7 @@ class Replica:
             role.campaign.promise_from(sender, message.entries)
             role.lead_if_won(now_ns)
 
-    def _refused(self, sender: int, message: Refused, now_ns: int) -> None:
+    def _rejected(self, sender: int, message: Refused, now_ns: int) -> None:
         role = self._role
         self._context.note_ballot(message.promised)
         if role.leadership is not None and role.leadership.ballot == message.ballot:
@@ -387,7 +387,7 @@ class Replica:
                 role.resign(now_ns)
                 return
         if any_chosen:
-            leadership.go_on(now_ns)
+            leadership.advance(now_ns)
             leadership.release_reads(now_ns)
             leadership.announce_chosen(now_ns)
 
@@ -408,10 +408,10 @@ class Replica:
             leadership.lease.answered(member, at_ns)
         leadership.next_beat_ns = at_ns + self._context.config.heartbeat
 
-    def assume_heard(self, at_ns: int) -> None:
+    def assume_heartbeat(self, at_ns: int) -> None:
         """At a follower: count an elided heartbeat of its leader that would have arrived at ``at_ns``."""
         assert self._role.leadership is None, "a leader receives no heartbeats"
-        self._role.timer.heard(at_ns)
+        self._role.timer.record_contact(at_ns)
 
 
 __all__ = ["DEPOSED", "NOT_LEADING", "Replica"]

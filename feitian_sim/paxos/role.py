@@ -71,7 +71,7 @@ class Role:
             return
         self.leader = None
         self.campaign = Campaign(self._context)
-        self.campaign.begin()
+        self.campaign.start()
 
     def lead_if_won(self, now_ns: int) -> None:
         """Become the leader if a quorum has promised."""
@@ -84,16 +84,16 @@ class Role:
         self._requested_above = None
         self.leader = context.me
         self.leadership = Leadership(context, campaign, now_ns)
-        self.leadership.go_on(now_ns)
+        self.leadership.advance(now_ns)
 
     # Leader
 
-    def begin_with_leader(self, ballot: Ballot, now_ns: int) -> None:
+    def start_with_leader(self, ballot: Ballot, now_ns: int) -> None:
         """The group starts in the term of ``ballot``'s proposer."""
         context = self._context
         assert context.acceptor.promised == ballot, "the journal does not start in the first leader's term"
         self.leader = ballot.proposer
-        self.timer.heard(now_ns)
+        self.timer.record_contact(now_ns)
         if ballot.proposer == context.me:
             self.leadership = Leadership.established_at_start(context, Campaign.won(context, ballot), now_ns)
 
@@ -163,7 +163,7 @@ class Role:
         if self._requested_above is not None and ballot > self._requested_above:
             self._requested_above = None
         self.leader = leader
-        self.timer.heard(now_ns)
+        self.timer.record_contact(now_ns)
         return True
 
     def leader_resigned(self, sender: int, ballot: Ballot, now_ns: int) -> None:

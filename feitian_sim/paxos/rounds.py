@@ -45,7 +45,7 @@ class Rounds:
     def __iter__(self) -> Iterator[Round]:
         return iter(self._open)
 
-    def begin(self, round_: Round) -> None:
+    def start(self, round_: Round) -> None:
         """Add a round."""
         assert not self._open or round_.first == self._open[-1].last + 1, "rounds leave a hole"
         self._open.append(round_)

@@ -60,10 +60,10 @@ class DurabilityTrace:
 
     def read(self, on_ready: Callable[[], object]) -> Callable[[], None]:
         """Wrap the callback of a read that starts now, so that a fact is emitted when the read is allowed."""
-        asked_ns = self._sim.now
+        requested_ns = self._sim.now
 
         def ready() -> None:
-            self._sim.emit(ReadAllowed(self._group, self._member, asked_ns))
+            self._sim.emit(ReadAllowed(self._group, self._member, requested_ns))
             on_ready()
 
         return ready

@@ -49,9 +49,9 @@ class HeartbeatElision:
         """Whether a member would receive the elided heartbeats."""
         return member in self._listeners
 
-    def begin(self, leader: ReplicatedLog) -> bool:
+    def start(self, leader: ReplicatedLog) -> bool:
         """Elide heartbeats from now on if none can be missed. Returns whether it does."""
-        if self._network.strikes_messages and len(leader.replica.members) > 1:
+        if self._network.affects_messages and len(leader.replica.members) > 1:
             return False
         if not leader.replica.is_idle(()):
             # Something is in progress at the leader itself.

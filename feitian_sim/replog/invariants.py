@@ -47,7 +47,7 @@ class Agreement(Invariant):
         self.evaluated += 1
         value, member = self._chosen.setdefault((fact.group, fact.slot), (fact.value, fact.member))
         if value != fact.value:
-            self.broken(
+            self.violate(
                 now_ns, f"slot {fact.slot} of {fact.group} is {value} at member {member}, {fact.value} at {fact.member}"
             )
 
@@ -70,7 +70,7 @@ class PromisesAreKept(Invariant):
         self.evaluated += 1
         ballot, before = (fact.number, fact.proposer), self._ballots.get((fact.group, fact.member), (-1, -1))
         if ballot < before:
-            self.broken(now_ns, f"member {fact.member} of {fact.group} promised {ballot} after {before}")
+            self.violate(now_ns, f"member {fact.member} of {fact.group} promised {ballot} after {before}")
         self._ballots[fact.group, fact.member] = ballot
 
     @on("replog.accepted")
@@ -79,7 +79,7 @@ class PromisesAreKept(Invariant):
         key = (fact.group, fact.slot, fact.number, fact.proposer)
         value = self._values.setdefault(key, fact.value)
         if value != fact.value:
-            self.broken(now_ns, f"slot {fact.slot} of {fact.group} is {value} and {fact.value} under one ballot")
+            self.violate(now_ns, f"slot {fact.slot} of {fact.group} is {value} and {fact.value} under one ballot")
 
     @on("replog.member_blank")
     def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
@@ -122,7 +122,9 @@ class LogsSurviveRestarts(Invariant):
         member = fact.group, fact.member
         has, had = max(fact.index, self._read_to.pop(member, 0)), self._accepted_to.get(member, 0)
         if has < had:
-            self.broken(now_ns, f"member {fact.member} of {fact.group} restarts with {has} slots, and had accepted {had}")
+            self.violate(
+                now_ns, f"member {fact.member} of {fact.group} restarts with {has} slots, and had accepted {had}"
+            )
 
 
 class NothingBelowAPromise(Invariant):
@@ -162,7 +164,7 @@ class NothingBelowAPromise(Invariant):
             text = (
                 f"member {fact.member} accepted slot {fact.slot} under {ballot}, having promised {self._ballots[member]}"
             )
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
         self._held[slot] = ballot
         self._ballots[member] = max(ballot, self._ballots.get(member, ballot))
 
@@ -188,7 +190,7 @@ class OneLeaderPerBallot(Invariant):
         self.evaluated += 1
         leader = self._leaders.setdefault((fact.group, fact.ballot), fact.member)
         if leader != fact.member:
-            self.broken(now_ns, f"members {leader} and {fact.member} of {fact.group} lead under ballot {fact.ballot}")
+            self.violate(now_ns, f"members {leader} and {fact.member} of {fact.group} lead under ballot {fact.ballot}")
 
 
 class AppliedPrefix(Invariant):
@@ -210,7 +212,7 @@ class AppliedPrefix(Invariant):
         member = (fact.group, fact.member)
         last = self._last.get(member)
         if last is not None and fact.slot != last + 1:
-            self.broken(now_ns, f"member {fact.member} of {fact.group} applied slot {fact.slot} after {last}")
+            self.violate(now_ns, f"member {fact.member} of {fact.group} applied slot {fact.slot} after {last}")
         self._last[member] = fact.slot
 
     @on("replog.member_recovered")
@@ -262,7 +264,7 @@ class AcknowledgedIsDurable(KnowsMembers):
             text = (
                 f"{fact.op} {fact.path} of {fact.owner} is slot {fact.zxid}, durable at {len(holders)} of {len(members)}"
             )
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
 
 
 class MembersChangeByOne(KnowsMembers):
@@ -280,10 +282,12 @@ class MembersChangeByOne(KnowsMembers):
         self.evaluated += 1
         members, known = members_in(fact), self.memberships[fact.group][fact.slot]
         if known != members:
-            self.broken(now_ns, f"the members at slot {fact.slot} of {fact.group} are {sorted(known)} and {fact.members}")
+            self.violate(
+                now_ns, f"the members at slot {fact.slot} of {fact.group} are {sorted(known)} and {fact.members}"
+            )
         before = self.members_for(fact.group, fact.slot)
         if len(before ^ members) != 1:
-            self.broken(now_ns, f"{fact.group}: {sorted(before)} became {sorted(members)} at slot {fact.slot}")
+            self.violate(now_ns, f"{fact.group}: {sorted(before)} became {sorted(members)} at slot {fact.slot}")
 
 
 #: A ballot: group, number, proposer.
@@ -315,7 +319,7 @@ class PromisedBeforeUsed(KnowsMembers):
         self.evaluated += 1
         ballot = (fact.group, fact.number, fact.proposer)
         if ballot not in self._promised and fact.member != fact.proposer and not self._founds(ballot):
-            self.broken(now_ns, f"member {fact.member} promised {ballot}, which its proposer has not promised itself")
+            self.violate(now_ns, f"member {fact.member} promised {ballot}, which its proposer has not promised itself")
         self._promised.setdefault(ballot, {})[fact.member] = None
 
     @on("replog.accepted")
@@ -330,7 +334,7 @@ class PromisedBeforeUsed(KnowsMembers):
             2 * len(members.intersection(promised)) > len(members) for members in self.memberships[fact.group].values()
         )
         if not is_won and not self._founds(ballot):
-            self.broken(
+            self.violate(
                 now_ns,
                 f"member {fact.member} accepted {fact.slot} under {ballot}, durably promised by {list(promised)} only",
             )

@@ -166,15 +166,15 @@ class ReplicatedLog:
             self._trace = DurabilityTrace(sim, group.name, me, group.texts)
         sim.trace(GroupFounded, group.name, len(group.members))
         for message in MESSAGES:
-            endpoint.hear(message, self._hear, _MEMBERS)
+            endpoint.subscribe(message, self._on_message, _MEMBERS)
         owner.on_death(self._died)
         datacenter.on_change(self._review, owner)
         self._clock.on_change(owner, self._clock_changed)
-        self._begin(newcomer)
+        self._start_replica(newcomer)
 
     # Start and recovery
 
-    def _begin(self, newcomer: bool) -> None:
+    def _start_replica(self, newcomer: bool) -> None:
         group = self._group
         founding = self.me not in group.founders and not newcomer and self._store.is_empty
         if founding or newcomer:
@@ -221,7 +221,7 @@ class ReplicatedLog:
         if not fresh:
             index = self.replica.base
             self._sim.emit(MemberRecovered(self._group.name, self.me, index, commands, self._sim.now - since_ns))
-        self._carry_out(self.replica.start(self._clock.monotonic_ns, self._elections.uniform()))
+        self._execute(self.replica.start(self._clock.monotonic_ns, self._elections.uniform()))
         self._review_group()
 
     def _died(self) -> None:
@@ -283,13 +283,13 @@ class ReplicatedLog:
         # Two cores may work on two commands at once. Their order must be kept, since the second may depend on the
         # first.
         # The members apply this very object, many in one event.
-        self._sim.begins(id(command))
+        self._sim.starts(id(command))
         self._proposals.append(((on_result, on_lost), command, size_bytes))
         self._cpu.submit(cost_ns, self._owner, self._propose)
 
     def _propose(self) -> None:
         ticket, command, size_bytes = self._proposals.popleft()
-        self._carry_out(self.replica.propose(ticket, command, size_bytes, self._clock.monotonic_ns))
+        self._execute(self.replica.propose(ticket, command, size_bytes, self._clock.monotonic_ns))
 
     def read(self, on_ready: Callable[[], object], on_lost: Callable[[str], object]) -> None:
         """Call ``on_ready`` when this member's state is the newest: at once under the lease, else after a round."""
@@ -299,14 +299,14 @@ class ReplicatedLog:
         self._count_elided_heartbeats()
         if self._trace is not None:
             on_ready = self._trace.read(on_ready)
-        self._carry_out(self.replica.read((on_ready, on_lost), self._clock.monotonic_ns))
+        self._execute(self.replica.read((on_ready, on_lost), self._clock.monotonic_ns))
 
     def change_members(
         self, members: tuple[int, ...], on_result: Callable[[Any], object], on_lost: Callable[[str], object]
     ) -> None:
         """Add or remove one member. The group must know a newcomer's address."""
         self._count_elided_heartbeats()
-        self._carry_out(self.replica.change_members((on_result, on_lost), members, self._clock.monotonic_ns))
+        self._execute(self.replica.change_members((on_result, on_lost), members, self._clock.monotonic_ns))
         self._resume_heartbeats()
 
     def replace_member(self, leaving: int | None, joining: int | None) -> str:
@@ -325,24 +325,24 @@ class ReplicatedLog:
         if members is not None:
             self.change_members(members, noop, noop)
         elif waits_for and joining is not None and joining not in replica.members:
-            self._carry_out(replica.greet(joining, now_ns))
+            self._execute(replica.greet(joining, now_ns))
         return waits_for
 
     def campaign(self) -> None:
         """Start an election now."""
         if self.ready:
             self._resume_leader_heartbeats()
-            self._carry_out(self.replica.campaign(self._clock.monotonic_ns))
+            self._execute(self.replica.campaign(self._clock.monotonic_ns))
 
     def resign(self) -> None:
         """Give up the leadership."""
         if self.ready:
             self._resume_heartbeats()
-            self._carry_out(self.replica.resign(self._clock.monotonic_ns))
+            self._execute(self.replica.resign(self._clock.monotonic_ns))
 
     # Messages and records
 
-    def _hear(self, sender: str, message: Any) -> None:
+    def _on_message(self, sender: str, message: Any) -> None:
         number = self._group.number_of(sender)
         if number is None or not self.ready:
             return
@@ -356,16 +356,16 @@ class ReplicatedLog:
 
     def _receive(self, sender: int, message: Any) -> None:
         self._resume_leader_heartbeats(sender)
-        self._carry_out(self.replica.received(sender, message, self._clock.monotonic_ns))
+        self._execute(self.replica.received(sender, message, self._clock.monotonic_ns))
 
     def _durable(self, count: int) -> None:
         held, self._held = self._held, []
         for send in held:
             if send.after <= count:
-                self._endpoint.tell(self._group.addresses[send.to], send.message)
+                self._endpoint.notify(self._group.addresses[send.to], send.message)
             else:
                 self._held.append(send)
-        self._carry_out(self.replica.durable(count, self._clock.monotonic_ns))
+        self._execute(self.replica.durable(count, self._clock.monotonic_ns))
 
     def _synced(self, records: int, since_ns: int) -> None:
         if self._trace is not None:
@@ -374,7 +374,7 @@ class ReplicatedLog:
 
     # Effects
 
-    def _carry_out(self, effects: list[Effect]) -> None:
+    def _execute(self, effects: list[Effect]) -> None:
         if self._effects is not None:
             # A callback has caused further effects. They come after the current ones: otherwise a read would see only a
             # part of what the replica has chosen.
@@ -385,7 +385,7 @@ class ReplicatedLog:
             kind = type(effect)
             if kind is Send:
                 if effect.after <= self._store.durable:  # type: ignore[union-attr]
-                    self._endpoint.tell(self._group.addresses[effect.to], effect.message)  # type: ignore[union-attr]
+                    self._endpoint.notify(self._group.addresses[effect.to], effect.message)  # type: ignore[union-attr]
                 else:
                     self._held.append(effect)  # type: ignore[arg-type]
             elif kind is Apply:
@@ -395,7 +395,7 @@ class ReplicatedLog:
                 if self._trace is not None:
                     self._trace.written(effect.record)  # type: ignore[union-attr, arg-type]
             else:
-                self._carry_out_rarely(effect)
+                self._execute_rarely(effect)
             if not self._owner.alive:
                 return
         self._effects = None
@@ -403,7 +403,7 @@ class ReplicatedLog:
             self._store.sync()
         self._arm()
 
-    def _carry_out_rarely(self, effect: Effect) -> None:
+    def _execute_rarely(self, effect: Effect) -> None:
         match effect:
             case Ready():
                 effect.ticket[0]()
@@ -446,14 +446,14 @@ class ReplicatedLog:
 
     def _saved(self, snapshot: Snapshot) -> None:
         self._sim.emit(SnapshotSaved(self._group.name, self.me, snapshot.index, snapshot.size_bytes, False))
-        self._carry_out(self.replica.snapshot_saved(snapshot, self._clock.monotonic_ns))
+        self._execute(self.replica.snapshot_saved(snapshot, self._clock.monotonic_ns))
 
     def _installed(self, snapshot: Snapshot) -> None:
         if snapshot.index > self.replica.chosen:
             self.state.restore(snapshot.image)
         self._sim.emit(SnapshotSaved(self._group.name, self.me, snapshot.index, snapshot.size_bytes, True))
         members = self.replica.members
-        self._carry_out(self.replica.snapshot_saved(snapshot, self._clock.monotonic_ns))
+        self._execute(self.replica.snapshot_saved(snapshot, self._clock.monotonic_ns))
         if self.replica.members != members:
             for changed in self.on_members:
                 changed()
@@ -466,7 +466,7 @@ class ReplicatedLog:
             return
         now_ns = self._clock.monotonic_ns
         uniform = self._elections.uniform() if self.replica.election_is_due(now_ns) else 0.5
-        self._carry_out(self.replica.woken(now_ns, uniform))
+        self._execute(self.replica.woken(now_ns, uniform))
 
     def _arm(self) -> None:
         """Set the timer for the time at which the replica must be woken."""
@@ -474,7 +474,7 @@ class ReplicatedLog:
             self._arm_announcement()
             self._arm_answer_timer()
             return
-        if self.config.elide and self.replica.is_leader and self._elision.begin(self):
+        if self.config.elide and self.replica.is_leader and self._elision.start(self):
             for member in self._group.running.values():
                 if member is self or member.follows(self):
                     member.stop_timer()
@@ -502,7 +502,7 @@ class ReplicatedLog:
         due_ns, now_ns = self.replica.announce_due_ns, self._clock.monotonic_ns
         # A later command may have announced the chosen slots, and its own announcement may be due only later.
         if due_ns is not None and due_ns <= now_ns:
-            self._carry_out(self.replica.announce(now_ns))
+            self._execute(self.replica.announce(now_ns))
         else:
             self._arm()
 
@@ -618,6 +618,6 @@ class ReplicatedLog:
         sent_ns = self._elision.last_elided_ns(self._clock.monotonic_ns)
         for member in self._elision.end():
             if sent_ns >= 0 and member is not self and member._owner.alive and member.replica.leader == self.me:
-                member.replica.assume_heard(sent_ns)
+                member.replica.assume_heartbeat(sent_ns)
             if member._owner.alive:
                 member._arm()

@@ -66,7 +66,7 @@ class StableStore:
         #: Whether durable data could not be read, so that this member must not vote any more.
         self.was_damaged = self._journal.is_damaged or self._snapshots.is_damaged
         if self.was_damaged:
-            self._journal.begin_anew()
+            self._journal.restart()
             self._snapshots.wipe()
         else:
             self._journal.truncate()

@@ -49,7 +49,7 @@ class Vacancy:
     def _start(self) -> None:
         if self._number is None:
             self._since_ns = self._sim.now
-            self._number = self._sim.unfinished.begin(self._since_ns, self._fact.kind, self._name)
+            self._number = self._sim.unfinished.start(self._since_ns, self._fact.kind, self._name)
 
     def _end(self, *, elected: bool) -> None:
         if self._number is not None:

@@ -26,11 +26,11 @@ from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import read_columns
 from feitian_sim.report.axis_units import Scale, run_time, scale_of
-from feitian_sim.report.figure_builder import PLAIN, RING, Drawing, Omitted, Panel, Sheet
+from feitian_sim.report.figure_builder import PLAIN, RING, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures import detection, service_operations
 from feitian_sim.report.figures.latency import Took, latency_panel, percentile_curves, percentile_windows, took_by
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
 from feitian_sim.report.style import (
     BLUE,
@@ -42,7 +42,7 @@ from feitian_sim.report.style import (
     PAGE_IN,
     SOLID,
     VERMILLION,
-    Look,
+    SeriesStyle,
     paper_style,
 )
 from feitian_sim.report.timeline import draw_timeline
@@ -61,7 +61,11 @@ _ONLINE = ("append", "block-read", "block-write")
 #: Shorter repairs are drawn with this duration, so that a logarithmic axis can show them.
 _SHORTEST_S = 0.01
 #: The percentiles in the figure of latencies.
-_PERCENTILES = {"p50": Look(BLUE, marker="o"), "p95": Look(GREEN, marker="s"), "p99": Look(VERMILLION, marker="D")}
+_PERCENTILES = {
+    "p50": SeriesStyle(BLUE, marker="o"),
+    "p95": SeriesStyle(GREEN, marker="s"),
+    "p99": SeriesStyle(VERMILLION, marker="D"),
+}
 
 
 @dataclass(frozen=True)
@@ -87,11 +91,11 @@ class Compared:
         """The variants, in order."""
         return tuple(self.document["variants"])
 
-    def look(self, label: str) -> Look:
+    def style_of(self, label: str) -> SeriesStyle:
         """Colour, dashes and marker of a variant, the same in every figure."""
         number = self.labels.index(label)
         base = CYCLE[number % len(CYCLE)]
-        return Look(base.colour, base.dash, base.width, MARKERS[number % len(MARKERS)])
+        return SeriesStyle(base.colour, base.dash, base.width, MARKERS[number % len(MARKERS)])
 
     def row(self, metric: str) -> Mapping[str, Any] | None:
         """A metric's row; None when no run has it."""
@@ -112,7 +116,7 @@ class Compared:
         row = self.row(metric)
         return bool(row and row["variants"][label]["at_least"])
 
-    def variant(self, label: str) -> Evidence:
+    def variant(self, label: str) -> RunData:
         """The runs of a variant, treated as a separate experiment."""
         plan = json.loads((self.folder / "plan.json").read_text(encoding="utf-8"))
         return _Variant(self.folder, plan["points"][self.labels.index(label)]["axes"])
@@ -127,7 +131,7 @@ class Compared:
         return [read_columns(path) for path in paths if path.is_file()]
 
 
-class _Variant(Evidence):
+class _Variant(RunData):
     """The runs of one variant."""
 
     def __init__(self, folder: Path, axes: Mapping[str, str]) -> None:
@@ -155,17 +159,17 @@ def front(compared: Compared) -> Drawing | Omitted:
     if not pairs:
         return Omitted("no two goals were measured on which the variants differ")
     columns = min(2, len(pairs))
-    sheet = Sheet([2.2] * -(-len(pairs) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
+    builder = FigureBuilder([2.2] * -(-len(pairs) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
     with paper_style():
         for label in compared.labels:
-            sheet.mark_series(label, compared.look(label))
+            builder.mark_series(label, compared.style_of(label))
         for across, up in pairs:
-            _front_panel(sheet, compared, across, up)
-        while sheet.has_room:
-            sheet.leave_empty()
+            _front_panel(builder, compared, across, up)
+        while builder.has_room:
+            builder.leave_empty()
     higher = [row["label"] for pair in pairs for row in pair if row["better"] == "higher"]
     but = f" except {'; '.join(higher)}" if higher else ""
-    return sheet.finish(
+    return builder.finish(
         "pareto",
         "Trade-offs between goals",
         f"Each variant at its mean over runs, with 95 % intervals; lower is better on every axis{but}. Ringed: no other "
@@ -213,20 +217,20 @@ def pareto_optimal(compared: Compared, across: Part, up: Part) -> list[str]:
     ]
 
 
-def _front_panel(sheet: Sheet, compared: Compared, across: Part, up: Part) -> None:
+def _front_panel(builder: FigureBuilder, compared: Compared, across: Part, up: Part) -> None:
     xs, ys = compared.values(across["name"]), compared.values(up["name"])
     x_scale, y_scale = _scale(compared, across["name"]), _scale(compared, up["name"])
-    panel = sheet.panel(f"{across['name']} / {up['name']}", x_scale, y_scale, fill(up["label"], 30))
+    panel = builder.panel(f"{across['name']} / {up['name']}", x_scale, y_scale, fill(up["label"], 30))
     both = [label for label in compared.labels if label in xs and label in ys]
     optimal = pareto_optimal(compared, across, up)
     for label in both:
         x, y = np.array(xs[label]) / x_scale.factor, np.array(ys[label]) / y_scale.factor
         is_bound = any(compared.is_at_least(row["name"], label) for row in (across, up))
-        _point(panel, x, y, compared.look(label), is_bound)
-        sheet.note(panel, label, Series(*(np.array([values[0]]) for values in (xs[label], ys[label]))))
+        _point(panel, x, y, compared.style_of(label), is_bound)
+        builder.note(panel, label, Series(*(np.array([values[0]]) for values in (xs[label], ys[label]))))
         if label in optimal:
             panel.axes.plot(x[0], y[0], linestyle="none", zorder=1, clip_on=False, **RING)
-            sheet.mark_ring()
+            builder.mark_ring()
     panel.axes.set_xlabel(f"{across['label']} ({x_scale.unit})" if x_scale.unit else across["label"])
     panel.axes.margins(0.12)
     if both:
@@ -234,23 +238,23 @@ def _front_panel(sheet: Sheet, compared: Compared, across: Part, up: Part) -> No
         _spread_out(panel.axes, "y", [ys[label][0] / y_scale.factor for label in both], up["unit"] == "s")
 
 
-def _point(panel: Panel, x: Floats, y: Floats, look: Look, is_bound: bool) -> None:
+def _point(panel: Panel, x: Floats, y: Floats, series_style: SeriesStyle, is_bound: bool) -> None:
     """A mean with its intervals; ``x`` and ``y`` are mean, low and high in the units of the axes."""
     drawn = panel.axes.errorbar(
         x[0],
         y[0],
         xerr=[[max(0.0, x[0] - x[1])], [max(0.0, x[2] - x[0])]],
         yerr=[[max(0.0, y[0] - y[1])], [max(0.0, y[2] - y[0])]],
-        color=look.colour,
-        marker=look.marker,
+        color=series_style.colour,
+        marker=series_style.marker,
         markersize=4,
         linewidth=0.8,
         linestyle="none",
-        markerfacecolor="white" if is_bound else look.colour,
+        markerfacecolor="white" if is_bound else series_style.colour,
     )
     drawn.lines[0].set_clip_on(False)
     if is_bound:
-        panel.sheet.mark_hollow()
+        panel.builder.mark_hollow()
 
 
 def latency_percentiles(compared: Compared) -> Drawing | Omitted:
@@ -262,33 +266,33 @@ def latency_percentiles(compared: Compared) -> Drawing | Omitted:
         return Omitted("no latency was measured in two variants")
     columns = min(2, len(shown))
     height_in = 0.6 + 0.3 * len(compared.labels)
-    sheet = Sheet([height_in] * -(-len(shown) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
+    builder = FigureBuilder([height_in] * -(-len(shown) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
     with paper_style():
-        for statistic, look in _PERCENTILES.items():
-            sheet.mark_series(statistic, look)
+        for statistic, series_style in _PERCENTILES.items():
+            builder.mark_series(statistic, series_style)
         for metric in shown:
-            _latency_panel(sheet, compared, metric)
-        while sheet.has_room:
-            sheet.leave_empty()
-    return sheet.finish(
+            _latency_panel(builder, compared, metric)
+        while builder.has_room:
+            builder.leave_empty()
+    return builder.finish(
         "latency",
         "Latency of each variant",
         "The median, the 95th and the 99th percentile over a whole run: means over runs, with 95 % intervals.",
     )
 
 
-def _latency_panel(sheet: Sheet, compared: Compared, metric: str) -> None:
+def _latency_panel(builder: FigureBuilder, compared: Compared, metric: str) -> None:
     row = compared.row(f"{metric}.p99")
     assert row is not None
     scale = _scale(compared, row["name"])
-    panel = sheet.panel(metric, scale, Scale(1.0, ""), "")
+    panel = builder.panel(metric, scale, Scale(1.0, ""), "")
     means = []
-    for number, (statistic, look) in enumerate(_PERCENTILES.items()):
+    for number, (statistic, series_style) in enumerate(_PERCENTILES.items()):
         for label, values in compared.values(f"{metric}.{statistic}").items():
             x, place = np.array(values), float(compared.labels.index(label))
             y = np.full(3, place + 0.2 * (number - 1))
-            _point(panel, x / scale.factor, y, look, compared.is_at_least(f"{metric}.{statistic}", label))
-            sheet.note(panel, f"{label}, {statistic}", Series(x[:1], np.array([place]), x[1:2], x[2:]))
+            _point(panel, x / scale.factor, y, series_style, compared.is_at_least(f"{metric}.{statistic}", label))
+            builder.note(panel, f"{label}, {statistic}", Series(x[:1], np.array([place]), x[1:2], x[2:]))
             means.append(values[0] / scale.factor)
     panel.axes.set_yticks(range(len(compared.labels)), compared.labels)
     panel.axes.set_ylim(len(compared.labels) - 0.5, -0.5)
@@ -342,18 +346,18 @@ def recovery_curves(compared: Compared) -> Drawing | Omitted:
     if not shown:
         return Omitted("nothing was repaired")
     longest_s = max(float(series.x[-1]) for series in shown.values())
-    sheet = Sheet([2.3])
+    builder = FigureBuilder([2.3])
     with paper_style():
-        panel = sheet.panel("restored", run_time(longest_s), Scale(0.01, "%"), "restored")
+        panel = builder.panel("restored", run_time(longest_s), Scale(0.01, "%"), "restored")
         for label, series in shown.items():
-            look = compared.look(label)
-            panel.line(label, series, Look(look.colour, look.dash, look.width), steps=True)
+            series_style = compared.style_of(label)
+            panel.line(label, series, SeriesStyle(series_style.colour, series_style.dash, series_style.width), steps=True)
         panel.axes.set_xlabel(f"time since the loss was found ({panel.x_scale.unit})")
         panel.axes.set_ylim(0, 104)
         panel.axes.set_xscale("log")
         panel.axes.xaxis.set_major_formatter(PLAIN)
         panel.axes.xaxis.set_minor_formatter(NullFormatter())
-    return sheet.finish(
+    return builder.finish(
         "recovery-curves",
         "Recovery of lost replicas",
         "Share of the replicas found missing that were restored within a given time "
@@ -371,12 +375,12 @@ def burst_curves(compared: Compared) -> Drawing | Omitted:
             shown[label] = _burst_series(runs)
     if not shown or all(len(series.x) < 2 for series in shown.values()):
         return Omitted("no bursts were surveyed (pangu.survey)")
-    sheet = Sheet([2.4])
+    builder = FigureBuilder([2.4])
     with paper_style():
-        panel = sheet.panel("bursts", Scale(1.0, "server"), Scale(0.01, "%"), "P(any loss)")
+        panel = builder.panel("bursts", Scale(1.0, "server"), Scale(0.01, "%"), "P(any loss)")
         for label, series in shown.items():
-            look = compared.look(label)
-            panel.line(label, series, look)
+            series_style = compared.style_of(label)
+            panel.line(label, series, series_style)
             panel.axes.lines[-1].set_markersize(3)
         panel.axes.set_xscale("log")
         panel.axes.set_yscale("log")
@@ -386,7 +390,7 @@ def burst_curves(compared: Compared) -> Drawing | Omitted:
         panel.axes.yaxis.set_major_formatter(PLAIN)
         panel.axes.yaxis.set_minor_formatter(NullFormatter())
         panel.axes.set_xlabel("servers that fail permanently at once")
-    return sheet.finish(
+    return builder.finish(
         "burst-curves",
         "Loss against the size of a burst",
         "The chance that any chunk is lost when this many servers fail at once, counted from the layouts of all runs "
@@ -425,23 +429,23 @@ def latency_curves(compared: Compared) -> Drawing | Omitted:
     shown = {op: curves for op, curves in shown.items() if any(_has_line(found) for found in curves.values())}
     if not shown:
         return Omitted("too few operations of online services for a percentile")
-    sheet = Sheet([2.3] if len(shown) == 1 else [1.45] * len(shown))
+    builder = FigureBuilder([2.3] if len(shown) == 1 else [1.45] * len(shown))
     with paper_style():
         for op, curves in shown.items():
-            looks = {
-                f"{label}, p{percent}": (found[percent], Look(compared.look(label).colour, dash))
+            styles = {
+                f"{label}, p{percent}": (found[percent], SeriesStyle(compared.style_of(label).colour, dash))
                 for label, found in curves.items()
                 for percent, dash in ((50, SOLID), (99, DOTTED))
                 if percent in found
             }
-            latency_panel(sheet, first, op, looks)
-    draw_timeline(sheet, first)
-    return sheet.finish(
+            latency_panel(builder, first, op, styles)
+    draw_timeline(builder, first)
+    return builder.finish(
         "latency-curves",
         "Latency over time",
         "Median and 99th percentile of the duration of the operations that ended in each window of "
         f"{format_seconds(float(windows[1]))}, for each variant; faults and phases are those of {shown_first}, run 0."
-        + runs_words(first),
+        + format_runs(first),
     )
 
 
@@ -449,12 +453,12 @@ def _has_line(curves: Mapping[int, Series]) -> bool:
     return any(np.count_nonzero(np.isfinite(series.y)) > 1 for series in curves.values())
 
 
-def _online(evidence: Evidence) -> dict[str, Took]:
+def _online(data: RunData) -> dict[str, Took]:
     """The operations for which users wait, by their names in the figure."""
     for fact in _TENANTS:
-        if any(run.count(fact) for run in evidence.runs):
+        if any(run.count(fact) for run in data.runs):
             subject = fact.partition(".")[0].upper()
-            ops = service_operations.kinds_by_frequency(evidence, fact)[:_KINDS]
+            ops = service_operations.kinds_by_frequency(data, fact)[:_KINDS]
             return {f"{subject} {op}": service_operations.took_by(fact, op) for op in ops}
     return {op: took_by(op) for op in _ONLINE}
 
@@ -471,7 +475,7 @@ def detection_of_variants(compared: Compared) -> Drawing | Omitted:
                     for name, found in values.items()
                     if label in found
                 },
-                compared.look(label),
+                compared.style_of(label),
             )
             for label in compared.labels
         }

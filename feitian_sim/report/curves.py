@@ -18,9 +18,9 @@ from feitian_sim.report.stored_run import NotRecorded, StoredRun, failed
 
 #: Target number of requests per window for rates and latencies, and the limits on the number of windows.
 _WINDOW_REQUESTS = 20
-_WINDOWS_LEAST, _WINDOWS_MOST = 60, 240
+_MIN_WINDOWS, _MAX_WINDOWS = 60, 240
 #: Maximum number of points of a curve. A longer curve is downsampled to the maximum of each window.
-_POINTS_MOST = 1200
+_MAX_POINTS = 1200
 _SHORT_CHUNKS, _SHORT_STRIPES = "Chunks with missing replicas", "Stripes and chunks with missing pieces"
 _FIRST = ("Machines in trouble", "Requests failed", _SHORT_CHUNKS, _SHORT_STRIPES, "Slowest request")
 #: Requests to a CPU. Their facts do not name a load.
@@ -52,13 +52,13 @@ def curves_of(run: StoredRun) -> list[Curves]:
 
 def _edges(run: StoredRun) -> Floats:
     count = sum(len(requests.rows) for requests in run.requests) // _WINDOW_REQUESTS
-    return np.linspace(0, run.duration_s, min(max(count, _WINDOWS_LEAST), _WINDOWS_MOST) + 1)
+    return np.linspace(0, run.duration_s, min(max(count, _MIN_WINDOWS), _MAX_WINDOWS) + 1)
 
 
 def _reduced(curves: Curves, run: StoredRun) -> Curves:
-    if len(curves.times_s) <= _POINTS_MOST:
+    if len(curves.times_s) <= _MAX_POINTS:
         return curves
-    edges = np.linspace(0, run.duration_s, _POINTS_MOST + 1)
+    edges = np.linspace(0, run.duration_s, _MAX_POINTS + 1)
     values = {
         label: np.fmax(series.window_largest(curves.times_s, y, edges), series.held(curves.times_s, y, edges[:-1]))
         for label, y in curves.values.items()
@@ -106,7 +106,7 @@ def _loads(run: StoredRun) -> Iterator[tuple[str, Column, Column, Column, Column
 def _requests(run: StoredRun) -> Iterator[Curves]:
     edges = _edges(run)
     widths_s = np.diff(edges)
-    ended, errors, slowest, medians, under_way = {}, {}, {}, {}, {}
+    ended, errors, slowest, medians, in_flight = {}, {}, {}, {}, {}
     open_s, open_counts = run.columns(Unfinished.kind, "start_s", "count")
     for label, start_s, end_s, is_failed, is_open in _loads(run):
         ended[label] = series.counts(end_s[~is_failed], edges) / widths_s
@@ -117,12 +117,12 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
         all_start_s = np.append(start_s, open_s[is_open])
         slowest[label] = series.window_largest(all_end_s, all_end_s - all_start_s, edges)
         steps = np.concatenate([np.ones(len(end_s)), open_counts[is_open], -np.ones(len(end_s))])
-        under_way[label] = series.peaks(np.append(all_start_s, end_s), steps, edges)
+        in_flight[label] = series.peaks(np.append(all_start_s, end_s), steps, edges)
     yield Curves("Requests served", "/s", edges[:-1], ended)
     yield Curves("Requests failed", "/s", edges[:-1], {label: y for label, y in errors.items() if y.any()})
     yield Curves("Slowest request", "s", edges[:-1], slowest, is_log=True)
     yield Curves("Median latency", "s", edges[:-1], medians, is_log=True)
-    yield Curves("Requests under way", "", edges[:-1], under_way)
+    yield Curves("Requests under way", "", edges[:-1], in_flight)
 
 
 def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, dict[str, Floats]]:

@@ -11,13 +11,20 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.experiments.durability.words import METHODS, answer_lines, cell_words, remarks, samples_words, table_rows
+from feitian_sim.experiments.durability.formatting import (
+    METHODS,
+    answer_lines,
+    format_cell,
+    format_samples,
+    remarks,
+    table_rows,
+)
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.axis_units import Scale, scale_of
-from feitian_sim.report.figure_builder import RING, Drawing, Omitted, Panel, Sheet
+from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, TWIN_GREY, Look, paper_style
+from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, TWIN_GREY, SeriesStyle, paper_style
 
 DOCUMENT = "durability.json"
 Part = Mapping[str, Any]
@@ -51,16 +58,16 @@ def pareto(document: Part) -> Drawing | Omitted:
     pairs = [(_USD, _NINES), (_USD, _ANY)] + [(_TRAFFIC, _NINES)] * all(
         _TRAFFIC in variant["figures"] for variant in shown
     )
-    sheet = Sheet([2.5], PAGE_IN, len(pairs))
+    builder = FigureBuilder([2.5], PAGE_IN, len(pairs))
     with paper_style():
         for across, up in pairs:
-            panel = _pareto_panel(sheet, variants, shown, across, up)
+            panel = _pareto_panel(builder, variants, shown, across, up)
             if up == _NINES and document["target"]:
                 nines = document["target"]["nines"]
-                sheet.mark(
+                builder.mark(
                     f"target: {nines:g} nines", panel.axes.axhline(nines, color=MARK_GREY, linestyle=DASHED, lw=0.7)
                 )
-    return sheet.finish(
+    return builder.finish(
         "pareto",
         "Durability against cost and repair traffic",
         "Each variant with its 95 % intervals. Ringed and joined: no other variant is better in one and at least as "
@@ -69,11 +76,11 @@ def pareto(document: Part) -> Drawing | Omitted:
     )
 
 
-def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part], across: str, up: str) -> Panel:
+def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Sequence[Part], across: str, up: str) -> Panel:
     points = {variant["label"]: (_point(variant["figures"], across), _point(variant["figures"], up)) for variant in shown}
     known = {label: (x, y) for label, (x, y) in points.items() if x is not None and y is not None}
     x_scale = scale_of("B", max(x[0] for x, _ in known.values())) if across == _TRAFFIC else _PLAIN
-    panel = sheet.panel(f"{across} / {up}", x_scale, _PLAIN, "nines" if up == _NINES else "P(any loss in a year)")
+    panel = builder.panel(f"{across} / {up}", x_scale, _PLAIN, "nines" if up == _NINES else "P(any loss in a year)")
     # Less is better in both coordinates of a rank.
     ranks = {label: (x[0], -y[0] if up == _NINES else y[0]) for label, (x, y) in known.items()}
     bounds = [variant["label"] for variant in shown if variant["left_out"]]
@@ -88,17 +95,17 @@ def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part],
         if variant["label"] not in known:
             continue
         (x, y), colour = known[variant["label"]], CYCLE[number % len(CYCLE)].colour
-        sheet.note(panel, variant["label"], Series(x[:1], y[:1], y[1:2], y[2:]))
+        builder.note(panel, variant["label"], Series(x[:1], y[:1], y[1:2], y[2:]))
         x = x / x_scale.factor
         panel.axes.errorbar(
             x[0], y[0], xerr=abs(x[1:, np.newaxis] - x[0]), yerr=abs(y[1:, np.newaxis] - y[0]), color=colour,
             marker=MARKERS[number % len(MARKERS)], markersize=4, linewidth=0.8, linestyle="none", zorder=3,
             markerfacecolor="none" if variant["left_out"] else colour,
         )  # fmt: skip
-        sheet.mark_series(variant["label"], Look(colour, marker=MARKERS[number % len(MARKERS)]))
-    sheet.mark_ring()
+        builder.mark_series(variant["label"], SeriesStyle(colour, marker=MARKERS[number % len(MARKERS)]))
+    builder.mark_ring()
     if bounds:
-        sheet.mark_hollow("hollow: only a bound")
+        builder.mark_hollow("hollow: only a bound")
     panel.axes.set_xlabel(
         "USD per usable TB and year" if across == _USD else f"read by repair in a year ({x_scale.unit})"
     )
@@ -119,28 +126,35 @@ def methods(document: Part) -> Drawing | Omitted:
     variants = [variant for variant in document["variants"] if (variant["figures"].get(lost) or {}).get("value")]
     if not any(sum(bool(found["figures"]) for found in variant["methods"].values()) > 1 for variant in variants):
         return Omitted("no variant has the results of two methods")
-    sheet = Sheet([0.7 + 0.3 * len(variants)], PAGE_IN)
+    builder = FigureBuilder([0.7 + 0.3 * len(variants)], PAGE_IN)
     with paper_style():
-        panel = sheet.panel("methods", _PLAIN, _PLAIN, "")
+        panel = builder.panel("methods", _PLAIN, _PLAIN, "")
         panel.axes.axvline(1, color=TWIN_GREY, linewidth=0.7)
         for place, (method, name) in enumerate(METHODS.items()):
-            look: dict[str, Any] = {"color": CYCLE[place].colour, "marker": MARKERS[place], "markersize": 4, "ls": "none"}
+            series_style: dict[str, Any] = {
+                "color": CYCLE[place].colour,
+                "marker": MARKERS[place],
+                "markersize": 4,
+                "ls": "none",
+            }
             for row, variant in enumerate(variants):
                 point = _point(variant["methods"][method]["figures"], lost)
                 if point is None or not point[0]:
                     continue
                 x, y = point / variant["figures"][lost]["value"], row + 0.22 * (place - 1)
-                face = "none" if variant["methods"][method]["left_out"] else look["color"]
-                panel.axes.errorbar(x[0], y, xerr=abs(x[1:, np.newaxis] - x[0]), lw=0.8, markerfacecolor=face, **look)
-                sheet.note(panel, f"{variant['label']}: {name}", Series(np.array([row]), x[:1], x[1:2], x[2:]))
-                sheet.mark(name, Line2D([], [], **look))
+                face = "none" if variant["methods"][method]["left_out"] else series_style["color"]
+                panel.axes.errorbar(
+                    x[0], y, xerr=abs(x[1:, np.newaxis] - x[0]), lw=0.8, markerfacecolor=face, **series_style
+                )
+                builder.note(panel, f"{variant['label']}: {name}", Series(np.array([row]), x[:1], x[1:2], x[2:]))
+                builder.mark(name, Line2D([], [], **series_style))
                 if face == "none":
-                    sheet.mark_hollow()
+                    builder.mark_hollow()
         panel.axes.set_yticks(range(len(variants)), [variant["label"] for variant in variants])
         panel.axes.set_ylim(len(variants) - 0.5, -0.5)
         panel.axes.set_xlim(0, min(4.0, panel.axes.get_xlim()[1]))
         panel.axes.set_xlabel("expected loss in a year, as a multiple of the answer")
-    return sheet.finish(
+    return builder.finish(
         "methods",
         "The methods side by side",
         "The expected loss by each applicable method, with its 95 % interval, which is cut off at 4. Hollow: "
@@ -178,8 +192,8 @@ def page(folder: Path, drawn: Sequence[Drawing]) -> str:
             "variant": variant["label"],
             "method": METHODS[name] + (" (the answer)" if name == variant["method"] else ""),
             "cells": [
-                *(cell_words(metric, found["figures"], found["left_out"]) for metric in of_losses),
-                samples_words(found),
+                *(format_cell(metric, found["figures"], found["left_out"]) for metric in of_losses),
+                format_samples(found),
             ],
             "remark": f"refused: {found['refused']}"
             if found["refused"]

@@ -1,8 +1,8 @@
 """Builder of a figure, which records every number that it draws.
 
-A figure gets panels from its :class:`Sheet` and draws series through them. The builder keeps the same arrays as rows, so
-the CSV file beside a figure has exactly the figure's data. Fault windows, phases and the legend are drawn here, in the
-same way in every figure over time.
+A figure gets panels from its :class:`FigureBuilder` and draws series through them. The builder keeps the same arrays as
+rows, so the CSV file beside a figure has exactly the figure's data. Fault windows, phases and the legend are drawn here,
+in the same way in every figure over time.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import COLUMN_IN, DRAWN, MARK_GREY, Look, image, paper_style
+from feitian_sim.report.style import COLUMN_IN, DRAWN, MARK_GREY, SeriesStyle, image, paper_style
 
 #: Height of one row of a legend.
 _LEGEND_ROW_IN = 0.135
@@ -105,25 +105,27 @@ class Drawing(Figure):
 class Panel:
     """One panel of a figure: a pair of axes."""
 
-    def __init__(self, sheet: Sheet, axes: Axes, name: str, x_scale: Scale, y_scale: Scale, y_label: str) -> None:
-        self.sheet, self.axes, self.name = sheet, axes, name
+    def __init__(
+        self, builder: FigureBuilder, axes: Axes, name: str, x_scale: Scale, y_scale: Scale, y_label: str
+    ) -> None:
+        self.builder, self.axes, self.name = builder, axes, name
         self.x_scale, self.y_scale = x_scale, y_scale
         self.entries: dict[str, Artist] = {}
         #: Minimum number of series for a legend: a single series is explained by the label of its axis.
-        self.least_named = 2
-        axes.set_ylabel(f"{y_label}{sheet.label_break}({y_scale.unit})" if y_scale.unit else y_label)
+        self.min_named = 2
+        axes.set_ylabel(f"{y_label}{builder.label_break}({y_scale.unit})" if y_scale.unit else y_label)
         axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 2.5, 5, 10], integer=not y_scale.unit))
 
-    def line(self, label: str, series: Series, look: Look, *, steps: bool = False, front: int = 3) -> None:
+    def line(self, label: str, series: Series, series_style: SeriesStyle, *, steps: bool = False, front: int = 3) -> None:
         """Draw a series, with its band over runs, and record its data."""
         x, y = series.x / self.x_scale.factor, series.y / self.y_scale.factor
         (line,) = self.axes.plot(
             x,
             y,
-            color=look.colour,
-            linestyle=look.dash,
-            linewidth=look.width,
-            marker=look.marker or None,
+            color=series_style.colour,
+            linestyle=series_style.dash,
+            linewidth=series_style.width,
+            marker=series_style.marker or None,
             drawstyle="steps-post" if steps else "default",
             zorder=front,
         )
@@ -131,19 +133,19 @@ class Panel:
         if series.low is not None and series.high is not None:
             low, high = series.low / self.y_scale.factor, series.high / self.y_scale.factor
             step: Literal["post"] | None = "post" if steps else None
-            shade: dict[str, Any] = {"color": look.colour, "alpha": 0.18, "linewidth": 0, "zorder": front - 1}
+            shade: dict[str, Any] = {"color": series_style.colour, "alpha": 0.18, "linewidth": 0, "zorder": front - 1}
             self.axes.fill_between(x, low, high, step=step, **shade)
-        self.sheet.note(self, label, series)
+        self.builder.note(self, label, series)
 
     def open_mark(self, label: str, x: float, y: float, colour: str) -> None:
         """Draw a hollow triangle for an operation that had taken this long at the end of the run and had not ended."""
-        look: dict[str, Any] = {"marker": "^", "markersize": 5, "markerfacecolor": "white", "linestyle": "none"}
+        series_style: dict[str, Any] = {"marker": "^", "markersize": 5, "markerfacecolor": "white", "linestyle": "none"}
         (mark,) = self.axes.plot(
-            [x / self.x_scale.factor], [y / self.y_scale.factor], color=colour, clip_on=False, zorder=4, **look
+            [x / self.x_scale.factor], [y / self.y_scale.factor], color=colour, clip_on=False, zorder=4, **series_style
         )
         self.entries.setdefault(label, mark)
-        self.least_named = 1
-        self.sheet.note(self, label, Series(np.array([x]), np.array([y])))
+        self.min_named = 1
+        self.builder.note(self, label, Series(np.array([x]), np.array([y])))
 
     def counts_by_decade(self, largest: float) -> None:
         """Use a y axis that is linear up to 1 and logarithmic above, so that 1 and 100,000 chunks are both visible."""
@@ -176,10 +178,10 @@ class Panel:
 
     def legend(self, lift_points: float) -> int:
         """Draw the legend ``lift_points`` above the panel; returns the number of its rows."""
-        above = self.sheet.panels[self.sheet.panels.index(self) - 1] if self is not self.sheet.panels[0] else None
-        if len(self.entries) < self.least_named or (above is not None and above.entries.keys() == self.entries.keys()):
+        above = self.builder.panels[self.builder.panels.index(self) - 1] if self is not self.builder.panels[0] else None
+        if len(self.entries) < self.min_named or (above is not None and above.entries.keys() == self.entries.keys()):
             return 0
-        columns = fitting_columns(self.entries, self.sheet.width_in - 0.7)
+        columns = fitting_columns(self.entries, self.builder.width_in - 0.7)
         self.axes.legend(
             list(self.entries.values()),
             list(self.entries),
@@ -191,7 +193,7 @@ class Panel:
         return -(-len(self.entries) // columns)
 
 
-class Sheet:
+class FigureBuilder:
     """A figure under construction: its panels from top to bottom, its legend entries and its data so far."""
 
     def __init__(self, heights: Sequence[float], width_in: float = COLUMN_IN, columns: int = 1) -> None:
@@ -239,9 +241,11 @@ class Sheet:
         """Explain the rings of a Pareto front in the legend."""
         self.mark("Pareto-optimal", Line2D([], [], linestyle="none", **{**RING, "markersize": 7}))
 
-    def mark_series(self, label: str, look: Look) -> None:
+    def mark_series(self, label: str, series_style: SeriesStyle) -> None:
         """Name a series of points in the legend, with a filled marker even if some of its points are hollow."""
-        self.mark(label, Line2D([], [], color=look.colour, linestyle="none", marker=look.marker, markersize=4))
+        self.mark(
+            label, Line2D([], [], color=series_style.colour, linestyle="none", marker=series_style.marker, markersize=4)
+        )
 
     def note(self, panel: Panel, label: str, series: Series) -> None:
         """Record the data of a series."""

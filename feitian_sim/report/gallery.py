@@ -9,7 +9,7 @@ from pathlib import Path
 from feitian_sim.experiments.answer.asked import part_of
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES, SUBJECTS
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN, DRAWN
 
 #: A subsystem that the scenario focuses on gets this many figures for each figure of any other subsystem.
@@ -28,11 +28,11 @@ class Gallery:
         return [path for drawing in self.drawings for path in drawing.save(folder, formats)]
 
 
-def gallery(evidence: Evidence, width_in: float = COLUMN_IN, twin: bool = True) -> Gallery:
+def gallery(data: RunData, width_in: float = COLUMN_IN, twin: bool = True) -> Gallery:
     """Draw every figure that has data."""
     drawings, omitted = [], {}
     for name, draw in FIGURES.items():
-        drawn = draw(evidence, width_in, twin) if evidence.runs else Omitted("no run was finished")
+        drawn = draw(data, width_in, twin) if data.runs else Omitted("no run was finished")
         if isinstance(drawn, Omitted):
             omitted[name] = drawn.reason
         else:
@@ -40,12 +40,12 @@ def gallery(evidence: Evidence, width_in: float = COLUMN_IN, twin: bool = True) 
     return Gallery(tuple(drawings), omitted)
 
 
-def by_relevance(drawings: Sequence[Drawing], evidence: Evidence) -> list[Drawing]:
+def by_relevance(drawings: Sequence[Drawing], data: RunData) -> list[Drawing]:
     """The drawings, most relevant first: the incident by layer, then the subsystems that the scenario focuses on.
 
     Those are the ones that ``show:`` and ``expect:`` name. Subsystems alternate, so that none fills the page.
     """
-    names = (*(evidence.scenario.get("show") or ()), *(expectation.text for expectation in evidence.expectations))
+    names = (*(data.scenario.get("show") or ()), *(expectation.text for expectation in data.expectations))
     focus = {"faults", *(part_of(name.strip()) for name in names)}
     drawn = {drawing.name for drawing in drawings}
     rank = {

@@ -21,7 +21,7 @@ from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.gallery import Gallery, by_relevance
 from feitian_sim.report.number_format import interval_text
-from feitian_sim.report.run_data import Evidence, Quantity
+from feitian_sim.report.run_data import Quantity, RunData
 from feitian_sim.report.style import COLUMN_IN
 
 #: Manifest entries that describe the environment in which the results were made.
@@ -40,23 +40,23 @@ _MADE_ON = (
 )
 
 
-def page(evidence: Evidence, shown: Gallery) -> str:
+def page(data: RunData, shown: Gallery) -> str:
     """The content of report.html."""
     return filled(
         "report.html.j2",
-        evidence=evidence,
-        quantities=_quantity_rows(evidence.quantities),
-        opening=_opening(evidence),
-        phases=_phase_rows(evidence),
-        rollouts=_rollout_rows(evidence),
-        figures=[shown_figure(drawing) for drawing in by_relevance(shown.drawings, evidence)],
+        evidence=data,
+        quantities=_quantity_rows(data.quantities),
+        opening=_opening(data),
+        phases=_phase_rows(data),
+        rollouts=_rollout_rows(data),
+        figures=[shown_figure(drawing) for drawing in by_relevance(shown.drawings, data)],
         omitted=shown.omitted,
-        duration=format_seconds(evidence.duration_s),
-        warmup=format_seconds(evidence.warmup_s) if evidence.warmup_s else "",
-        traces=_trace_rows(evidence),
-        versions=evidence.manifest.get("versions", {}),
-        made_on={name: evidence.manifest[name] for name in _MADE_ON if evidence.manifest.get(name) not in (None, "")},
-        warnings=_warnings(evidence),
+        duration=format_seconds(data.duration_s),
+        warmup=format_seconds(data.warmup_s) if data.warmup_s else "",
+        traces=_trace_rows(data),
+        versions=data.manifest.get("versions", {}),
+        made_on={name: data.manifest[name] for name in _MADE_ON if data.manifest.get(name) not in (None, "")},
+        warnings=_warnings(data),
     )
 
 
@@ -118,9 +118,9 @@ def _quantity_rows(quantities: Iterable[Quantity]) -> list[dict[str, Any]]:
     return rows
 
 
-def _phase_rows(evidence: Evidence) -> list[dict[str, str]]:
+def _phase_rows(data: RunData) -> list[dict[str, str]]:
     rows, fault_s = [], 0.0
-    for phase in phases(evidence.runs[0], evidence.duration_s) if evidence.runs else ():
+    for phase in phases(data.runs[0], data.duration_s) if data.runs else ():
         if phase.name == "fault":
             fault_s = phase.time_s
         since = "" if phase.name == "fault" else format_seconds(phase.time_s - fault_s)
@@ -128,10 +128,10 @@ def _phase_rows(evidence: Evidence) -> list[dict[str, str]]:
     return rows
 
 
-def _opening(evidence: Evidence) -> dict[str, Any]:
+def _opening(data: RunData) -> dict[str, Any]:
     """The top of the page: verdict, sentences, the table of expectations and headlines, loads and timeline."""
-    answer, verdicts = evidence.answer, evidence.expectations
-    quantities = {quantity.metric: quantity for quantity in evidence.quantities}
+    answer, verdicts = data.answer, data.expectations
+    quantities = {quantity.metric: quantity for quantity in data.quantities}
     results = [
         (
             quantities[verdict.metric].label if verdict.metric in quantities else verdict.metric,
@@ -158,7 +158,7 @@ def _opening(evidence: Evidence) -> dict[str, Any]:
     }
 
 
-def _rollout_rows(evidence: Evidence) -> list[dict[str, Any]]:
+def _rollout_rows(data: RunData) -> list[dict[str, Any]]:
     """The rollouts of run 0: how each ended, and its batches, those of a role together."""
     return [
         {
@@ -171,7 +171,7 @@ def _rollout_rows(evidence: Evidence) -> list[dict[str, Any]]:
                 _step(list(same)) for _, same in groupby(rollout.batches, attrgetter("role", "version", "is_back"))
             ],
         }
-        for rollout in (rollouts_of(evidence.runs[0]) if evidence.runs else ())
+        for rollout in (rollouts_of(data.runs[0]) if data.runs else ())
     ]
 
 
@@ -199,17 +199,17 @@ def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
     }
 
 
-def _trace_rows(evidence: Evidence) -> list[dict[str, Any]]:
-    columns = evidence.runs[0].columns("faults.trace_read") if evidence.runs else {}
+def _trace_rows(data: RunData) -> list[dict[str, Any]]:
+    columns = data.runs[0].columns("faults.trace_read") if data.runs else {}
     names = [name for name in ("fault", "file", "rows", "kept", "dropped", "why") if name in columns]
     lists = [columns[name].tolist() for name in names]
     return [dict(zip(names, row, strict=True)) for row in zip(*lists, strict=True)] if names else []
 
 
-def _warnings(evidence: Evidence) -> list[str]:
-    given = [str(warning) for warning in evidence.manifest.get("warnings", ())]
-    if evidence.interrupted:
+def _warnings(data: RunData) -> list[str]:
+    given = [str(warning) for warning in data.manifest.get("warnings", ())]
+    if data.interrupted:
         given.append("The experiment was interrupted: only the runs that were finished are here.")
-    if 2 * evidence.warmup_s > evidence.duration_s:
+    if 2 * data.warmup_s > data.duration_s:
         given.append("More than half of each run is warm-up.")
     return given

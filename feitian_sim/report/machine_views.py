@@ -47,7 +47,7 @@ STATES = (
 )
 _UNDER_FAULT, _DISK_FAILED, _CUT_OFF, _DOWN, _OFF = range(1, len(STATES))
 #: Faults whose effect is reported by the hardware's own facts.
-_TOLD_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "disk-fail", "switch-loss")
+_REPORTED_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "disk-fail", "switch-loss")
 _VERSION_TONES = (("blue", "●"), ("green", "■"), ("purple", "▲"), ("sky", "◆"))
 
 
@@ -105,16 +105,16 @@ def states(run: StoredRun) -> Changes:
     # By machine and state: the names of the causes of that state, such as failed disks.
     reasons: dict[int, dict[int, set[str]]] = {}
     rows = [(place, 0.0, 0) for place in run.machines.values()]
-    for time_s, name, state, reason, begins in sorted(_state_events(run), key=lambda event: event[0]):
+    for time_s, name, state, reason, starts in sorted(_state_events(run), key=lambda event: event[0]):
         for place in run.places_named(name):
             held = reasons.setdefault(place, {})
-            (set.add if begins else set.discard)(held.setdefault(state, set()), reason)
-            rows.append((place, time_s, max((held_state for held_state, why in held.items() if why), default=0)))
+            (set.add if starts else set.discard)(held.setdefault(state, set()), reason)
+            rows.append((place, time_s, max((held_state for held_state, reason in held.items() if reason), default=0)))
     return listed_changes(rows)
 
 
 def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]:
-    for state, column, begun, ended in (
+    for state, column, started, ended in (
         (_DOWN, "machine", "hardware.machine_crashed", "hardware.machine_restarted"),
         (_OFF, "machine", "hardware.machine_switched_off", "hardware.machine_switched_on"),
         (_DISK_FAILED, "disk", "hardware.disk_failed", "hardware.disk_replaced"),
@@ -122,14 +122,14 @@ def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]
     ):
         # The starts and ends for one component alternate, even at equal times.
         turns: list[tuple[float, int, bool, str]] = []
-        for kind in (begun, ended):
+        for kind in (started, ended):
             seen: Counter[str] = Counter()
             for time_s, name in run.rows(kind, "time_s", column):
                 seen[name] += 1
                 turns.append((time_s, seen[name], kind == ended, name))
         yield from ((time_s, name, state, name, not ends) for time_s, _, ends, name in sorted(turns))
     for number, window in enumerate(fault_windows(run.tables, run.duration_s)):
-        if window.kind not in _TOLD_BY_HARDWARE and window.end_s > window.start_s:
+        if window.kind not in _REPORTED_BY_HARDWARE and window.end_s > window.start_s:
             yield window.start_s, window.target, _UNDER_FAULT, str(number), True
             if window.end_s < run.duration_s:
                 yield window.end_s, window.target, _UNDER_FAULT, str(number), False
@@ -168,7 +168,7 @@ def _disk(run: StoredRun, view: View) -> View:
     return replace(view, choices={"": changes}, unit="%", note=note)
 
 
-def _processor(run: StoredRun, view: View) -> View:
+def _cpu(run: StoredRun, view: View) -> View:
     return replace(view, choices={"": _sampled(run, "cores", "cores")}, unit="%")
 
 
@@ -247,7 +247,7 @@ _VIEWS: tuple[tuple[str, str, str, Callable[[StoredRun, View], View]], ...] = (
         "processor",
         "Processor",
         "Cores that are busy or held by workers at the last sample, as a share of all.",
-        _processor,
+        _cpu,
     ),
     (
         "missing",

@@ -77,7 +77,7 @@ def write_trace(
         _faults(run),
         _requests(run, from_s, to_s),
         _facts(run, from_s, to_s),
-        _lives(recording),
+        _lifetimes(recording),
         _calls(recording),
     )
     from_ns, to_ns = from_s * SECOND, to_s * SECOND
@@ -149,10 +149,10 @@ def _facts(run: StoredRun, from_s: float, to_s: float) -> Iterator[_Slice]:
             yield _Slice(time_ns, time_ns, group, track, "fact", kind, fields)
 
 
-def _lives(recording: CallRecording) -> Iterator[_Slice]:
-    for (machine, role, incarnation), (version, life) in recording.lives.items():
+def _lifetimes(recording: CallRecording) -> Iterator[_Slice]:
+    for (machine, role, incarnation), (version, lifetime) in recording.lives.items():
         name = f"{role} {version}".rstrip()
-        yield _Slice(life.start_ns, life.end_ns, machine, role, "process", name, {"incarnation": incarnation})
+        yield _Slice(lifetime.start_ns, lifetime.end_ns, machine, role, "process", name, {"incarnation": incarnation})
 
 
 def _calls(recording: CallRecording) -> Iterator[_Slice]:

@@ -7,7 +7,7 @@ from pathlib import Path
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN, PAGE_IN
 
 
@@ -15,13 +15,13 @@ class Plots:
     """One method per figure; each returns a matplotlib Figure, which a notebook shows and ``savefig`` writes."""
 
     def __init__(self, folder: str | Path) -> None:
-        self._evidence = Evidence(folder)
+        self._data = RunData(folder)
 
     def draw(self, name: str, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
         """The figure with that name; raises ScenarioError with the reason when the run has no data for it."""
         if name not in FIGURES:
             raise ScenarioError(f"there is no figure {name!r} (figures: {', '.join(FIGURES)})")
-        drawn = FIGURES[name](self._evidence, width_in, twin)
+        drawn = FIGURES[name](self._data, width_in, twin)
         if isinstance(drawn, Omitted):
             raise ScenarioError(f"no figure {name!r}: {drawn.reason}")
         return drawn

@@ -13,7 +13,7 @@ from feitian_sim.report.comparison_page import comparison_page
 from feitian_sim.report.figure_builder import Omitted
 from feitian_sim.report.gallery import gallery
 from feitian_sim.report.html import page
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.scaling import render_sweep
 from feitian_sim.report.style import COLUMN_IN, DRAWN
 
@@ -26,22 +26,22 @@ def render(
     """Write ``figures/<name>.<format>`` and ``figures/<name>.csv`` for a results folder; returns the paths."""
     if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
         return _render_durability(Path(folder), formats)
-    evidence = Evidence(folder)
-    if evidence.is_sweep:
+    data = RunData(folder)
+    if data.is_sweep:
         return render_study(folder, formats)
-    return gallery(evidence, width_in, twin).save(evidence.folder / "figures", formats)
+    return gallery(data, width_in, twin).save(data.folder / "figures", formats)
 
 
 def report(folder: str | Path, formats: Sequence[str] = DRAWN, twin: bool = True) -> list[Path]:
     """Write the figures and ``report.html`` of a results folder, drawing each figure once; returns the paths."""
     if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
         return _render_durability(Path(folder), formats)
-    evidence = Evidence(folder)
-    if evidence.is_sweep:
+    data = RunData(folder)
+    if data.is_sweep:
         return render_study(folder, formats)
-    shown = gallery(evidence, twin=twin)
-    paths = shown.save(evidence.folder / "figures", formats)
-    return [*paths, write_file(evidence.folder, _PAGE, page(evidence, shown))]
+    shown = gallery(data, twin=twin)
+    paths = shown.save(data.folder / "figures", formats)
+    return [*paths, write_file(data.folder, _PAGE, page(data, shown))]
 
 
 def render_study(folder: str | Path, formats: Sequence[str] = DRAWN) -> list[Path]:

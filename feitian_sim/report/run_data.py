@@ -36,7 +36,7 @@ class Quantity:
     runs: int
 
 
-class Evidence:
+class RunData:
     """A results folder, opened for the report. Raises EnvironmentRefusal for any other folder."""
 
     def __init__(self, folder: str | Path) -> None:

@@ -17,15 +17,15 @@ from matplotlib.ticker import FixedLocator, NullFormatter, NullLocator
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.report import sweep_figure as crossing
 from feitian_sim.report.axis_units import Scale, rate
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Panel, Sheet
+from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.series import Floats, Series
 from feitian_sim.report.style import (
     COLUMN_IN,
     DOTTED,
     DRAWN,
-    OPERATION_LOOKS,
+    OPERATION_STYLES,
     TWIN_GREY,
-    Look,
+    SeriesStyle,
     paper_style,
 )
 
@@ -63,11 +63,11 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
     }
     if not shown or len(servers) < 2:
         return Omitted("nothing was read or written, or there is one size only")
-    sheet = Sheet([2.4, 1.3], width_in)
+    builder = FigureBuilder([2.4, 1.3], width_in)
     with paper_style():
-        _throughput(sheet, shown)
-        _efficiency(sheet, shown)
-    return sheet.finish(
+        _throughput(builder, shown)
+        _efficiency(builder, shown)
+    return builder.finish(
         "scaling",
         "Throughput against the size of the cluster",
         "Bytes that all clients together read and write per second, against the number of servers; dotted: in proportion "
@@ -75,14 +75,14 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
     )
 
 
-def _throughput(sheet: Sheet, shown: Mapping[str, Series]) -> None:
+def _throughput(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
     largest = max(series.largest for series in shown.values())
-    panel = sheet.panel("throughput", Scale(1.0, "server"), rate(largest), "all clients together")
+    panel = builder.panel("throughput", Scale(1.0, "server"), rate(largest), "all clients together")
     for operation, series in shown.items():
         ideal = Series(series.x, series.y[0] * series.x / series.x[0])
-        panel.line("in proportion", ideal, Look(TWIN_GREY, DOTTED, 1.2), front=2)
-        look = OPERATION_LOOKS[operation]
-        panel.line(operation, series, Look(look.colour, look.dash, look.width, "o"))
+        panel.line("in proportion", ideal, SeriesStyle(TWIN_GREY, DOTTED, 1.2), front=2)
+        series_style = OPERATION_STYLES[operation]
+        panel.line(operation, series, SeriesStyle(series_style.colour, series_style.dash, series_style.width, "o"))
         panel.axes.lines[-1].set_markersize(3)
     panel.axes.set_yscale("log")
     panel.axes.yaxis.set_major_formatter(PLAIN)
@@ -91,12 +91,16 @@ def _throughput(sheet: Sheet, shown: Mapping[str, Series]) -> None:
     panel.axes.tick_params(labelbottom=False)
 
 
-def _efficiency(sheet: Sheet, shown: Mapping[str, Series]) -> None:
-    panel = sheet.panel("efficiency", Scale(1.0, "server"), Scale(0.01, "%"), "per server")
+def _efficiency(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
+    panel = builder.panel("efficiency", Scale(1.0, "server"), Scale(0.01, "%"), "per server")
     for operation, series in shown.items():
         each = series.y / series.x
-        look = OPERATION_LOOKS[operation]
-        panel.line(operation, Series(series.x, each / each[0]), Look(look.colour, look.dash, look.width, "o"))
+        series_style = OPERATION_STYLES[operation]
+        panel.line(
+            operation,
+            Series(series.x, each / each[0]),
+            SeriesStyle(series_style.colour, series_style.dash, series_style.width, "o"),
+        )
         panel.axes.lines[-1].set_markersize(3)
     panel.axes.set_ylim(0, 115)
     _servers_axis(panel, next(iter(shown.values())).x)

@@ -89,9 +89,9 @@ class StoredRun:
         found = self.facts.get(kind)
         if not found:
             return tuple(np.zeros(0) for _ in names)
-        lacking = [name for name in names if name not in found]
-        if lacking:
-            raise NotRecorded(f"The table {kind} has no column {lacking[0]}, so the result is older: {_AGAIN}.")
+        missing = [name for name in names if name not in found]
+        if missing:
+            raise NotRecorded(f"The table {kind} has no column {missing[0]}, so the result is older: {_AGAIN}.")
         return tuple(found[name] for name in names)
 
     def rows(self, kind: str, *names: str) -> Iterator[tuple[Any, ...]]:

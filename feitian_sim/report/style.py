@@ -63,7 +63,7 @@ _OPTIONS: MappingProxyType[str, dict[str, Any]] = MappingProxyType(
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
+class SeriesStyle:
     """Colour, dashes, width and marker of one series."""
 
     colour: str
@@ -73,20 +73,20 @@ class Look:
 
 
 CYCLE = (
-    Look(BLUE, SOLID),
-    Look(VERMILLION, DASHED),
-    Look(GREEN, DASH_DOT),
-    Look(PURPLE, DOTTED, 1.4),
-    Look(ORANGE, LONG),
-    Look(SKY, DASH_DOT_DOT),
-    Look(BLACK, SOLID, 0.8),
+    SeriesStyle(BLUE, SOLID),
+    SeriesStyle(VERMILLION, DASHED),
+    SeriesStyle(GREEN, DASH_DOT),
+    SeriesStyle(PURPLE, DOTTED, 1.4),
+    SeriesStyle(ORANGE, LONG),
+    SeriesStyle(SKY, DASH_DOT_DOT),
+    SeriesStyle(BLACK, SOLID, 0.8),
 )
 
 #: Markers for separate points; with the styles above, more than eighty lines differ.
 MARKERS = "osD^vP*Xhd<>"
 
 #: Style of each operation, the same in every figure.
-OPERATION_LOOKS: MappingProxyType[str, Look] = MappingProxyType(
+OPERATION_STYLES: MappingProxyType[str, SeriesStyle] = MappingProxyType(
     {
         "write": CYCLE[0],
         "read": CYCLE[1],
@@ -99,14 +99,14 @@ OPERATION_LOOKS: MappingProxyType[str, Look] = MappingProxyType(
 )
 
 
-def operation_look(operation: str) -> Look:
+def operation_style(operation: str) -> SeriesStyle:
     """The style of an operation; an unknown one is black."""
-    return OPERATION_LOOKS.get(operation, CYCLE[6])
+    return OPERATION_STYLES.get(operation, CYCLE[6])
 
 
-def twin(look: Look) -> Look:
+def twin(series_style: SeriesStyle) -> SeriesStyle:
     """The style for the fault-free baseline: the same dashes, thin and grey."""
-    return Look(TWIN_GREY, look.dash, 0.7)
+    return SeriesStyle(TWIN_GREY, series_style.dash, 0.7)
 
 
 @contextmanager

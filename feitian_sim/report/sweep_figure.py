@@ -19,9 +19,9 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, NullFormatter, NullLo
 
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import Scale, scale_of
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Panel, Sheet, short_count
+from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel, short_count
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import COLUMN_IN, CYCLE, MARKERS, PAGE_IN, Look, paper_style
+from feitian_sim.report.style import COLUMN_IN, CYCLE, MARKERS, PAGE_IN, SeriesStyle, paper_style
 
 #: More panels than these are shown in two columns across the page.
 _ONE_COLUMN = 3
@@ -58,12 +58,12 @@ def draw(folder: Path) -> Drawing | Omitted:
     across = max(numeric, key=lambda axis: len(axis.numbers))
     other = next((key for key in varied if key != across.key), None)
     columns = 1 if len(found) <= _ONE_COLUMN else 2
-    sheet = Sheet([1.5] * -(-len(found) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
+    builder = FigureBuilder([1.5] * -(-len(found) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
     with paper_style():
         lines = varied[other] if other else [""]
-        panels = [_panel(sheet, rows, (across, other), name, lines) for name, rows in found.items()]
-        while sheet.has_room:
-            sheet.leave_empty()
+        panels = [_panel(builder, rows, (across, other), name, lines) for name, rows in found.items()]
+        while builder.has_room:
+            builder.leave_empty()
         for panel in panels[-columns:]:
             panel.axes.set_xlabel(f"{across.key} ({across.scale.unit})" if across.scale.unit else across.key)
     over = across.key if other is None else f"{across.key} and {other}"
@@ -72,7 +72,7 @@ def draw(folder: Path) -> Drawing | Omitted:
     caption = f"{named}, at each point of the sweep{several} (feitian explain METRIC defines each)."
     if any(row["at_least"] for rows in found.values() for _, row in rows):
         caption += " Hollow marks are lower bounds: something had not ended when the run did."
-    return sheet.finish("sweep", f"Metrics over {over}", caption)
+    return builder.finish("sweep", f"Metrics over {over}", caption)
 
 
 def _axis(key: str, values: Sequence[str]) -> _Axis | None:
@@ -102,7 +102,7 @@ def _rows(points: Sequence[Mapping[str, Any]], metric: str) -> list[tuple[Mappin
 
 
 def _panel(
-    sheet: Sheet,
+    builder: FigureBuilder,
     rows: Sequence[tuple[Mapping[str, str], Mapping[str, Any]]],
     axes: tuple[_Axis, str | None],
     metric: str,
@@ -110,21 +110,25 @@ def _panel(
 ) -> Panel:
     across, other = axes
     values = [float(row["value"]) for _, row in rows]
-    panel = sheet.panel(metric, across.scale, scale_of(rows[0][1]["unit"], max(map(abs, values))), _label(rows[0][1]))
-    panel.least_named = 1000
+    panel = builder.panel(metric, across.scale, scale_of(rows[0][1]["unit"], max(map(abs, values))), _label(rows[0][1]))
+    panel.min_named = 1000
     for number, value in enumerate(others):
         line = [(across.numbers[at[across.key]], row) for at, row in rows if other is None or at[other] == value]
         if not line:
             continue
         line.sort(key=lambda point: point[0])
-        look = CYCLE[number % len(CYCLE)]
+        series_style = CYCLE[number % len(CYCLE)]
         name = metric if other is None else f"{other.rpartition('.')[2]}: {value}"
-        panel.line(name, _series(line), Look(look.colour, look.dash, look.width, MARKERS[number % len(MARKERS)]))
+        panel.line(
+            name,
+            _series(line),
+            SeriesStyle(series_style.colour, series_style.dash, series_style.width, MARKERS[number % len(MARKERS)]),
+        )
         drawn = panel.axes.lines[-1]
         drawn.set_markersize(3)
         _hollow(panel, drawn, [row["at_least"] for _, row in line])
         if other is not None:
-            sheet.mark(name, drawn)
+            builder.mark(name, drawn)
     _x_axis(panel, sorted(across.numbers.values()))
     _y_axis(panel, values)
     return panel
@@ -134,9 +138,9 @@ def _hollow(panel: Panel, drawn: Line2D, is_bound: Sequence[bool]) -> None:
     """Draw the points of a line that are lower bounds with hollow marks."""
     if any(is_bound):
         x, y = (np.asarray(column)[np.array(is_bound)] for column in drawn.get_data())
-        look: dict[str, Any] = {"marker": drawn.get_marker(), "markersize": 4, "markerfacecolor": "white"}
-        panel.axes.plot(x, y, color=drawn.get_color(), linestyle="none", zorder=4, **look)
-        panel.sheet.mark_hollow()
+        series_style: dict[str, Any] = {"marker": drawn.get_marker(), "markersize": 4, "markerfacecolor": "white"}
+        panel.axes.plot(x, y, color=drawn.get_color(), linestyle="none", zorder=4, **series_style)
+        panel.builder.mark_hollow()
 
 
 def _series(line: Sequence[tuple[float, Mapping[str, Any]]]) -> Series:

@@ -19,8 +19,8 @@ from matplotlib.transforms import ScaledTranslation
 from feitian_sim.experiments.answer.phases import Phase, Window, fault_windows, phases
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, run_time
-from feitian_sim.report.figure_builder import MARK_ROW_POINTS, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import MARK_ROW_POINTS, FigureBuilder
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import (
     BLUE,
     DASH_DOT,
@@ -56,69 +56,69 @@ _MARKS: dict[str, tuple[str, Dash]] = {
 }
 
 
-def time_scale(evidence: Evidence) -> Scale:
+def time_scale(data: RunData) -> Scale:
     """The unit of this run's time axes."""
-    return run_time(evidence.duration_s)
+    return run_time(data.duration_s)
 
 
-def draw_timeline(sheet: Sheet, evidence: Evidence) -> None:
+def draw_timeline(builder: FigureBuilder, data: RunData) -> None:
     """Shade the faults, mark the phases, and use the same time axis for all panels of the sheet."""
-    if not evidence.runs:
+    if not data.runs:
         return
-    scale = time_scale(evidence)
+    scale = time_scale(data)
     with paper_style():
-        draw_time_axis(sheet, evidence)
-        first = evidence.runs[0]
-        _faults(sheet, fault_windows(first, evidence.duration_s), scale)
-        _phases(sheet, phases(first, evidence.duration_s), scale, evidence.duration_s)
+        draw_time_axis(builder, data)
+        first = data.runs[0]
+        _faults(builder, fault_windows(first, data.duration_s), scale)
+        _phases(builder, phases(first, data.duration_s), scale, data.duration_s)
 
 
-def draw_span(sheet: Sheet, evidence: Evidence, start_s: float, end_s: float) -> None:
+def draw_span(builder: FigureBuilder, data: RunData, start_s: float, end_s: float) -> None:
     """Show only a part of run 0 on the time axis, and shade the faults within it."""
     margin_s = 0.02 * max(end_s - start_s, 1e-9)
     low_s, high_s = max(0.0, start_s - margin_s), end_s + margin_s
-    for panel in sheet.panels:
+    for panel in builder.panels:
         scale = panel.x_scale
         inside = [
             Window(window.kind, window.target, max(window.start_s, low_s), min(window.end_s, high_s))
-            for window in fault_windows(evidence.runs[0], evidence.duration_s)
+            for window in fault_windows(data.runs[0], data.duration_s)
             if window.start_s <= high_s and window.end_s >= low_s
         ]
         panel.axes.set_xlim(low_s / scale.factor, high_s / scale.factor)
         panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=7, steps=[1, 2, 5, 10]))
-        _faults(sheet, tuple(inside), scale)
-    sheet.panels[-1].axes.set_xlabel(f"simulated time ({sheet.panels[-1].x_scale.unit})")
+        _faults(builder, tuple(inside), scale)
+    builder.panels[-1].axes.set_xlabel(f"simulated time ({builder.panels[-1].x_scale.unit})")
 
 
-def draw_time_axis(sheet: Sheet, evidence: Evidence) -> None:
+def draw_time_axis(builder: FigureBuilder, data: RunData) -> None:
     """The same time axis for all panels of the sheet, with the warm-up shaded."""
-    scale = time_scale(evidence)
-    for panel in sheet.panels:
-        panel.axes.set_xlim(0, evidence.duration_s / scale.factor)
+    scale = time_scale(data)
+    for panel in builder.panels:
+        panel.axes.set_xlim(0, data.duration_s / scale.factor)
         panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=7, steps=[1, 2, 5, 10]))
-        if panel is not sheet.panels[-1]:
+        if panel is not builder.panels[-1]:
             panel.axes.tick_params(labelbottom=False)
-    sheet.panels[-1].axes.set_xlabel(f"simulated time ({scale.unit})")
-    if evidence.warmup_s > 0:
-        warmup = Window("", "", 0.0, evidence.warmup_s)
-        _shade(sheet, "warm-up (not measured)", warmup, scale, ("#CCCCCC", ""), is_veil=True)
+    builder.panels[-1].axes.set_xlabel(f"simulated time ({scale.unit})")
+    if data.warmup_s > 0:
+        warmup = Window("", "", 0.0, data.warmup_s)
+        _shade(builder, "warm-up (not measured)", warmup, scale, ("#CCCCCC", ""), is_veil=True)
 
 
-def draw_instants(sheet: Sheet, label: str, times_s: list[float], marker: str, colour: str) -> None:
+def draw_instants(builder: FigureBuilder, label: str, times_s: list[float], marker: str, colour: str) -> None:
     """Mark instants in a row above the top panel: by ticks (``|``), or else with a line through all panels."""
     if not times_s:
         return
-    scale = sheet.panels[0].x_scale
+    scale = builder.panels[0].x_scale
     for time_s in times_s:
-        sheet.note_span(label, time_s, time_s)
-        for panel in sheet.panels if marker != "|" else ():
+        builder.note_span(label, time_s, time_s)
+        for panel in builder.panels if marker != "|" else ():
             panel.axes.axvline(time_s / scale.factor, color=colour, linewidth=0.8, zorder=4)
-    _above(sheet, [time_s / scale.factor for time_s in times_s], sheet.mark_rows, marker, colour)
+    _above(builder, [time_s / scale.factor for time_s in times_s], builder.mark_rows, marker, colour)
     count = "" if len(times_s) == 1 else f" ({len(times_s)} times)"
-    sheet.mark(label + count, Line2D([], [], color=colour, linestyle="none", marker=marker, markersize=4))
+    builder.mark(label + count, Line2D([], [], color=colour, linestyle="none", marker=marker, markersize=4))
 
 
-def _faults(sheet: Sheet, windows: tuple[Window, ...], scale: Scale) -> None:
+def _faults(builder: FigureBuilder, windows: tuple[Window, ...], scale: Scale) -> None:
     kinds = [kind for kind, _ in Counter(window.kind for window in windows).most_common()]
     # One more kind takes no more room by its name than as "1 more kind".
     named = kinds if len(kinds) <= _NAMED_KINDS + 1 else kinds[:_NAMED_KINDS]
@@ -126,66 +126,66 @@ def _faults(sheet: Sheet, windows: tuple[Window, ...], scale: Scale) -> None:
         fill = WINDOW_FILLS[index % len(WINDOW_FILLS)]
         alike = [window for window in windows if window.kind == kind]
         if len(alike) > _SHADED_WINDOWS:
-            _ticks(sheet, f"{kind} ({len(alike)} times)", alike, scale)
+            _ticks(builder, f"{kind} ({len(alike)} times)", alike, scale)
             continue
         label = f"{kind} {alike[0].target}" if len(alike) == 1 else f"{kind} ({len(alike)} times)"
         for window in alike:
-            _shade(sheet, label if len(label) <= _LABEL_CHARACTERS else kind, window, scale, fill)
+            _shade(builder, label if len(label) <= _LABEL_CHARACTERS else kind, window, scale, fill)
     others = [window for window in windows if window.kind not in named]
     if others:
-        _ticks(sheet, f"{len(kinds) - len(named)} more kinds ({len(others)} times)", others, scale)
+        _ticks(builder, f"{len(kinds) - len(named)} more kinds ({len(others)} times)", others, scale)
 
 
 def _shade(
-    sheet: Sheet, label: str, window: Window, scale: Scale, fill: tuple[str, str], *, is_veil: bool = False
+    builder: FigureBuilder, label: str, window: Window, scale: Scale, fill: tuple[str, str], *, is_veil: bool = False
 ) -> None:
     """Shade a window in all panels. ``is_veil``: over the other windows, which show through."""
     colour, hatch = fill
-    look: dict[str, Any] = {"facecolor": colour, "hatch": hatch, "edgecolor": "#BBBBBB"}
-    look |= {"alpha": 0.45} if is_veil else {}
+    series_style: dict[str, Any] = {"facecolor": colour, "hatch": hatch, "edgecolor": "#BBBBBB"}
+    series_style |= {"alpha": 0.45} if is_veil else {}
     start, end = window.start_s / scale.factor, window.end_s / scale.factor
-    for panel in sheet.panels:
+    for panel in builder.panels:
         if end > start:
-            panel.axes.axvspan(start, end, linewidth=0, zorder=0.5 if is_veil else 0, **look)
+            panel.axes.axvspan(start, end, linewidth=0, zorder=0.5 if is_veil else 0, **series_style)
         else:
             panel.axes.axvline(start, color=MARK_GREY, linewidth=0.6, zorder=1)
-    sheet.mark(label, matplotlib.patches.Patch(linewidth=0.4, **look))
-    sheet.note_span(label, window.start_s, window.end_s)
+    builder.mark(label, matplotlib.patches.Patch(linewidth=0.4, **series_style))
+    builder.note_span(label, window.start_s, window.end_s)
 
 
-def _ticks(sheet: Sheet, label: str, windows: list[Window], scale: Scale) -> None:
+def _ticks(builder: FigureBuilder, label: str, windows: list[Window], scale: Scale) -> None:
     """Draw ticks in a row above the top panel: one row for each kind of fault."""
-    row, colour = sheet.mark_rows, _TICK_COLOURS[sheet.mark_rows % len(_TICK_COLOURS)]
+    row, colour = builder.mark_rows, _TICK_COLOURS[builder.mark_rows % len(_TICK_COLOURS)]
     for window in windows:
-        sheet.note_span(label, window.start_s, window.end_s)
-    _above(sheet, [window.start_s / scale.factor for window in windows], row, "|", colour)
-    sheet.mark(label, Line2D([], [], color=colour, linestyle="none", marker="|", markersize=4))
+        builder.note_span(label, window.start_s, window.end_s)
+    _above(builder, [window.start_s / scale.factor for window in windows], row, "|", colour)
+    builder.mark(label, Line2D([], [], color=colour, linestyle="none", marker="|", markersize=4))
 
 
-def _phases(sheet: Sheet, told: tuple[Phase, ...], scale: Scale, duration_s: float) -> None:
-    first_row = row = sheet.mark_rows
+def _phases(builder: FigureBuilder, reported: tuple[Phase, ...], scale: Scale, duration_s: float) -> None:
+    first_row = row = builder.mark_rows
     last_s = -duration_s
-    for phase in told:
+    for phase in reported:
         row = row + 1 if phase.time_s - last_s < _CROWDED * duration_s else first_row
         last_s = phase.time_s
         marker, dash = _MARKS[phase.name]
         x = phase.time_s / scale.factor
-        for panel in sheet.panels:
+        for panel in builder.panels:
             panel.axes.axvline(x, color=MARK_GREY, linewidth=0.6, linestyle=dash, zorder=2)
-        _above(sheet, [x], row, marker, MARK_GREY)
-        sheet.note_span(phase.name, phase.time_s, phase.time_s)
+        _above(builder, [x], row, marker, MARK_GREY)
+        builder.note_span(phase.name, phase.time_s, phase.time_s)
     for name, (marker, dash) in _MARKS.items():
-        times = [format_seconds(phase.time_s) for phase in told if phase.name == name]
+        times = [format_seconds(phase.time_s) for phase in reported if phase.name == name]
         if times:
             handle = Line2D([], [], color=MARK_GREY, linewidth=0.6, linestyle=dash, marker=marker, markersize=3)
-            sheet.mark(f"{name} at {', '.join(times)}" if len(times) < 3 else f"{name} ({len(times)} times)", handle)
+            builder.mark(f"{name} at {', '.join(times)}" if len(times) < 3 else f"{name} ({len(times)} times)", handle)
 
 
-def _above(sheet: Sheet, x: list[float], row: int, marker: str, colour: str) -> None:
+def _above(builder: FigureBuilder, x: list[float], row: int, marker: str, colour: str) -> None:
     """Draw markers in a row above the top panel, outside its data."""
-    sheet.mark_rows = max(sheet.mark_rows, row + 1)
-    axes = sheet.panels[0].axes
-    lift = ScaledTranslation(0, (2.5 + MARK_ROW_POINTS * row) / 72, sheet.figure.dpi_scale_trans)
+    builder.mark_rows = max(builder.mark_rows, row + 1)
+    axes = builder.panels[0].axes
+    lift = ScaledTranslation(0, (2.5 + MARK_ROW_POINTS * row) / 72, builder.figure.dpi_scale_trans)
     axes.plot(
         x,
         [1.0] * len(x),

@@ -20,17 +20,17 @@ from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.figures.jobs import STARTED, ShownTask, attempts_of, most_eventful_job, natural, tasks_of
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 
 VERSION = "1.5"
-_MOST_EDGES = 1_000_000
+_MAX_EDGES = 1_000_000
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 def export_job(folder: Path, job: str | None = None) -> tuple[str, dict[str, Any]]:
     """A job of run 0 and its document; without a name the most eventful one. Raises ScenarioError if there is none."""
-    evidence = Evidence(folder)
-    run = evidence.runs[0] if evidence.runs else None
+    data = RunData(folder)
+    run = data.runs[0] if data.runs else None
     columns = run.columns(STARTED) if run is not None else {}
     if run is None or not columns:
         raise ScenarioError(f"{folder} has no jobs: there is no fuxi.task_started")
@@ -39,7 +39,7 @@ def export_job(folder: Path, job: str | None = None) -> tuple[str, dict[str, Any
     if chosen is None or chosen not in names:
         known = ", ".join(sorted(np.unique(names).tolist(), key=natural)[:10])
         raise ScenarioError(f"{folder} has no job {chosen!r} (jobs: {known}, ...)")
-    return chosen, _document(chosen, run, evidence)
+    return chosen, _document(chosen, run, data)
 
 
 def write_job(folder: Path, job: str | None, path: Path | None) -> Path:
@@ -51,13 +51,13 @@ def write_job(folder: Path, job: str | None, path: Path | None) -> Path:
     return path
 
 
-def _document(job: str, run: Tables, evidence: Evidence) -> dict[str, Any]:
+def _document(job: str, run: Tables, data: RunData) -> dict[str, Any]:
     tasks = tasks_of(run, job)
     good = _good_attempts(run, job)
     edges = sum(
         task.instances * tasks[other].instances for task in tasks.values() for other in task.after if other in tasks
     )
-    members = _instances(tasks, good) if edges <= _MOST_EDGES else _whole_tasks(tasks)
+    members = _instances(tasks, good) if edges <= _MAX_EDGES else _whole_tasks(tasks)
     ids = {name: [entry["id"] for entry in ones] for name, ones in members.items()}
     children: dict[str, list[str]] = {}
     for name, task in tasks.items():
@@ -77,17 +77,17 @@ def _document(job: str, run: Tables, evidence: Evidence) -> dict[str, Any]:
     ends = [task.end_s for task in tasks.values() if task.end_s == task.end_s]
     return {
         "name": job,
-        "description": f"A job of the simulated scenario {evidence.name}, seed {evidence.seed}",
+        "description": f"A job of the simulated scenario {data.name}, seed {data.seed}",
         "createdAt": _instant(0.0),
         "schemaVersion": VERSION,
-        "runtimeSystem": {"name": "feitian-sim Fuxi", "version": str(evidence.manifest.get("version", "unknown"))},
+        "runtimeSystem": {"name": "feitian-sim Fuxi", "version": str(data.manifest.get("version", "unknown"))},
         "workflow": {
             "specification": {"tasks": specification, "files": []},
             "execution": {
                 "makespanInSeconds": max([*ends, *starts]) - min(starts),
                 "executedAt": _instant(min(starts)),
                 "tasks": [entry for ones in members.values() for entry in ones],
-                "machines": _machines(members, evidence),
+                "machines": _machines(members, data),
             },
         },
     }
@@ -102,8 +102,8 @@ def _good_attempts(run: Tables, job: str) -> dict[tuple[str, int], tuple[float, 
         *(columns[name].tolist() for name in ("task", "instance", "began_s", "time_s", "machine", "ok")), strict=True
     )
     return {
-        (str(task), int(instance)): (began, ended, str(machine))
-        for task, instance, began, ended, machine, ok in rows
+        (str(task), int(instance)): (started, ended, str(machine))
+        for task, instance, started, ended, machine, ok in rows
         if ok
     }
 
@@ -114,13 +114,13 @@ def _instances(
     members: dict[str, list[dict[str, Any]]] = {}
     for name, task in tasks.items():
         for number in range(task.instances):
-            told = good.get((name, number))
+            reported = good.get((name, number))
             entry: dict[str, Any] = {"id": f"{_id(name)}.{number}", "runtimeInSeconds": 0.0}
-            if told is not None:
-                began_s, ended_s, machine = told
+            if reported is not None:
+                started_s, ended_s, machine = reported
                 entry |= {
-                    "runtimeInSeconds": ended_s - began_s,
-                    "executedAt": _instant(began_s),
+                    "runtimeInSeconds": ended_s - started_s,
+                    "executedAt": _instant(started_s),
                     "machines": [_node(machine)],
                 }
             members.setdefault(name, []).append(entry)
@@ -134,9 +134,9 @@ def _whole_tasks(tasks: Mapping[str, ShownTask]) -> dict[str, list[dict[str, Any
     }
 
 
-def _machines(members: Mapping[str, list[dict[str, Any]]], evidence: Evidence) -> list[dict[str, Any]]:
+def _machines(members: Mapping[str, list[dict[str, Any]]], data: RunData) -> list[dict[str, Any]]:
     used = {name for ones in members.values() for entry in ones for name in entry.get("machines", ())}
-    cores = evidence.scenario.get("cluster", {}).get("machine", {}).get("cores")
+    cores = data.scenario.get("cluster", {}).get("machine", {}).get("cores")
     cpu = {"cpu": {"coreCount": cores}} if isinstance(cores, int) else {}
     return [{"nodeName": name, "system": "linux", **cpu} for name in sorted(used, key=natural)] or [{"nodeName": "fuxi"}]
 

@@ -47,7 +47,7 @@ class ActiveLeader(Generic[Term]):
         term = self.term
         return term.epoch if term is not None else 0
 
-    def hears(self, machine: Machine, address: str, epoch: int) -> bool:
+    def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
         """Whether a message from a machine to this address would certainly reach the leader of this epoch."""
         serving = self.serving
         if serving is None or _epoch(serving) != epoch:
@@ -59,10 +59,10 @@ class ActiveLeader(Generic[Term]):
     def elide(self, server: str, elided: bool) -> None:
         """From now on the heartbeats of a server are elided, or are simulated again.
 
-        Leaders that only acknowledge heartbeats need not override this or :meth:`heard`.
+        Leaders that only acknowledge heartbeats need not override this or :meth:`record_contact`.
         """
 
-    def heard(self, server: str, at_ns: int) -> None:
+    def record_contact(self, server: str, at_ns: int) -> None:
         """The last elided heartbeat of a server arrived at ``at_ns``."""
 
 

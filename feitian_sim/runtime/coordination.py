@@ -25,15 +25,15 @@ def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
 
     nuwa = NuwaCell(context.datacenter, context.kuafu, context.identities, context.machines(ROLE), config)
 
-    def tell_states() -> None:
+    def emit_states() -> None:
         for server in nuwa.servers:
             if server.alive:
-                server.tell_state("end")
+                server.emit_state("end")
 
     context.daemons += nuwa.daemons
     context.leaders[ROLE] = lambda: nuwa.leader.machine.name if nuwa.leader is not None else None
     context.at_start.append(nuwa.start)
-    context.at_end.append(tell_states)
+    context.at_end.append(emit_states)
     if config.changes_members:
         machine, owner = context.datacenter.client_machines[0], context.sim.owner("nuwa.operator")
         endpoint = context.kuafu.endpoint(owner, machine, _OPERATOR_PORT, context.identities.operator())
@@ -55,5 +55,5 @@ NUWA = Subsystem(
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     refusals=SERVER_ERRORS,
-    refusals_in="feitian_sim.nuwa.messages:refusals_in",
+    error_codes_in="feitian_sim.nuwa.messages:error_codes_in",
 )

@@ -21,14 +21,14 @@ _TERMS = 1 << 16
 
 
 class ElectedServer(ABC, Generic[Term]):
-    """One process of an elected service, through all its restarts. ``refusal``: its error code while not leading."""
+    """One process of an elected service, through all its restarts. ``rejection``: its error code while not leading."""
 
-    def __init__(self, process: ServerProcess, election: LeaderElection, refusal: str) -> None:
+    def __init__(self, process: ServerProcess, election: LeaderElection, rejection: str) -> None:
         self.process = process
         self.machine = process.machine
         self.daemon = process.daemon
         self._election = election
-        self._refusal = refusal
+        self._rejection_reason = rejection
         #: The server's state for its term as leader; None while it does not lead.
         self.term: Term | None = None
         #: When it was elected; -1 while it is not.
@@ -36,7 +36,7 @@ class ElectedServer(ABC, Generic[Term]):
         # How often this process has been elected.
         self._terms = 0
         process.on_death.append(self.end_term)
-        process.on_start.append(self._stand)
+        process.on_start.append(self._join_election)
 
     def serve(
         self, message_class: type, handler: Callable[[Term, IncomingCall], object], need: Need, *, once: bool = False
@@ -45,7 +45,7 @@ class ElectedServer(ABC, Generic[Term]):
 
         def served(call: IncomingCall) -> None:
             if self.term is None:
-                call.fail(self._refusal)
+                call.fail(self._rejection_reason)
             else:
                 handler(self.term, call)
 
@@ -53,9 +53,9 @@ class ElectedServer(ABC, Generic[Term]):
 
     # The election
 
-    def _stand(self) -> None:
+    def _join_election(self) -> None:
         self._elected_ns = -1
-        self._candidacy: Candidacy = self._election.stand(
+        self._candidacy: Candidacy = self._election.join_election(
             self.process.owner, self.process.endpoint, self._was_elected, self._was_deposed
         )
         if self._candidacy.is_leader:

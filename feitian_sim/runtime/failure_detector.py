@@ -17,16 +17,16 @@ class FailureDetector:
         self._timeout_ns = timeout_ns
         self._scan_ns = scan_ns
         # A new leader gives every server the full timeout for its first heartbeat.
-        self._heard_ns: npt.NDArray[np.int64] = np.full(count, now_ns, dtype=np.int64)
+        self._last_seen_ns: npt.NDArray[np.int64] = np.full(count, now_ns, dtype=np.int64)
         self._watched = np.ones(count, dtype=np.bool_)
         self._elided = np.zeros(count, dtype=np.bool_)
         # The oldest last-heartbeat time among the watched servers, or None. A cache, valid only while ``_is_fresh``.
         self._oldest_ns: int | None = None
         self._is_fresh = False
 
-    def heard(self, server: int, at_ns: int) -> None:
+    def record_contact(self, server: int, at_ns: int) -> None:
         """A heartbeat arrived."""
-        self._heard_ns[server] = max(int(self._heard_ns[server]), at_ns)
+        self._last_seen_ns[server] = max(int(self._last_seen_ns[server]), at_ns)
         self._watched[server] = True
         self._is_fresh = self._is_fresh and bool(self._elided[server])
 
@@ -37,15 +37,15 @@ class FailureDetector:
 
     def silent(self, now_ns: int) -> list[int]:
         """Servers to declare dead at this scan, ascending; each once, until its next heartbeat."""
-        late = self._watched & ~self._elided & (self._heard_ns + self._timeout_ns <= now_ns)
+        late = self._watched & ~self._elided & (self._last_seen_ns + self._timeout_ns <= now_ns)
         self._watched[late] = False
         self._is_fresh = False
         return [int(server) for server in np.flatnonzero(late)]
 
-    def next_look_ns(self, now_ns: int) -> int | None:
+    def next_check_ns(self, now_ns: int) -> int | None:
         """When to scan again: the first tick at which a server might be silent for too long; None if none can."""
         if not self._is_fresh:
-            open_ends = self._heard_ns[self._watched & ~self._elided]
+            open_ends = self._last_seen_ns[self._watched & ~self._elided]
             self._oldest_ns = int(open_ends.min()) if len(open_ends) else None
             self._is_fresh = True
         if self._oldest_ns is None:

@@ -86,7 +86,7 @@ class BeatingServer(Protocol):
         """Send one explicit heartbeat; its answer calls :meth:`Heartbeats.answered`."""
         ...
 
-    def heard_by_leader(self) -> bool:
+    def reaches_leader(self) -> bool:
         """Whether the leader knows this process and a heartbeat would certainly reach it."""
         ...
 
@@ -102,7 +102,7 @@ class Listener(Protocol):
         """The server's heartbeats are elided from now on, or explicit again."""
         ...
 
-    def heard(self, server: str, at_ns: int) -> None:
+    def record_contact(self, server: str, at_ns: int) -> None:
         """The last elided heartbeat arrived at ``at_ns``."""
         ...
 
@@ -132,12 +132,12 @@ class Heartbeats:
         timer = self._timers.pop(server.name, None)
         if timer is not None:
             timer.cancel()
-            self._sim.begins(self._times.silence_of(server.name))
+            self._sim.starts(self._times.silence_of(server.name))
         self._materialise(server.name)
 
     def answered(self, server: BeatingServer) -> None:
         """The leader has answered and knows the server: elide its next heartbeats if none can be lost."""
-        if self._elide and server.alive and server.heard_by_leader():
+        if self._elide and server.alive and server.reaches_leader():
             timer = self._timers.pop(server.name, None)
             if timer is not None:
                 timer.cancel()
@@ -166,7 +166,7 @@ class Heartbeats:
         else:
             concerned = [(machine.name, self._elided[machine.name])] if machine.name in self._elided else []
         for name, (server, _) in concerned:
-            if not server.alive or not server.heard_by_leader():
+            if not server.alive or not server.reaches_leader():
                 self._materialise(name)
                 if server.alive:
                     self._arm(server)
@@ -180,11 +180,11 @@ class Heartbeats:
     def _materialise(self, name: str) -> None:
         entry = self._elided.pop(name, None)
         if entry is not None:
-            self._sim.begins(self._times.silence_of(name))
+            self._sim.starts(self._times.silence_of(name))
             arrival_ns = self._times.last_arrival_ns(name, self._sim.now)
             # The leader has already received the explicit heartbeat before the first elided one.
             if arrival_ns > entry[1]:
-                self._listener.heard(name, arrival_ns)
+                self._listener.record_contact(name, arrival_ns)
             entry[0].elide(False)
             self._listener.elide(name, False)
 

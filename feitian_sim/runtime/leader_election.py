@@ -71,7 +71,7 @@ class Candidacy:
 
     def enter(self) -> None:
         """Open the session and become a candidate."""
-        self.client.open(self.candidate.stand)
+        self.client.open(self.candidate.join_election)
 
     @property
     def is_leader(self) -> bool:
@@ -96,7 +96,7 @@ class Candidacy:
         """Give up the leadership, and become the last of the candidates."""
         self._registration.withdraw()
         self.candidate.resign()
-        self.candidate.stand()
+        self.candidate.join_election()
 
 
 class LeaderDirectory:
@@ -139,7 +139,7 @@ class LeaderElection:
             cell.make(f"{above}/")
         cell.make(directory_of(service))
 
-    def stand(
+    def join_election(
         self, owner: Owner, endpoint: Endpoint, on_elected: Callable[[], object], on_deposed: Callable[[], object]
     ) -> Candidacy:
         """Make a process a candidate. ``on_deposed`` is called in time: before another process can be elected."""
@@ -190,11 +190,11 @@ class LeaderElection:
         if not self._candidacies:
             entry = f"{directory_of(self.service)}{_entry_of(endpoint.machine)}"
             cell.make_ephemeral(client.session, entry, endpoint.address.encode())
-            candidacy.candidate.stand_since_before(path, "")
+            candidacy.candidate.campaign_since_before(path, "")
             self.vacancy.taken(candidacy)
             self.first_address = endpoint.address
         else:
-            candidacy.candidate.stand_since_before(path, self._candidacies[-1].candidate.path)
+            candidacy.candidate.campaign_since_before(path, self._candidacies[-1].candidate.path)
         self._candidacies.append(candidacy)
 
 

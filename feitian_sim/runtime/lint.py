@@ -105,7 +105,7 @@ class LintContext(Protocol):
     def items(self, section: str) -> list[tuple[KeyPath, Any]]:
         """The items of a list section, such as ``load``, each with its key path."""
 
-    def sound(self, *paths: KeyPath) -> bool:
+    def is_valid(self, *paths: KeyPath) -> bool:
         """Whether there is no error at, above or below any of ``paths``. A rule must check this for what it reads."""
 
     def data_file(self, name: str) -> Path:
@@ -156,7 +156,7 @@ def suggestion(name: str, candidates: Iterable[str]) -> str:
     return text + (f" (allowed: {shortened(names)})" if names else "")
 
 
-def shortened(names: Sequence[str], at_most: int = 40) -> str:
+def shortened(names: Sequence[str], limit: int = 40) -> str:
     """Names joined by commas, the end of a long list left out but counted."""
-    shown = ", ".join(names[:at_most])
-    return shown if len(names) <= at_most else f"{shown}, ... {len(names) - at_most} more"
+    shown = ", ".join(names[:limit])
+    return shown if len(names) <= limit else f"{shown}, ... {len(names) - limit} more"

@@ -11,7 +11,7 @@ from feitian_sim.kernel import Owner
 from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 
 
-class OrderQueue:
+class CommandQueue:
     """The commands of one process, sent strictly in order."""
 
     def __init__(self, owner: Owner, retry_ns: int) -> None:

@@ -26,7 +26,7 @@ class ObservedLeader(Protocol):
         """The number of its term; 0 while no server leads."""
         ...
 
-    def hears(self, machine: Machine, address: str, epoch: int) -> bool:
+    def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
         """Whether a message from a machine to this address would certainly reach the leader of this epoch."""
         ...
 
@@ -71,7 +71,7 @@ class WorkerRegistration:
         self._deadline_ns = deadline_ns
         self._is_registering = False
         # Where its elided heartbeats go.
-        self._heard_at = ""
+        self._last_seen_at = ""
         #: Epoch of the leader that knows this incarnation; 0 while none does.
         self.known_to = 0
         #: Called when its heartbeats are elided from now on (True), or explicit again.
@@ -81,7 +81,7 @@ class WorkerRegistration:
         hearts.start(self)
         self.finder = LeaderFinder(process.endpoint, directory, self._leader_moved)
 
-    def begin(self) -> None:
+    def start(self) -> None:
         """Register, if a leader is known."""
         epoch = self._leader.epoch()
         if epoch and not self._process.machine.sim.now:
@@ -167,12 +167,12 @@ class WorkerRegistration:
     def elide(self, elided: bool) -> None:
         """Its heartbeats are elided from now on, or explicit again."""
         if elided:
-            self._heard_at = self.finder.address
-        self._process.endpoint.elide_heartbeats(self._heard_at, 1 if elided else -1)
+            self._last_seen_at = self.finder.address
+        self._process.endpoint.elide_heartbeats(self._last_seen_at, 1 if elided else -1)
         self.on_elide(elided)
 
-    def heard_by_leader(self) -> bool:
+    def reaches_leader(self) -> bool:
         """Whether the leader knows this incarnation and a heartbeat would certainly reach it."""
         if not self.known_to or self._process.is_paused:
             return False
-        return self._leader.hears(self._process.machine, self.finder.address, self.known_to)
+        return self._leader.is_reachable(self._process.machine, self.finder.address, self.known_to)

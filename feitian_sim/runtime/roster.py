@@ -31,9 +31,9 @@ class KnownRoster:
         return [
             machine.name
             for machine in self._machines
-            if machine.is_switched_off or (machine.is_bare and _lacks(machine, role))
+            if machine.is_switched_off or (machine.is_bare and _missing(machine, role))
         ]
 
 
-def _lacks(machine: Machine, role: str) -> bool:
+def _missing(machine: Machine, role: str) -> bool:
     return any(daemon.role == role and daemon.release is None for daemon in machine.daemons)

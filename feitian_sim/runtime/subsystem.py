@@ -96,7 +96,7 @@ class LoadKind:
 
 @dataclass(frozen=True, slots=True)
 class Number:
-    """A gauge that each process of a role exports to monitoring (:meth:`feitian_sim.hardware.Daemon.give`)."""
+    """A gauge that each process of a role exports to monitoring (:meth:`feitian_sim.hardware.Daemon.export`)."""
 
     name: str
     unit: str
@@ -158,7 +158,7 @@ class Subsystem:
     #: The error codes with which its servers reject requests, for ``feitian check --coverage``.
     refusals: tuple[str, ...] = ()
     #: Finds such codes in an answer; an answer of another subsystem has none.
-    refusals_in: Reference = lambda answer: ()
+    error_codes_in: Reference = lambda answer: ()
     #: The kinds of load in its ``loads/``.
     loads: tuple[LoadKind, ...] = ()
     #: Its :class:`~feitian_sim.workloads.wrong_requests.tenant.Tenant`, which lets the load ``invalid-requests`` name it.

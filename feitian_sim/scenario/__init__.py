@@ -28,7 +28,7 @@ from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.schema import scenario_schema
 
 if TYPE_CHECKING:
-    from feitian_sim.scenario.platform.wiring import Platform, Ran, build
+    from feitian_sim.scenario.platform.wiring import Platform, RunResult, build
 
 __all__ = [
     "Expectation",
@@ -38,7 +38,7 @@ __all__ = [
     "Platform",
     "Position",
     "Problem",
-    "Ran",
+    "RunResult",
     "Scenario",
     "ScenarioProblems",
     "build",
@@ -54,7 +54,7 @@ __all__ = [
 
 def __getattr__(name: str) -> Any:
     # Reading and explaining scenarios must be quick. Only building one needs the machinery of all subsystems.
-    if name in {"Platform", "Ran", "build"}:
+    if name in {"Platform", "RunResult", "build"}:
         from feitian_sim.scenario.platform import wiring
 
         return getattr(wiring, name)

@@ -18,11 +18,11 @@ from feitian_sim.runtime.lint import Position
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.load_kinds import kind_of
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins import instance_of, load_class
 
 
-def named_by_loads(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Named]:
+def named_by_loads(draft: PartialScenario, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Named]:
     """Every class that a load names."""
     for path, load in draft.items("load"):
         kind = kind_of(load, draft.scenario.known_load_kinds)

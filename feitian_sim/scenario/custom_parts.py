@@ -9,7 +9,7 @@ from typing import Any
 
 from feitian_sim.runtime.custom_classes import Named
 from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins import OwnClass, instance_of, is_reference, load_class
 
 #: The sections whose values are set over the scenario to make its variants.
@@ -40,7 +40,7 @@ class OwnPart:
         return instance_of(self.own, dict(self.options), self.position)
 
 
-def named_by_parts(draft: Draft) -> Iterator[Named]:
+def named_by_parts(draft: PartialScenario) -> Iterator[Named]:
     """The users' own parts of the platform."""
     for choice in (choice for subsystem in draft.scenario.subsystems for choice in subsystem.choices):
         for where, item in _policies_at(draft.source.data, tuple(choice.key.split("."))):
@@ -52,7 +52,7 @@ def named_by_parts(draft: Draft) -> Iterator[Named]:
                 yield Named(where, reference, options, contract, choice.methods, place)
 
 
-def find(draft: Draft, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[OwnPart, ...], list[Problem]]:
+def find(draft: PartialScenario, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[OwnPart, ...], list[Problem]]:
     """The users' own classes that a scenario names, loaded and tried, and what is wrong with them."""
     parts: list[OwnPart] = []
     problems: list[Problem] = []
@@ -70,7 +70,7 @@ def find(draft: Draft, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[Ow
     return tuple(parts), problems
 
 
-def unchecked(draft: Draft, parts: Iterable[OwnPart]) -> tuple[Problem, ...]:
+def unchecked(draft: PartialScenario, parts: Iterable[OwnPart]) -> tuple[Problem, ...]:
     """The classes that were not imported, and so not checked: they are untrusted, or only a variant names them."""
     notes = [
         Problem(part.position, f"{part.reference} was not checked: that executes its file, which needs --trust", part.key)

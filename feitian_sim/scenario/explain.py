@@ -157,7 +157,7 @@ def _named(branch: Branch, part: str) -> list[tuple[Branch, FieldInfo | None]]:
 def _explanation(key: str, found: list[Branch], field: FieldInfo | None) -> Explanation:
     values = [branch for branch in found if branch.annotation is not type(None)]
     models = [branch.model for branch in values if branch.model]
-    description = in_words(field.description) if field else ""
+    description = format_text(field.description) if field else ""
     if not description or (len(models) == 1 and _doc(models[0]) and key.endswith(str(values[0].tag))):
         description = _doc(models[0]) if models else description
     default = "" if field is None or field.is_required() else _default(field)
@@ -221,14 +221,16 @@ def _inside(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:
     if len(items) > 1 and all(tag for tag, _ in items):
         named = [(tag or "", _doc(model)) for tag, model in items]
     else:
-        every = [(name, in_words(field.description)) for _, model in items for name, field in field_names(model).items()]
+        every = [
+            (name, format_text(field.description)) for _, model in items for name, field in field_names(model).items()
+        ]
         # For a member of a tagged union, ``kind`` adds no information.
         named = [(name, text) for name, text in every if text or name != "kind"]
     # If several kinds have the same key, the first is shown.
     return tuple((name, _first_sentence(text)) for name, text in dict(reversed(named)).items())[::-1]
 
 
-def in_words(text: str | None) -> str:
+def format_text(text: str | None) -> str:
     """A docstring or a description as one line of plain text."""
     return " ".join((text or "").replace("``", "").split())
 
@@ -236,7 +238,7 @@ def in_words(text: str | None) -> str:
 def _doc(model: type[BaseModel]) -> str:
     # A generic model that was given its type has no docstring of its own.
     origin = model.__pydantic_generic_metadata__["origin"] or model
-    return in_words(origin.__doc__)
+    return format_text(origin.__doc__)
 
 
 def _first_sentence(text: str | None) -> str:

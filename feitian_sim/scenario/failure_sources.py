@@ -50,7 +50,7 @@ _CHUNK_SERVER = "pangu.chunkserver"
 _STEPS, _GRID = 16 * BINS, 1 << 17
 #: If a lifetime ends within one step with this probability, devices count as failing together.
 _IN_STEP = 0.1
-_MOST_TIMES = 100_000
+_MAX_TIMES = 100_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,17 +140,19 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
 def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: int) -> Source:
     """Independent failures of all disks or machines, as many as a trace has. Raises ScenarioError for a bad trace."""
     folders = loaded.base_dir, loaded.data_dirs
-    strikes = read_trace(fault.trace, fault.unit, loaded.scenario.cluster, *folders, horizon_ns, ends=fault.ends).strikes
+    injections = read_trace(
+        fault.trace, fault.unit, loaded.scenario.cluster, *folders, horizon_ns, ends=fault.ends
+    ).strikes
     names = where.disks if fault.unit == "disk" else where.servers
     count, member = len(names), _members({unit_name: number for number, unit_name in enumerate(names)}, fault.unit, where)
-    each = np.full(BINS, len(strikes) * _DAMAGING.get(fault.kind, 1) / count / BINS)
+    each = np.full(BINS, len(injections) * _DAMAGING.get(fault.kind, 1) / count / BINS)
     source = Source(name, "loss", fault.unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))
     if fault.kind not in _STOPPING:
         if fault.kind in _DAMAGING:
             return replace(source, effect="damage")
-        return replace(source, replace_s=_replace_s(fault, [injection.duration_ns for injection in strikes]))
+        return replace(source, replace_s=_replace_s(fault, [injection.duration_ns for injection in injections]))
     usual_ns = horizon_ns if fault.lasting is None else fault.lasting.expected()
-    down_ns = np.sort([usual_ns if injection.duration_ns is None else injection.duration_ns for injection in strikes])
+    down_ns = np.sort([usual_ns if injection.duration_ns is None else injection.duration_ns for injection in injections])
     return replace(source, effect="outage", down_s=down_ns[(middles(TAILED) * len(down_ns)).astype(np.int64)] / SECOND)
 
 
@@ -175,8 +177,8 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
         return "it affects the network above the racks"
     is_timed = fault.trigger in ("at", "every")
     times_s = _times_s(fault, horizon_ns) if is_timed else ()
-    strikes = _binned(times_s, horizon_ns) if is_timed else _renewals(fault, horizon_ns)
-    if strikes is None:
+    injections = _binned(times_s, horizon_ns) if is_timed else _renewals(fault, horizon_ns)
+    if injections is None:
         return "its targets fail at the same age"
     # The targets that a mode draws. One without data counts too: it may be drawn in place of one with data.
     by_domain = getattr(fault, "by", "") == "power-domain"
@@ -192,15 +194,15 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     if not (member >= 0).any():
         return []
     source = Source(
-        name, "loss", unit, strikes, member, np.arange(count), np.ones(count, dtype=np.int64), times_s=times_s
+        name, "loss", unit, injections, member, np.arange(count), np.ones(count, dtype=np.int64), times_s=times_s
     )
     if is_burst and len(chosen) == 1:
-        source = replace(source, strikes=strikes / count)
+        source = replace(source, strikes=injections / count)
     elif is_burst:
         source = replace(source, domain=np.zeros(count, dtype=np.int64), taken=np.array([len(chosen)]))
     if kind in _DAMAGING:
         # One injection hardly ever damages several pieces of one group: each disk is its own failure domain.
-        each = strikes * (_DAMAGING[kind] * len(chosen) / count)
+        each = injections * (_DAMAGING[kind] * len(chosen) / count)
         return [Source(name, "damage", unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))]
     replace_s = _replace_s(fault)
     if kind in _DESTROYING:
@@ -256,7 +258,7 @@ def _times_s(fault: Fault, horizon_ns: int) -> tuple[float, ...]:
         return (fault.at / SECOND,) if fault.at is not None and fault.at <= horizon_ns else ()
     last_ns = horizon_ns if fault.until is None else min(horizon_ns, fault.until)
     times = range(fault.start + fault.every, last_ns + 1, fault.every)
-    if len(times) > _MOST_TIMES:
+    if len(times) > _MAX_TIMES:
         raise ScenarioError(
             f"a fault strikes every {fault.every / SECOND:g}s, {len(times):,} times within the horizon: end it with "
             "until, or give it the rate that it has over years"
@@ -275,31 +277,31 @@ def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
     ages_ns = np.clip(np.arange(BINS + 1) * (horizon_ns / BINS), None, float(last_ns)) - fault.start
     ages_ns = np.maximum(ages_ns, 0.0)
     in_bins_ns: Floats = np.diff(ages_ns)
-    life = fault.distribution
-    if life is None:
+    lifetime = fault.distribution
+    if lifetime is None:
         assert fault.rate is not None, fault
         return in_bins_ns * float(fault.rate / SECOND)
     step_ns = horizon_ns / _STEPS
-    if isinstance(life, Constant):
+    if isinstance(lifetime, Constant):
         return None
-    if isinstance(life, Exponential) or life.expected() < 16 * step_ns:
-        return in_bins_ns / float(life.expected())
+    if isinstance(lifetime, Exponential) or lifetime.expected() < 16 * step_ns:
+        return in_bins_ns / float(lifetime.expected())
     ends_ns: Floats = np.arange(_STEPS + 1, dtype=np.float64) * step_ns
-    again, first = _ending(life, ends_ns), _ending(life, fault.age + ends_ns)
+    again, first = _ending(lifetime, ends_ns), _ending(lifetime, fault.age + ends_ns)
     if first.max() > _IN_STEP:
         return None
     # The renewal equation. A lifetime that starts within a step ends in one of two later steps.
     later = (again + np.r_[0.0, again[:-1]]) / 2
-    strikes = np.zeros(_STEPS)
+    injections = np.zeros(_STEPS)
     for step in range(_STEPS):
-        strikes[step] = (first[step] + float((strikes[:step] * later[step:0:-1]).sum())) / (1 - later[0])
-    in_bins: Floats = np.diff(np.interp(ages_ns, ends_ns, np.r_[0.0, np.cumsum(strikes)]))
+        injections[step] = (first[step] + float((injections[:step] * later[step:0:-1]).sum())) / (1 - later[0])
+    in_bins: Floats = np.diff(np.interp(ages_ns, ends_ns, np.r_[0.0, np.cumsum(injections)]))
     return in_bins
 
 
-def _ending(life: Distribution, ages_ns: Floats) -> Floats:
+def _ending(lifetime: Distribution, ages_ns: Floats) -> Floats:
     """The probability that a lifetime ends between each two ages, given that it has reached the first."""
     shares = (np.arange(_GRID) + 0.5) / _GRID
-    ended = np.interp(ages_ns, np.r_[0.0, life.quantiles(shares)], np.r_[0.0, shares])
+    ended = np.interp(ages_ns, np.r_[0.0, lifetime.quantiles(shares)], np.r_[0.0, shares])
     chances: Floats = np.diff(ended) / (1 - ended[0])
     return chances

@@ -16,11 +16,11 @@ from pydantic import BaseModel
 
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.runtime.lint import nearest
-from feitian_sim.scenario.explain import Explanation, explain, explain_model, in_words, keys
+from feitian_sim.scenario.explain import Explanation, explain, explain_model, format_text, keys
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
-from feitian_sim.shennong.figures import FIGURES, subject_of
+from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 
 #: Modules with facts whose names do not end in ``facts``.
 _OTHER_MODULES = ("kernel.simulation", "kernel.stalled", "kernel.unfinished")
@@ -51,14 +51,14 @@ def fact_kinds() -> Mapping[str, type[Fact]]:
 def meanings(name: str) -> tuple[Explanation, ...]:
     """Everything that is called ``name``. Raises ScenarioError with the nearest name of any kind."""
     found: list[Explanation] = []
-    refusal: ScenarioError | None = None
+    rejection: ScenarioError | None = None
     try:
         found.append(explain(name))
     except ScenarioError as error:
-        refusal = error
+        rejection = error
     if name in fact_kinds():
         found.append(_explain_facts(fact_kinds()[name]))
-    if figure := FIGURES.get(name) or GAUGES.get(name):
+    if figure := METRICS.get(name) or GAUGES.get(name):
         found.append(Explanation(name, f"a figure of each {subject_of(name)}", figure.unit, "", "", figure.definition))
     for invariant in known_invariants():
         if invariant.is_among([name]):
@@ -73,8 +73,8 @@ def meanings(name: str) -> tuple[Explanation, ...]:
             found.append(explain_model(name, table[name], f"a policy, as in {key}: {name}"))
     head = name.partition(".")[0]
     found += [explain(f"{section}.{name}") for section in _LISTS if head in keys(section) and _is_key(section, name)]
-    if refusal is not None and not found:
-        raise ScenarioError(_with_nearest(name, str(refusal))) from None
+    if rejection is not None and not found:
+        raise ScenarioError(_with_nearest(name, str(rejection))) from None
     return tuple(found)
 
 
@@ -84,17 +84,17 @@ def _is_key(section: str, name: str) -> bool:
     return not rest or rest.partition(".")[0] in keys(f"{section}.{head}")
 
 
-def _with_nearest(name: str, refusal: str) -> str:
-    if " was renamed to " in refusal:
-        return refusal
+def _with_nearest(name: str, rejection: str) -> str:
+    if " was renamed to " in rejection:
+        return rejection
     ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
     near = nearest(
-        name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GAUGES, *ids, *ids_and_names(known_invariants())]
+        name, [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ids, *ids_and_names(known_invariants())]
     )
     # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
-    key = re.search(r"did you mean '([^']+)'", refusal)
+    key = re.search(r"did you mean '([^']+)'", rejection)
     near = nearest(name, [candidate for candidate in (near, key and key[1]) if candidate])
-    return f"there is no {name!r}; did you mean {near!r}?" if near else refusal
+    return f"there is no {name!r}; did you mean {near!r}?" if near else rejection
 
 
 def _explain_facts(what: type[Fact]) -> Explanation:
@@ -114,6 +114,6 @@ def _explain_facts(what: type[Fact]) -> Explanation:
         "",
         "",
         "",
-        in_words(what.__doc__),
+        format_text(what.__doc__),
         tuple(columns),
     )

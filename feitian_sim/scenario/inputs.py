@@ -52,14 +52,14 @@ def data_file_names(scenario: Scenario) -> Iterator[str]:
             yield resolved(trace).file
 
 
-def _files_in(said: Any) -> Iterator[str]:
-    if isinstance(said, dict):
-        for key, value in said.items():
+def _files_in(reported: Any) -> Iterator[str]:
+    if isinstance(reported, dict):
+        for key, value in reported.items():
             if key in _FILE_KEYS:
                 yield from (name for name in (value if isinstance(value, list) else [value]) if isinstance(name, str))
             yield from _files_in(value)
-    elif isinstance(said, list):
-        for value in said:
+    elif isinstance(reported, list):
+        for value in reported:
             yield from _files_in(value)
 
 

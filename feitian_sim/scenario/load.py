@@ -25,7 +25,7 @@ from feitian_sim.scenario.inputs import data_file_names, input_hashes
 from feitian_sim.scenario.lint.rules import errors_of, warnings_of
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
-from feitian_sim.scenario.partial_scenario import Draft, draft_of
+from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.source.extends import read_extended
 from feitian_sim.scenario.source.overrides import apply, put
 from feitian_sim.scenario.source.parse import parse
@@ -107,8 +107,8 @@ class Loaded:
     def label(self) -> str:
         """The name, and the keys that differ from the file: ``quickstart-seed2-runs5``."""
         now = {key: getattr(self.scenario, key) for key in self.own}
-        said = [_words(key, value) for key, value in now.items() if value != self.own[key]]
-        return "-".join([self.scenario.name, *said])
+        reported = [_format(key, value) for key, value in now.items() if value != self.own[key]]
+        return "-".join([self.scenario.name, *reported])
 
     @property
     def result_name(self) -> str:
@@ -178,7 +178,7 @@ def data_dirs(given: Iterable[str | Path]) -> tuple[Path, ...]:
     return (*named, _SHARED_DATA, checkout / _SHARED_DATA)
 
 
-def _words(key: str, value: int | bool) -> str:
+def _format(key: str, value: int | bool) -> str:
     if isinstance(value, bool):
         return key if value else f"no-{key}"
     return f"{key}{value}"
@@ -207,7 +207,7 @@ def _checked(
     source: Source, model: type[Scenario], problems: list[Problem], path: Path, base_dir: Path, data: Iterable[str | Path]
 ) -> Loaded:
     folders = data_dirs(data)
-    draft, found = draft_of(source, model)
+    draft, found = partial_scenario_of(source, model)
     if draft is not None:
         draft = replace(draft, base_dir=base_dir, data_dirs=folders)
         draft, listed = _with_listed_machines(draft, base_dir, folders)
@@ -244,7 +244,7 @@ def _line(position: Position | None) -> str:
     return f"{position.file}:{position.line}" if position is not None and position.line else ""
 
 
-def _forbidden_files(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> Iterator[Problem]:
+def _forbidden_files(draft: PartialScenario, base_dir: Path, folders: tuple[Path, ...]) -> Iterator[Problem]:
     """At ``Trust.NONE``, all files that the run may not read, so that they are reported together and early."""
     for name in data_file_names(draft.scenario) if trust_level() is Trust.NONE else ():
         try:
@@ -255,9 +255,11 @@ def _forbidden_files(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) ->
             continue
 
 
-def _with_listed_machines(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> tuple[Draft, list[Problem]]:
+def _with_listed_machines(
+    draft: PartialScenario, base_dir: Path, folders: tuple[Path, ...]
+) -> tuple[PartialScenario, list[Problem]]:
     """The partial scenario with the machines of ``cluster.machine_list``, and the problems of that file."""
-    if not draft.sound(("cluster",)):
+    if not draft.is_valid(("cluster",)):
         return draft, []
     try:
         install_listed(draft.scenario.cluster, base_dir, folders)

@@ -2,7 +2,7 @@
 
 All problems are shown at once: those of single values, and those between sections, such as a fault in a rack that does
 not exist. So when pydantic rejects a scenario, the invalid keys are left out, and the checks run on the rest. Each check
-tests the keys that it reads with :meth:`Draft.sound`.
+tests the keys that it reads with :meth:`PartialScenario.is_valid`.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _Config = TypeVar("_Config")
 #: Lists of which only the wrong items are left out.
 _LISTS = ("load", "faults", "operations", "expect")
 #: Placeholders for required parts that are invalid; no check reads them.
-_STAND_INS: Mapping[str, Any] = {
+_SUBSTITUTES: Mapping[str, Any] = {
     "name": "unnamed",
     "duration": "1s",
     "cluster": {"racks": 1, "machines_per_rack": 1},
@@ -40,7 +40,7 @@ _STAND_INS: Mapping[str, Any] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Draft:
+class PartialScenario:
     """A scenario with the positions of its source, and the keys that were left out because they are wrong.
 
     Implements :class:`~feitian_sim.runtime.lint.LintContext` for the rules of subsystems.
@@ -76,7 +76,7 @@ class Draft:
 
     def sections(self) -> Mapping[str, Any]:
         """The sections of subsystems that are present and have no errors, by name."""
-        return {name: section for name, section in self.scenario.configured().items() if self.sound((name,))}
+        return {name: section for name, section in self.scenario.configured().items() if self.is_valid((name,))}
 
     def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
         """Every model in the scenario, at any depth, with its key path."""
@@ -86,7 +86,7 @@ class Draft:
         """The path of a data file. Raises ScenarioError if it is missing."""
         return find_data_file(name, self.base_dir, self.data_dirs)
 
-    def sound(self, *paths: KeyPath) -> bool:
+    def is_valid(self, *paths: KeyPath) -> bool:
         """Whether nothing at, above or below any of ``paths`` was left out."""
         return not any(bad[: len(path)] == path or path[: len(bad)] == bad for path in paths for bad in self.unsound)
 
@@ -104,11 +104,11 @@ class Draft:
         return self.indices.get(section, range(len(getattr(self.scenario, section))))
 
 
-def draft_of(source: Source, model: type[Scenario]) -> tuple[Draft | None, list[Problem]]:
+def partial_scenario_of(source: Source, model: type[Scenario]) -> tuple[PartialScenario | None, list[Problem]]:
     """The scenario without its wrong keys, and the problems of single values."""
     try:
         scenario = model.model_validate(source.data)
-        return Draft(scenario, source), list(odd_values(source, scenario, source.data))
+        return PartialScenario(scenario, source), list(odd_values(source, scenario, source.data))
     except ValidationError as error:
         errors = error.errors()
     problems = problems_of(source, model, errors)
@@ -118,7 +118,7 @@ def draft_of(source: Source, model: type[Scenario]) -> tuple[Draft | None, list[
     return draft, problems
 
 
-def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetails]) -> Draft | None:
+def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetails]) -> PartialScenario | None:
     """The partial scenario without the keys that have errors.
 
     Whatever is invalid without them is left out in turn: a section that needs the key, and finally a whole part.
@@ -142,10 +142,10 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
                 kept = [place for place in range(len(data[section])) if place not in gone]
                 indices[section] = [indices[section][place] for place in kept]
                 data[section] = [data[section][place] for place in kept]
-        for key, value in _STAND_INS.items():
+        for key, value in _SUBSTITUTES.items():
             data.setdefault(key, value)
         try:
-            return Draft(model.model_validate(data), source, frozenset(unsound), indices)
+            return PartialScenario(model.model_validate(data), source, frozenset(unsound), indices)
         except ValidationError as error:
             errors = error.errors()
         if data == before:

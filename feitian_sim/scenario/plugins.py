@@ -66,10 +66,10 @@ def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
     """
     match = _REFERENCE.match(reference)
     if match is None:
-        raise _refused(position, f"{reference!r} is not file.py:Class")
+        raise _rejected(position, f"{reference!r} is not file.py:Class")
     file = base_dir / match["file"]
     if trust_level() is Trust.NONE:
-        raise _refused(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
+        raise _rejected(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
     text = _source_text(file, match["file"], position)
     code, source_hash = _compiled(file, text), sha256(text.encode()).hexdigest()
     if trust_level() is Trust.READ:
@@ -86,18 +86,18 @@ def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
         near = nearest(match["name"], classes)
         hint = f"; did you mean {match['file']}:{near}?" if near else ""
         found = f" (classes in it: {', '.join(classes)})" if classes else " (there is no class in it)"
-        raise _refused(position, f"{match['file']} has no class {match['name']!r}{hint}{found}")
+        raise _rejected(position, f"{match['file']} has no class {match['name']!r}{hint}{found}")
     return OwnClass(reference, file, made, module, source_hash)
 
 
 def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> Any:
     """An object of the user's class made with ``options`` as its fields. Raises ScenarioProblems."""
     if not own.is_imported:
-        raise _refused(position, f"{own.reference} was not imported: {NEEDS_TRUST}")
+        raise _rejected(position, f"{own.reference} was not imported: {NEEDS_TRUST}")
     unknown = sorted(set(options) - set(fields_of(own.made) or options))
     if unknown:
         hint = suggestion(unknown[0], fields_of(own.made))
-        raise _refused(position, f"{own.reference} has no field {unknown[0]!r}{hint}")
+        raise _rejected(position, f"{own.reference} has no field {unknown[0]!r}{hint}")
     try:
         if not fields_of(own.made):
             return own.made(**options)
@@ -108,7 +108,7 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
             Problem(position, f"{own.reference}: {_option_message(found)}") for found in error.errors()
         ) from None
     except Exception as error:
-        raise blamed(error, (own,)) or _refused(position, f"{own.reference}: {_words(error)}") from None
+        raise blamed(error, (own,)) or _rejected(position, f"{own.reference}: {_format(error)}") from None
 
 
 def fields_of(made: type[Any]) -> tuple[str, ...]:
@@ -124,7 +124,9 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
     for frame in _frames(error):
         if frame.filename in files:
             remedy = f"; mend the file, or leave {files[frame.filename].reference} out"
-            return _refused(Position(frame.filename, frame.lineno or 1, 1), f"{_words(error)} (in {frame.name}){remedy}")
+            return _rejected(
+                Position(frame.filename, frame.lineno or 1, 1), f"{_format(error)} (in {frame.name}){remedy}"
+            )
     return None
 
 
@@ -179,11 +181,11 @@ def _source_text(file: Path, name: str, position: Position) -> str:
         others = sorted(other.name for other in file.parent.glob("*.py")) if file.parent.is_dir() else []
         near = nearest(file.name, others)
         hint = f"; did you mean {near}?" if near else ""
-        raise _refused(position, f"there is no file {name} in {file.parent}{hint}") from None
+        raise _rejected(position, f"there is no file {name} in {file.parent}{hint}") from None
     except UnicodeDecodeError:
-        raise _refused(position, f"{name} is not UTF-8") from None
+        raise _rejected(position, f"{name} is not UTF-8") from None
     except (OSError, ValueError) as error:
-        raise _refused(position, f"{name} cannot be read: {getattr(error, 'strerror', error)}") from None
+        raise _rejected(position, f"{name} cannot be read: {getattr(error, 'strerror', error)}") from None
 
 
 def _compiled(file: Path, text: str) -> CodeType:
@@ -192,12 +194,12 @@ def _compiled(file: Path, text: str) -> CodeType:
     except SyntaxError as error:
         raise _not_python(file, error) from None
     except (ValueError, RecursionError, MemoryError) as error:
-        raise _refused(Position(str(file)), f"not Python: {_words(error)}") from None
+        raise _rejected(Position(str(file)), f"not Python: {_format(error)}") from None
 
 
 def _not_python(file: Path, error: SyntaxError) -> ScenarioProblems:
     place = Position(error.filename or str(file), error.lineno or 1, error.offset or 1)
-    return _refused(place, f"not Python: {error.msg}")
+    return _rejected(place, f"not Python: {error.msg}")
 
 
 def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
@@ -206,7 +208,7 @@ def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
     loading = sys.modules.get(module.__name__)
     if loading is not None and loading.__file__ == module.__file__:
         remedy = 'put what it runs below `if __name__ == "__main__":`'
-        raise _refused(position, f"{file.name} runs a scenario that names {file.name} itself: {remedy}")
+        raise _rejected(position, f"{file.name} runs a scenario that names {file.name} itself: {remedy}")
     try:
         with _visible(module, file.parent):
             exec(code, module.__dict__)
@@ -216,8 +218,8 @@ def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
         raise
     except BaseException as error:
         line = next((frame.lineno or 1 for frame in _frames(error) if frame.filename == str(file)), 1)
-        message = f"{_words(error)} while the file is loaded; mend the file"
-        raise _refused(Position(str(file), line, 1), message) from None
+        message = f"{_format(error)} while the file is loaded; mend the file"
+        raise _rejected(Position(str(file), line, 1), message) from None
     return module
 
 
@@ -257,10 +259,10 @@ def _option_message(found: Any) -> str:
     return f"{place}: {found['msg']}" if place else str(found["msg"])
 
 
-def _words(error: BaseException) -> str:
+def _format(error: BaseException) -> str:
     text = str(error)
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 
-def _refused(position: Position, message: str) -> ScenarioProblems:
+def _rejected(position: Position, message: str) -> ScenarioProblems:
     return ScenarioProblems([Problem(position, message)])

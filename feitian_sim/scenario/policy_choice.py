@@ -7,10 +7,10 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from feitian_sim.kernel.value_errors import value_in_words
+from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
 from feitian_sim.runtime.subsystem import Choice
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins import fields_of, is_reference
 
 #: Placements that never put two replicas of a chunk on one rack.
@@ -31,13 +31,13 @@ def wants_racks(placement: str | dict[str, Any]) -> bool:
     return kind_and_options(placement)[0] in _ONE_REPLICA_PER_RACK
 
 
-def policies_are_known(draft: Draft) -> Iterator[Problem]:
+def policies_are_known(draft: PartialScenario) -> Iterator[Problem]:
     """Each policy is one of its table or the user's own, and its options are fields of it."""
     configs = draft.scenario.configured()
     for subsystem in draft.scenario.subsystems:
         for choice in subsystem.choices if subsystem.name in configs else ():
             path = tuple(choice.key.split("."))
-            if draft.sound(path):
+            if draft.is_valid(path):
                 value = configs[subsystem.name]
                 for part in path[1:]:
                     value = getattr(value, part)
@@ -45,7 +45,9 @@ def policies_are_known(draft: Draft) -> Iterator[Problem]:
                 yield from () if isinstance(value, tuple) else _choice_is_known(draft, path, value, choice)
 
 
-def _choice_is_known(draft: Draft, path: KeyPath, value: str | dict[str, Any], choice: Choice) -> Iterator[Problem]:
+def _choice_is_known(
+    draft: PartialScenario, path: KeyPath, value: str | dict[str, Any], choice: Choice
+) -> Iterator[Problem]:
     kind, options = kind_and_options(value)
     where = (*path, "kind") if isinstance(value, dict) else path
     if is_reference(kind):
@@ -64,4 +66,4 @@ def _choice_is_known(draft: Draft, path: KeyPath, value: str | dict[str, Any], c
         TypeAdapter(policy).validate_python({name: options[name] for name in options if name in names})
     except ValidationError as error:
         for found in error.errors():
-            yield draft.problem((*path, *found["loc"]), f"the {choice.what} {kind}: {value_in_words(found)}")
+            yield draft.problem((*path, *found["loc"]), f"the {choice.what} {kind}: {format_value_error(found)}")

@@ -38,7 +38,7 @@ class PlannedRollout:
     starts_ns: int = 0
 
     @property
-    def least_ns(self) -> int:
+    def min_ns(self) -> int:
         """Minimum time until it completes: the start of its processes, plus the soak time before its gates."""
         return self.starts_ns + sum(batch.soak_ns for batch in self.batches)
 
@@ -84,13 +84,13 @@ def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
         starts_ns = _starts_ns(batches, packages)
         plans.rollouts.append(PlannedRollout(DEPLOYMENT, 0, installed, batches, starts_ns=starts_ns))
     for number, order in sorted(enumerate(config.commands), key=lambda item: item[1].at):
-        runs = last is not None and order.at < last.at_ns + last.least_ns
+        runs = last is not None and order.at < last.at_ns + last.min_ns
         try:
             if isinstance(order, SteerOrder):
                 if order.kind in ("rollback", "stop") and last is not None and runs:
                     installed = before
                     if order.kind == "rollback":
-                        _check_way_back(last, packages)
+                        _check_rollback(last, packages)
                     plans.cut_short.append(last)
                     last = None
                 continue
@@ -99,8 +99,8 @@ def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
                     raise PlanRefused(("at",), _still_runs(last))
                 plans.too_soon.append((number, last))
             last = _planned(number, order, config, installed, platform, packages)
-        except PlanRefused as refused:
-            plans.refused.append((number, refused))
+        except PlanRefused as rejected:
+            plans.refused.append((number, rejected))
             continue
         plans.rollouts.append(last)
         before, installed = installed, {**installed, **last.versions}
@@ -138,7 +138,7 @@ def _starts_ns(batches: Iterable[Batch], packages: Mapping[tuple[str, str], Pack
     return sum(package.convert + package.release_of(role).start_ns for role, package in found)
 
 
-def _check_way_back(rollout: PlannedRollout, packages: Mapping[tuple[str, str], PackageConfig]) -> None:
+def _check_rollback(rollout: PlannedRollout, packages: Mapping[tuple[str, str], PackageConfig]) -> None:
     for module, version in rollout.versions.items():
         if not packages[module, version].can_roll_back:
             raise PlanRefused(("kind",), f"{module} {version} cannot be rolled back: pause or stop its rollout instead")
@@ -147,5 +147,5 @@ def _check_way_back(rollout: PlannedRollout, packages: Mapping[tuple[str, str], 
 def _still_runs(rollout: PlannedRollout) -> str:
     return (
         f"the rollout of dayu.commands[{rollout.order}] still runs then: it starts at {format_duration(rollout.at_ns)} "
-        f"and takes {format_duration(rollout.least_ns)} at least"
+        f"and takes {format_duration(rollout.min_ns)} at least"
     )

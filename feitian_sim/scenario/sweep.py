@@ -14,7 +14,7 @@ from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblem
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.partial_scenario import Draft, draft_of
+from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.source.overrides import key_path, put
 from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
@@ -23,7 +23,7 @@ from feitian_sim.scenario.source.yaml_nodes import Source
 _VALUES_TRIED = 64
 
 
-def axes_are_valid(draft: Draft) -> Iterator[Problem]:
+def axes_are_valid(draft: PartialScenario) -> Iterator[Problem]:
     """The problems of ``sweep``, ``expected_failures`` and ``check.knobs``; called when the scenario has no others."""
     for key, values in draft.scenario.sweep.items():
         path = key_path(key)
@@ -52,7 +52,7 @@ def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mappi
         path = key_path(key) or ()
         parts = (_with_written(resolved, written, path[:depth]) for depth in range(len(path) - 1, 0, -1))
         for data in chain([resolved], (part for part in parts if _is_same(scenario, part))):
-            if not any(_axis(Draft(scenario, Source(data, {}, {(): Position("resolved")})), (), key, values)):
+            if not any(_axis(PartialScenario(scenario, Source(data, {}, {(): Position("resolved")})), (), key, values)):
                 resolved = data
                 break
     return resolved
@@ -79,7 +79,7 @@ def _is_same(scenario: Scenario, data: Any) -> bool:
         return False
 
 
-def _expected_failures(draft: Draft) -> Iterator[Problem]:
+def _expected_failures(draft: PartialScenario) -> Iterator[Problem]:
     """Each entry of ``expected_failures`` must name variants that exist, and a metric under ``expect``."""
     scenario = draft.scenario
     metrics = [parse_expectation(text, library(scenario.subsystems)).metric for text in scenario.expect]
@@ -97,7 +97,7 @@ def _expected_failures(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem((*path, "variant", key), f"{value} is not a value of the axis {key} ({values})")
 
 
-def _axis(draft: Draft, section: tuple[str, ...], key: str, values: tuple[Any, ...]) -> Iterator[Problem]:
+def _axis(draft: PartialScenario, section: tuple[str, ...], key: str, values: tuple[Any, ...]) -> Iterator[Problem]:
     path, model = key_path(key), type(draft.scenario)
     assert path is not None, key
     seen: set[str] = set()
@@ -109,7 +109,7 @@ def _axis(draft: Draft, section: tuple[str, ...], key: str, values: tuple[Any, .
         except ScenarioProblems as error:
             yield draft.problem((*section, key), error.problems[0].message, at_key=True)
             return
-        for problem in draft_of(trial, model)[1]:
+        for problem in partial_scenario_of(trial, model)[1]:
             about_key = problem.message.startswith("unknown key")
             if problem.message not in seen:
                 seen.add(problem.message)

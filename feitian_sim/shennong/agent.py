@@ -20,8 +20,8 @@ from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.shennong.facts import Followed, SamplesSent
 from feitian_sim.shennong.feeds import Feed
 from feitian_sim.shennong.inspector import Inspector, Reader
-from feitian_sim.shennong.messages import BE_HEARD, Beat, Event, Heard, Hello, Orders, Samples, Subscription, Taken
-from feitian_sim.shennong.parts import CellParts
+from feitian_sim.shennong.messages import MAY_NOTIFY, Beat, Event, Heard, Hello, Orders, Samples, Subscription, Taken
+from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.ports import AGENT_PORT, AGENT_ROLE
 from feitian_sim.shennong.rounds import TURNS, Notes
@@ -36,7 +36,7 @@ class AgentServer:
 
     def __init__(
         self,
-        parts: CellParts,
+        parts: MonitoringContext,
         machine: Machine,
         number: int,
         leader: ObservedLeader,
@@ -53,8 +53,8 @@ class AgentServer:
         self.hearts: Heartbeats | None = None
         self.process = parts.process(machine, AGENT_ROLE, AGENT_PORT)
         self.process.on_start.append(self._start)
-        self.process.serve(Orders, self._ordered, BE_HEARD)
-        self.process.serve(Event, self._event, BE_HEARD)
+        self.process.serve(Orders, self._ordered, MAY_NOTIFY)
+        self.process.serve(Event, self._event, MAY_NOTIFY)
         self.daemon = self.process.daemon
         #: Made when all processes of the machine are hosted there.
         self.inspector: Inspector
@@ -75,7 +75,7 @@ class AgentServer:
         assert self.hearts is not None, "its heartbeats were not set"
         directory = self._masters.directory_on(self.machine)
         self.registration = WorkerRegistration(self.process, self, directory, self._leader, self.hearts, CALL_NS)
-        self.registration.begin()
+        self.registration.start()
 
     # Registration
 
@@ -114,8 +114,8 @@ class AgentServer:
         for name, subscription in wanted.items():
             if name not in self._feeds:
                 self._feeds[name] = self._feed(subscription)
-        figures = dict.fromkeys(wanted.figure for feed in self._feeds.values() for wanted in feed.subscription.wanted)
-        self._readers = {figure: self._readers.get(figure) or self.inspector.reader(figure) for figure in figures}
+        metrics = dict.fromkeys(wanted.figure for feed in self._feeds.values() for wanted in feed.subscription.wanted)
+        self._readers = {metric: self._readers.get(metric) or self.inspector.reader(metric) for metric in metrics}
         if self.sim.facts.wants(Followed):
             names = ",".join(feed.subscription.name for feed in self._feeds.values())
             self.sim.emit(Followed(self.machine.name, self.incarnation, orders.epoch, orders.version, names))
@@ -144,7 +144,7 @@ class AgentServer:
     def read(self) -> tuple[Notes, int]:
         """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
         now_ns, interval = self.sim.now, self._rounds.interval
-        reading = {figure: reader.read(now_ns) for figure, reader in self._readers.items()}
+        reading = {metric: reader.read(now_ns) for metric, reader in self._readers.items()}
         notes = []
         for name, feed in self._feeds.items():
             values = feed.samples(reading, interval)
@@ -162,7 +162,7 @@ class AgentServer:
     def _send(self, notes: Notes, cpu_ns: int) -> None:
         self._count(notes, cpu_ns)
         for address, samples in notes:
-            self.process.endpoint.tell(address, samples)
+            self.process.endpoint.notify(address, samples)
 
     def book(self, notes: Notes, cpu_ns: int) -> None:
         """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
@@ -192,13 +192,13 @@ class AgentServer:
         call.reply(Taken())
 
     def _pass_on(self, feed: Feed, event: Event) -> None:
-        tell = partial(self.process.endpoint.call, feed.subscription.address, event, CALL_NS)
+        notify = partial(self.process.endpoint.call, feed.subscription.address, event, CALL_NS)
         follows = partial(getattr, feed, "is_followed")
-        send_until_answered(self.process.owner, tell, SECOND, is_needed=follows, longest_pause_ns=_LONGEST_PAUSE_NS)
+        send_until_answered(self.process.owner, notify, SECOND, is_needed=follows, longest_pause_ns=_LONGEST_PAUSE_NS)
 
 
 def reporting_of(agents: Sequence[AgentServer]) -> Reporting:
     """The subjects that the machines of these agents report."""
     places = [(agent.machine.name, agent.machine.rack_name) for agent in agents]
     kinds = [agent.machine.kind for agent in agents]
-    return Reporting(places, lambda number, figure: agents[number].inspector.subjects(figure), kinds)
+    return Reporting(places, lambda number, metric: agents[number].inspector.subjects(metric), kinds)

@@ -51,7 +51,7 @@ class Alarm:
     value: float
 
 
-class AlarmBook:
+class AlarmEvaluator:
     """Alarm evaluator for all rules. It is pure: a monitor calls it, and reports the changes.
 
     ``kept`` are alarms inherited from an earlier evaluator. They keep firing until their rule finds that their condition
@@ -104,7 +104,7 @@ class _RuleAlarms:
 
     def __init__(self, rule: Rule, kept: Iterable[Alarm]) -> None:
         self._rule = rule
-        self._judge = rule.judge()
+        self._evaluator = rule.evaluator()
         self._sign = 1.0 if rule.above is not None else -1.0
         self._limit, self._clear = (self._sign * limit for limit in rule.limits())
         #: Inherited alarms whose subjects have not appeared yet, and when the first subject appeared.
@@ -136,11 +136,11 @@ class _RuleAlarms:
         """Evaluate new scores. Alarms for subjects within a part in ``silenced`` are inhibited."""
         if seen.subjects is not self._subjects:
             self._add(seen.subjects, now_ns)
-        holds, values, is_told = self._conditions(self._judge.scores(seen), now_ns)
-        begins, fires = holds & (self._since_ns == _NEVER), self._fired_ns != _NEVER
-        self._since_ns[begins] = now_ns
-        self._values[begins] = values[begins]
-        is_ready = holds & ~fires & is_told & (now_ns - self._since_ns >= self._rule.for_)
+        holds, values, is_reported = self._conditions(self._evaluator.scores(seen), now_ns)
+        starts, fires = holds & (self._since_ns == _NEVER), self._fired_ns != _NEVER
+        self._since_ns[starts] = now_ns
+        self._values[starts] = values[starts]
+        is_ready = holds & ~fires & is_reported & (now_ns - self._since_ns >= self._rule.for_)
         changed = []
         for row in np.flatnonzero(is_ready | (fires & ~holds)).tolist():
             if not holds[row]:
@@ -155,7 +155,7 @@ class _RuleAlarms:
 
     def _scores(self, seen: Seen) -> Floats:
         """The scores of the rule. Raises ScenarioError if a user-defined class returns something else."""
-        scores = getattr(self._judge, "scores", lambda _: None)(seen)
+        scores = getattr(self._evaluator, "scores", lambda _: None)(seen)
         if not isinstance(scores, np.ndarray) or scores.shape != (len(seen.subjects),) or scores.dtype.kind != "f":
             found = f"an array of shape {scores.shape}" if isinstance(scores, np.ndarray) else type(scores).__name__
             raise ScenarioError(

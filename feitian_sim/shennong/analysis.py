@@ -25,7 +25,7 @@ from feitian_sim.shennong.diagnosis import Dependencies, diagnose
 from feitian_sim.shennong.facts import Diagnosed, FigureSeen
 from feitian_sim.shennong.messages import ASK, AskFigure, Event, FigureOverTime, Subscription, Wanted
 from feitian_sim.shennong.monitor import FIRED, PATH, from_bytes
-from feitian_sim.shennong.parts import CellParts
+from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import ANALYSIS_PORT, ANALYSIS_ROLE
 from feitian_sim.shennong.rules.rule import Floats, Subjects
 from feitian_sim.shennong.series import Reporting, SeriesTable
@@ -58,9 +58,9 @@ class Analysis:
 
     def __init__(self, tables: dict[str, SeriesTable], config: AnalysisConfig, changed: Callable[[], object]) -> None:
         self.tables = tables
-        most = max(1, config.keep // config.period)
+        maximum = max(1, config.keep // config.period)
         #: The samples of each metric, the newest last.
-        self.history: dict[str, deque[Sample]] = {figure: deque(maxlen=most) for figure in config.metrics}
+        self.history: dict[str, deque[Sample]] = {metric: deque(maxlen=maximum) for metric in config.metrics}
         self.subjects: dict[str, Subjects] = {}
         #: The alarms that fire, by rule and subject.
         self.alarms: dict[tuple[str, str], Alarm] = {}
@@ -76,23 +76,23 @@ class Analysis:
             self.alarms.pop((event.text, event.subject), None)
         self._changed()
 
-    def answer(self, asked: AskFigure) -> FigureOverTime:
+    def answer(self, requested: AskFigure) -> FigureOverTime:
         """A metric over time. Raises ValueError for an unknown metric or statistic."""
-        if asked.figure not in self.history:
-            raise ValueError(f"{asked.figure!r} is not kept ({', '.join(self.history)})")
-        kept = [entry for entry in self.history[asked.figure] if asked.since_ns <= entry[0] < asked.until_ns]
-        values = tuple(statistic_of(sample.astype(np.float64), asked.statistic) for _, sample in kept)
-        return FigureOverTime(tuple(time_ns for time_ns, _ in kept), values, self._top(asked, kept))
+        if requested.figure not in self.history:
+            raise ValueError(f"{requested.figure!r} is not kept ({', '.join(self.history)})")
+        kept = [entry for entry in self.history[requested.figure] if requested.since_ns <= entry[0] < requested.until_ns]
+        values = tuple(statistic_of(sample.astype(np.float64), requested.statistic) for _, sample in kept)
+        return FigureOverTime(tuple(time_ns for time_ns, _ in kept), values, self._top(requested, kept))
 
-    def _top(self, asked: AskFigure, kept: Sequence[Sample]) -> tuple[tuple[str, float], ...]:
+    def _top(self, requested: AskFigure, kept: Sequence[Sample]) -> tuple[tuple[str, float], ...]:
         """The subjects with the largest means."""
-        if not asked.top or not kept:
+        if not requested.top or not kept:
             return ()
         table = np.array([sample for _, sample in kept], dtype=np.float64)
         counts = np.count_nonzero(~np.isnan(table), axis=0)
         means = np.where(counts > 0, np.nansum(table, axis=0) / np.maximum(counts, 1), -np.inf)
-        order = np.argsort(-means, kind="stable")[: min(asked.top, int(np.count_nonzero(counts)))]
-        names = self.subjects[asked.figure].names
+        order = np.argsort(-means, kind="stable")[: min(requested.top, int(np.count_nonzero(counts)))]
+        names = self.subjects[requested.figure].names
         return tuple((names[place], float(means[place])) for place in order.tolist())
 
 
@@ -101,7 +101,7 @@ class AnalysisServer(Subscriber[Analysis]):
 
     def __init__(
         self,
-        parts: CellParts,
+        parts: MonitoringContext,
         machine: Machine,
         election: LeaderElection,
         reporting: Reporting,
@@ -113,19 +113,19 @@ class AnalysisServer(Subscriber[Analysis]):
         # Samples arrive in the first half of an interval, and are taken before its end.
         self._ahead_ns = parts.config.inspect // 4
         self._dependencies = dependencies
-        wanted = tuple(Wanted(figure) for figure in config.metrics)
+        wanted = tuple(Wanted(metric) for metric in config.metrics)
         #: What it subscribes to.
         self.subscriptions = (Subscription(SERVICE, process.address, config.period, wanted, ("alarm.*",)),)
-        self.serve(AskFigure, self._ask, ASK)
+        self.serve(AskFigure, self._request, ASK)
 
     def elected(self) -> None:
-        """Read which alarms fire, then subscribe. The first leader starts with the cell (:meth:`begin`)."""
+        """Read which alarms fire, then subscribe. The first leader starts with the cell (:meth:`start`)."""
         if self.sim.now:
             VersionedFile(self.client, PATH).read(partial(self._read, self.epoch))
 
-    def begin_with_cell(self) -> None:
+    def start_with_cell(self) -> None:
         """Start as the leader that has collected since before time 0."""
-        self.collect_from_now(self.begin())
+        self.collect_from_now(self.start())
 
     def _read(self, epoch: int, answer: Answer) -> None:
         if not self.is_elected or self.epoch != epoch:
@@ -133,14 +133,14 @@ class AnalysisServer(Subscriber[Analysis]):
         if not answer.ok:
             self.step_down()
             return
-        term = self.begin()
+        term = self.start()
         self.announce()
         self.subscribe(term, lambda _: self.collect_from_now(term))
         for alarm in from_bytes(answer.value)[0]:
             term.alarms[alarm.rule, alarm.subject] = alarm
         self._settle(term)
 
-    def begin(self) -> Analysis:
+    def start(self) -> Analysis:
         """Start retaining metrics and receiving alarms."""
         term = Analysis(self.tables_for(self.subscriptions), self._config, lambda: self._settle(term))
         self.term = term
@@ -160,24 +160,24 @@ class AnalysisServer(Subscriber[Analysis]):
             return
         self.collect_from_now(term)
         table = term.tables[SERVICE]
-        for figure, history in term.history.items():
-            seen = table.seen((Wanted(figure),), self.sim.now)
-            term.subjects[figure] = seen.subjects
+        for metric, history in term.history.items():
+            seen = table.seen((Wanted(metric),), self.sim.now)
+            term.subjects[metric] = seen.subjects
             history.append((self.sim.now, seen.values[0].astype(np.float32)))
             if self.sim.facts.wants(FigureSeen):
-                self._tell(figure, seen.subjects, seen.values[0])
+                self._emit(metric, seen.subjects, seen.values[0])
         table.forget()
 
-    def _tell(self, figure: str, subjects: Subjects, values: Floats) -> None:
+    def _emit(self, metric: str, subjects: Subjects, values: Floats) -> None:
         known = np.flatnonzero(~np.isnan(values))
         if not len(known):
             return
         total, mean, p50, p99 = (statistic_of(values, name) for name in ("total", "mean", "p50", "p99"))
         place = int(known[np.argmax(values[known])])
         largest = float(values[place])
-        self.sim.emit(FigureSeen(figure, len(known), total, mean, p50, p99, largest, subjects.names[place]))
+        self.sim.emit(FigureSeen(metric, len(known), total, mean, p50, p99, largest, subjects.names[place]))
 
-    def _ask(self, term: Analysis, call: IncomingCall) -> None:
+    def _request(self, term: Analysis, call: IncomingCall) -> None:
         try:
             call.reply(term.answer(call.message))
         except ValueError as error:

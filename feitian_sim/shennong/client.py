@@ -1,6 +1,6 @@
 """Client of the monitoring agent: how any process exports gauges and reports events.
 
-A process exports a gauge with :meth:`feitian_sim.hardware.Daemon.give`: it is read only when it has a subscriber, and
+A process exports a gauge with :meth:`feitian_sim.hardware.Daemon.export`: it is read only when it has a subscriber, and
 costs nothing before. An event is retried until the machine's agent has acknowledged it. The agent forwards it to the
 subscribers of its name.
 """
@@ -18,7 +18,7 @@ from feitian_sim.shennong.ports import agent_at
 _CALL_NS = 2 * SECOND
 
 
-def tell(endpoint: Endpoint, event: Event, on_taken: Callable[[], object] = lambda: None) -> None:
+def notify(endpoint: Endpoint, event: Event, on_taken: Callable[[], object] = lambda: None) -> None:
     """Report an event to the agent of this machine. Events are deduplicated by source and number."""
 
     def attempt(on_reply: Callable[[object], object], on_error: Callable[..., object]) -> None:

@@ -54,8 +54,8 @@ class ShennongConfig(StrictModel):
     session: Duration = Field(
         default=written("6s"),
         gt=0,
-        description="Session timeout after which another process of a service is elected, in time units; default 6s. Source: "
-        "as for Pangu's masters.",
+        description="Session timeout after which another process of a service is elected, in time units; default 6s. "
+        "Source: as for Pangu's masters.",
     )
     inspect: Duration = Field(
         default=written("15s"),
@@ -66,8 +66,8 @@ class ShennongConfig(StrictModel):
     period: Duration = Field(
         default=written("15s"),
         gt=0,
-        description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time units; "
-        "default 15s. Source: as `inspect`.",
+        description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time "
+        "units; default 15s. Source: as `inspect`.",
     )
     batched: bool = Field(
         default=True,

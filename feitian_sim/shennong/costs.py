@@ -16,7 +16,7 @@ class Costs:
         self._messages = self._samples = self._sent_bytes = self._arrived = self._lag_ns = 0
         #: CPU time of agents and subscribers.
         self.cpu_ns = 0
-        sim.probes.append(self._tell)
+        sim.probes.append(self._emit)
 
     def sent(self, samples: int, size_bytes: int) -> None:
         """Count a message with ``samples`` samples that an agent sends."""
@@ -29,7 +29,7 @@ class Costs:
         self._arrived += 1
         self._lag_ns += self._sim.now - samples.taken_ns
 
-    def _tell(self) -> None:
+    def _emit(self) -> None:
         if self._sim.facts.wants(Cost):
             totals = (self._messages, self._samples, self._sent_bytes, self.cpu_ns, self._arrived, self._lag_ns)
             self._sim.emit(Cost(self._machines, *totals))

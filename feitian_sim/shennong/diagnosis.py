@@ -126,9 +126,9 @@ def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
     heapify(queue)
     suspects = []
     while unexplained:
-        most, group = queue[0]
+        maximum, group = queue[0]
         covered = len(unexplained.intersection(groups[group]))
-        if covered != -most:
+        if covered != -maximum:
             heapreplace(queue, (-covered, group))
             continue
         heappop(queue)

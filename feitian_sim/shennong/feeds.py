@@ -33,8 +33,8 @@ class Feed:
     def samples(self, reading: Reading, interval: int) -> tuple[float, ...] | None:
         """Add a reading; returns the samples to send if the period ends with this interval."""
         columns = [
-            reading[figure] if places is None else [reading[figure][place] for place in places]
-            for figure, places, _ in self._wanted
+            reading[metric] if places is None else [reading[metric][place] for place in places]
+            for metric, places, _ in self._wanted
         ]
         if self._intervals > 1:
             self._readings.append(columns)

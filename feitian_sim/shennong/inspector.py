@@ -1,7 +1,7 @@
 """The Inspector of a machine: reads the metrics of the machine, of its disks and of its processes.
 
 It reads the operating system's counters (:mod:`feitian_sim.hardware.accounts`) and the gauges that processes export
-(:meth:`feitian_sim.hardware.Daemon.give`). The counters are cumulative, so each :class:`Reader` remembers its last
+(:meth:`feitian_sim.hardware.Daemon.export`). The counters are cumulative, so each :class:`Reader` remembers its last
 reading and returns the change since.
 """
 
@@ -17,7 +17,7 @@ from feitian_sim.hardware import Daemon, Machine
 from feitian_sim.hardware.accounts import MachineAccount, ProcessAccount
 from feitian_sim.hardware.power_draw import ONE
 from feitian_sim.kernel import SECOND
-from feitian_sim.shennong.figures import FIGURES, subject_of
+from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 
 
 class _Process:
@@ -185,38 +185,38 @@ class Inspector:
                 roles[daemon.role] = _Process(daemon, self._account.process(daemon.role))
         self._processes = tuple(roles.values())
 
-    def subjects(self, figure: str) -> tuple[str, ...]:
+    def subjects(self, metric: str) -> tuple[str, ...]:
         """The names of the metric's subjects on this machine; none for a gauge that no process here exports."""
-        of = subject_of(figure)
+        of = subject_of(metric)
         if of == "machine":
             return (self._machine.name,)
         if of == "disk":
             return tuple([disk.name for disk in self._machine.disks])
-        return tuple([f"{process.daemon.role}@{self._machine.name}" for process in self._of(figure)])
+        return tuple([f"{process.daemon.role}@{self._machine.name}" for process in self._of(metric)])
 
-    def _of(self, figure: str) -> Sequence[Any]:
+    def _of(self, metric: str) -> Sequence[Any]:
         """The machine, its disks, its processes, or the processes that export this gauge."""
-        if figure not in FIGURES:
-            return [process for process in self._processes if figure in process.daemon.numbers]
+        if metric not in METRICS:
+            return [process for process in self._processes if metric in process.daemon.numbers]
         parts = {"machine": (self._machine,), "disk": self._machine.disks, "process": self._processes}
-        return parts[FIGURES[figure].of]
+        return parts[METRICS[metric].of]
 
-    def reader(self, figure: str) -> Reader:
+    def reader(self, metric: str) -> Reader:
         """A reader of the metric with a value for each of :meth:`subjects`; it starts counting now."""
-        subjects = self._of(figure)
-        if figure not in FIGURES:
-            return _Levels(lambda process: _given(process.daemon, figure), subjects)
-        if figure in _LEVELS:
-            return _Levels(_LEVELS[figure], subjects)
-        if figure in _MEANS:
-            counter, steps, unit = _MEANS[figure]
+        subjects = self._of(metric)
+        if metric not in METRICS:
+            return _Levels(lambda process: _given(process.daemon, metric), subjects)
+        if metric in _LEVELS:
+            return _Levels(_LEVELS[metric], subjects)
+        if metric in _MEANS:
+            counter, steps, unit = _MEANS[metric]
             return _Means(counter, steps, subjects, unit)
-        if figure in _RATES:
-            counter, unit = _RATES[figure]
+        if metric in _RATES:
+            counter, unit = _RATES[metric]
             return _Rates(counter, subjects, unit, self._machine)
-        if figure == "disk.errors_count":
+        if metric == "disk.errors_count":
             return _Errors(attrgetter("errors"), subjects)
-        assert figure == "process.restarts_count", f"nothing reads {figure}"
+        assert metric == "process.restarts_count", f"nothing reads {metric}"
         return _Increases(attrgetter("daemon.incarnation"), subjects)
 
 

@@ -50,7 +50,7 @@ class SamplesCountOnce(Invariant):
         self.evaluated += 1
         note = (fact.machine, fact.incarnation, fact.subscriber, fact.number)
         if note not in self._open:
-            self.broken(now_ns, f"note {fact.number} of {fact.machine} to {fact.subscriber} counts, and is not open")
+            self.violate(now_ns, f"note {fact.number} of {fact.machine} to {fact.subscriber} counts, and is not open")
         del self._open[note]
 
 
@@ -86,7 +86,7 @@ class AlarmsRestOnSamples(Invariant):
         if fact.subscriber.startswith("shennong.monitor"):
             self._counted_ns.setdefault(fact.machine, [0]).append(now_ns)
 
-    def _heard_ns(self, subject: str, until_ns: int) -> int:
+    def _last_sample_ns(self, subject: str, until_ns: int) -> int:
         """The arrival of the last sample of the subject's machine, until this time."""
         times = self._counted_ns.get(_machine_of(subject), [0])
         return times[bisect_right(times, until_ns) - 1]
@@ -96,7 +96,7 @@ class AlarmsRestOnSamples(Invariant):
         self.evaluated += 1
         alarm = (fact.rule, fact.subject)
         if alarm in self._firing:
-            self.broken(now_ns, f"{fact.rule} fires for {fact.subject}, and has fired already")
+            self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, and has fired already")
         self._firing[alarm] = None
         rule = self._rules[fact.rule]
         if rule.scope:
@@ -104,23 +104,23 @@ class AlarmsRestOnSamples(Invariant):
         is_of_silence = rule.rule_kind in _OF_SILENCE
         # At both times there was a score, and a silence cannot have been shorter than its limit.
         for time_ns in (fact.since_ns, fact.fired_ns):
-            silent_ns = time_ns - self._heard_ns(fact.subject, time_ns)
+            silent_ns = time_ns - self._last_sample_ns(fact.subject, time_ns)
             if silent_ns < rule.limit * 1e9 if is_of_silence else silent_ns > 2 * rule.period_ns:
-                self.broken(now_ns, f"{fact.rule} fires for {fact.subject}, {silent_ns} ns after its last sample")
-        heard_ns = self._heard_ns(fact.subject, fact.fired_ns)
-        if is_of_silence and heard_ns > fact.since_ns:
+                self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, {silent_ns} ns after its last sample")
+        last_seen_ns = self._last_sample_ns(fact.subject, fact.fired_ns)
+        if is_of_silence and last_seen_ns > fact.since_ns:
             text = f"{fact.rule} fires for {fact.subject} for a silence since {fact.since_ns} ns"
-            self.broken(now_ns, f"{text}, which a sample has ended at {heard_ns} ns")
+            self.violate(now_ns, f"{text}, which a sample has ended at {last_seen_ns} ns")
 
     @on("shennong.alarm_resolved")
     def _resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
         self.evaluated += 1
         if self._firing.pop((fact.rule, fact.subject), self) is self:
-            self.broken(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
+            self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
         rule = self._rules[fact.rule]
         is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE and _machine_of(fact.subject) not in self._excused
-        if is_of_one and self._heard_ns(fact.subject, now_ns) < fact.fired_ns:
-            self.broken(now_ns, f"{fact.rule} is resolved for {fact.subject}, from which no sample has come")
+        if is_of_one and self._last_sample_ns(fact.subject, now_ns) < fact.fired_ns:
+            self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, from which no sample has come")
 
 
 class SubscriptionsOutliveTheMaster(Invariant):
@@ -150,10 +150,10 @@ class SubscriptionsOutliveTheMaster(Invariant):
         self.evaluated += 1
         names = fact.subscriptions.split(",") if fact.subscriptions else []
         if len(dict.fromkeys(names)) < len(names):
-            self.broken(now_ns, f"the agent of {fact.machine} follows a subscription twice: {fact.subscriptions}")
+            self.violate(now_ns, f"the agent of {fact.machine} follows a subscription twice: {fact.subscriptions}")
         lost = [name for name in self._inherited.get(fact.epoch, ()) if name not in names]
         if lost:
-            self.broken(now_ns, f"the agent of {fact.machine} does not follow {', '.join(lost)}, which was kept")
+            self.violate(now_ns, f"the agent of {fact.machine} does not follow {', '.join(lost)}, which was kept")
 
 
 class SilenceIsNoticed(Invariant):
@@ -210,12 +210,12 @@ class SilenceIsNoticed(Invariant):
 
     def at_end(self, now_ns: int) -> None:
         """Check the absence alarms."""
-        if not self._silences or now_ns < self._from_ns + self._bound_ns or self._recoverable.why_not():
+        if not self._silences or now_ns < self._from_ns + self._bound_ns or self._recoverable.rejection_reason():
             return
         self.evaluated += 1
         wrong = self._wrong(now_ns - self._bound_ns)
         if wrong:
-            self.broken(now_ns, wrong)
+            self.violate(now_ns, wrong)
 
     def _wrong(self, before_ns: int) -> str:
         """The first wrong alarm of a machine that has been as it is since ``before_ns``; empty: none."""
@@ -239,15 +239,15 @@ class DashboardsAreFresh(AnsweredAgain):
     service = "shennong"
 
     def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
-        begun_ns, asked = self._open.get((fact.client, fact.number), (0, None))
+        started_ns, requested = self._open.get((fact.client, fact.number), (0, None))
         super()._returned(now_ns, fact)
-        if asked is None or begun_ns < self._from_ns:
+        if requested is None or started_ns < self._from_ns:
             return
-        if asked.op != "figure" or fact.outcome != "ok" or self._recoverable.why_not():
+        if requested.op != "figure" or fact.outcome != "ok" or self._recoverable.rejection_reason():
             return
         if not fact.result or now_ns - int(fact.result) > self._bound_ns:
             since = f"since {int(fact.result) / 1e9:.1f} s" if fact.result else "at all"
-            self.broken(now_ns, f"the figure {asked.argument} has had no sample {since}")
+            self.violate(now_ns, f"the figure {requested.argument} has had no sample {since}")
 
     def settled(self, now_ns: int) -> bool:
         """Metrics are checked only after the bound."""

@@ -17,8 +17,8 @@ from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.shennong.facts import MasterServing, MasterStopped, Registered, Subscribed
-from feitian_sim.shennong.messages import BE_HEARD, Beat, Heard, Hello, Kept, Orders, Subscribe, Subscription, Wanted
-from feitian_sim.shennong.parts import CellParts
+from feitian_sim.shennong.messages import MAY_NOTIFY, Beat, Heard, Hello, Kept, Orders, Subscribe, Subscription, Wanted
+from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import MASTER_PORT, MASTER_ROLE, agent_at
 from feitian_sim.zhongkui.encoding import decode, encode
 
@@ -88,15 +88,15 @@ class MasterTerm:
 class MasterServer(ElectedServer[MasterTerm]):
     """A process of the master, through all its restarts."""
 
-    def __init__(self, parts: CellParts, machine: Machine) -> None:
+    def __init__(self, parts: MonitoringContext, machine: Machine) -> None:
         process = parts.process(machine, MASTER_ROLE, MASTER_PORT)
         super().__init__(process, parts.masters, "not the elected master of Shennong")
         #: Called when a term has started or ended.
         self.on_turn: Callable[[], object] = lambda: None
         self._sim = parts.sim
-        self.serve(Hello, self._hello, BE_HEARD)
-        self.serve(Beat, self._beat, BE_HEARD)
-        self.serve(Subscribe, self._subscribe, BE_HEARD)
+        self.serve(Hello, self._hello, MAY_NOTIFY)
+        self.serve(Beat, self._beat, MAY_NOTIFY)
+        self.serve(Subscribe, self._subscribe, MAY_NOTIFY)
 
     def elected(self) -> None:
         """Read the subscriptions, then serve."""
@@ -111,12 +111,12 @@ class MasterServer(ElectedServer[MasterTerm]):
         if not self.is_elected or self.epoch != epoch:
             return
         if answer.ok:
-            self._begin(from_bytes(answer.value))
+            self._start(from_bytes(answer.value))
             self.announce()
         else:
             self.step_down()
 
-    def _begin(self, subscriptions: dict[str, Subscription]) -> None:
+    def _start(self, subscriptions: dict[str, Subscription]) -> None:
         self.term = MasterTerm(self.epoch, subscriptions)
         self._sim.emit(MasterServing(self.machine.name, self.epoch, len(subscriptions)))
         self.on_turn()
@@ -148,8 +148,8 @@ class MasterServer(ElectedServer[MasterTerm]):
     def _write(self, term: MasterTerm) -> None:
         """Write all pending subscriptions to the file; requests that arrive meanwhile wait for the next write."""
         term.is_writing = True
-        asked, term.waiting = term.waiting, []
-        after = term.subscriptions | {call.message.subscription.name: call.message.subscription for call in asked}
+        requested, term.waiting = term.waiting, []
+        after = term.subscriptions | {call.message.subscription.name: call.message.subscription for call in requested}
 
         def written(answer: Answer) -> None:
             if self.term is not term:
@@ -159,8 +159,8 @@ class MasterServer(ElectedServer[MasterTerm]):
                 self.step_down()
                 return
             term.is_writing = False
-            self.keep(term, after, [call.message.subscription for call in asked])
-            for call in asked:
+            self.keep(term, after, [call.message.subscription for call in requested])
+            for call in requested:
                 call.reply(Kept(term.version))
             if term.waiting:
                 self._write(term)

@@ -8,7 +8,7 @@ from feitian_sim.shennong.alarms import Alarm
 
 _CELL = "shennong://cell"
 #: What the master, agents and subscribers serve to the platform's modules.
-BE_HEARD = Need("call", f"{_CELL}/.modules")
+MAY_NOTIFY = Need("call", f"{_CELL}/.modules")
 #: Permission to query the analysis service.
 ASK = Need("read", f"{_CELL}/figures")
 

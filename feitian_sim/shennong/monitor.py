@@ -17,12 +17,12 @@ from feitian_sim.kuafu import IncomingCall
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.leader_election import LeaderElection
-from feitian_sim.shennong.alarms import Alarm, AlarmBook, State
-from feitian_sim.shennong.client import tell
+from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State
+from feitian_sim.shennong.client import notify
 from feitian_sim.shennong.facts import AlarmFired, AlarmResolved
-from feitian_sim.shennong.figures import subject_of
 from feitian_sim.shennong.messages import ASK, AlarmsFiring, AskAlarms, Event, Subscription, Wanted
-from feitian_sim.shennong.parts import CellParts
+from feitian_sim.shennong.metric_catalogue import subject_of
+from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import AGENT_ROLE, MONITOR_PORT, MONITOR_ROLE
 from feitian_sim.shennong.rules.rule import Rule
 from feitian_sim.shennong.series import Reporting, SeriesTable
@@ -38,9 +38,9 @@ RESOLVED = "alarm.resolved"
 _FRESH_PERIODS = 2
 
 
-def to_bytes(firing: Iterable[Alarm], untold: Iterable[Alarm]) -> bytes:
+def to_bytes(firing: Iterable[Alarm], unreported: Iterable[Alarm]) -> bytes:
     """The firing alarms, and the changes that are not delivered yet, as the content of their file."""
-    return encode((tuple(map(_columns, firing)), tuple(map(_columns, untold))))
+    return encode((tuple(map(_columns, firing)), tuple(map(_columns, unreported))))
 
 
 def _columns(alarm: Alarm) -> tuple[str | int, ...]:
@@ -49,8 +49,8 @@ def _columns(alarm: Alarm) -> tuple[str | int, ...]:
 
 def from_bytes(content: bytes) -> tuple[list[Alarm], list[Alarm]]:
     """The two lists from their file."""
-    firing, untold = ([_alarm(*columns) for columns in rows] for rows in decode(content))
-    return firing, untold
+    firing, unreported = ([_alarm(*columns) for columns in rows] for rows in decode(content))
+    return firing, unreported
 
 
 def _alarm(rule: str, subject: str, state: State, since_ns: int, fired_ns: int, value: str) -> Alarm:
@@ -90,17 +90,17 @@ class Watch:
         self,
         tables: dict[str, SeriesTable],
         rules: Mapping[str, Sequence[Rule]],
-        book: AlarmBook,
+        evaluator: AlarmEvaluator,
         kept: Iterable[Alarm],
-        untold: Iterable[Alarm],
+        unreported: Iterable[Alarm],
     ) -> None:
         self.tables = tables
         self.rules = rules
-        self.book = book
+        self.book = evaluator
         #: The alarms that fire, as the file says.
         self.firing = {(alarm.rule, alarm.subject): alarm for alarm in kept}
         #: Changes in the file that the agent of this machine has not acknowledged yet.
-        self.untold = dict.fromkeys(untold)
+        self.unreported = dict.fromkeys(unreported)
         #: Changes that are not in the file yet.
         self.unsaved: list[Alarm] = []
         self.is_writing = False
@@ -114,7 +114,7 @@ class MonitorServer(Subscriber[Watch]):
 
     def __init__(
         self,
-        parts: CellParts,
+        parts: MonitoringContext,
         machine: Machine,
         election: LeaderElection,
         reporting: Reporting,
@@ -142,16 +142,16 @@ class MonitorServer(Subscriber[Watch]):
         )
 
     def elected(self) -> None:
-        """Read which alarms fire, then monitor. The first leader starts with the cell (:meth:`begin`)."""
+        """Read which alarms fire, then monitor. The first leader starts with the cell (:meth:`start`)."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self.sim.now:
             self._file.read(partial(self._read, self.epoch))
 
-    def begin_with_cell(self) -> None:
+    def start_with_cell(self) -> None:
         """Start as the leader that has monitored since before time 0."""
-        watch = self.begin()
+        watch = self.start()
         for table in watch.tables.values():
-            self.judge_from_now(watch, table)
+            self.evaluate_from_now(watch, table)
 
     def _read(self, epoch: int, answer: Answer) -> None:
         if not self.is_elected or self.epoch != epoch:
@@ -159,23 +159,23 @@ class MonitorServer(Subscriber[Watch]):
         if not answer.ok:
             self.step_down()
             return
-        term = self.begin(*from_bytes(answer.value))
+        term = self.start(*from_bytes(answer.value))
         self.announce()
-        self.subscribe(term, partial(self.judge_from_now, term))
+        self.subscribe(term, partial(self.evaluate_from_now, term))
 
-    def begin(self, kept: Sequence[Alarm] = (), untold: Sequence[Alarm] = ()) -> Watch:
-        """Start monitoring. ``kept``: the alarms that fire already; ``untold``: changes that must be sent again."""
+    def start(self, kept: Sequence[Alarm] = (), unreported: Sequence[Alarm] = ()) -> Watch:
+        """Start monitoring. ``kept``: the alarms that fire already; ``unreported``: changes that must be sent again."""
         self._roster = self._roster_of(self.process.endpoint)
         tables = self.tables_for(self.subscriptions)
-        book = AlarmBook(self._rules, kept=kept)
-        self.term = term = Watch(tables, self._by_period, book, kept, untold)
-        for alarm in untold:
-            self._tell(term, alarm)
+        evaluator = AlarmEvaluator(self._rules, kept=kept)
+        self.term = term = Watch(tables, self._by_period, evaluator, kept, unreported)
+        for alarm in unreported:
+            self._publish(term, alarm)
         return term
 
     # Evaluation
 
-    def judge_from_now(self, watch: Watch, table: SeriesTable) -> None:
+    def evaluate_from_now(self, watch: Watch, table: SeriesTable) -> None:
         """Schedule the next evaluation, once the agents are subscribed; before that, missing samples mean nothing.
 
         It runs when the samples of the current period have arrived: in the second half of its last interval.
@@ -183,12 +183,12 @@ class MonitorServer(Subscriber[Watch]):
         period_ns, ahead_ns = table.subscription.period_ns, self._config.inspect // 4
         now_ns = self.sim.now
         next_ns = ((now_ns + ahead_ns) // period_ns + 1) * period_ns - ahead_ns
-        self.process.later(next_ns - now_ns, self._judge, watch, table)
+        self.process.later(next_ns - now_ns, self._evaluate, watch, table)
 
-    def _judge(self, watch: Watch, table: SeriesTable) -> None:
+    def _evaluate(self, watch: Watch, table: SeriesTable) -> None:
         if self.term is not watch:
             return
-        self.judge_from_now(watch, table)
+        self.evaluate_from_now(watch, table)
         now_ns = self.sim.now
         # Samples are old when this process was paused, or has waited for the master to keep its subscription.
         table.forget(before_ns=now_ns - _FRESH_PERIODS * table.subscription.period_ns)
@@ -198,9 +198,9 @@ class MonitorServer(Subscriber[Watch]):
         changed = watch.book.evaluate(now_ns, seen)
         cpu_ns = self._config.evaluate_cpu * sum(len(samples.subjects) for samples in seen.values())
         self.costs.cpu_ns += cpu_ns
-        self.machine.cpu.submit(cpu_ns, self.process.owner, self._judged, watch, changed)
+        self.machine.cpu.submit(cpu_ns, self.process.owner, self._evaluated, watch, changed)
 
-    def _judged(self, watch: Watch, changed: Sequence[Alarm]) -> None:
+    def _evaluated(self, watch: Watch, changed: Sequence[Alarm]) -> None:
         if changed and self.term is watch:
             watch.unsaved += changed
             if not watch.is_writing:
@@ -214,7 +214,7 @@ class MonitorServer(Subscriber[Watch]):
             watch.firing.pop((alarm.rule, alarm.subject), None)
             if alarm.state == "firing":
                 watch.firing[alarm.rule, alarm.subject] = alarm
-        watch.untold |= dict.fromkeys(saved)
+        watch.unreported |= dict.fromkeys(saved)
 
         def written(answer: Answer) -> None:
             if self.term is not watch:
@@ -224,19 +224,19 @@ class MonitorServer(Subscriber[Watch]):
                 return
             watch.is_writing = False
             for alarm in saved:
-                self._tell(watch, alarm)
+                self._publish(watch, alarm)
             if watch.unsaved:
                 self._save(watch)
 
-        self._file.write(to_bytes(watch.firing.values(), watch.untold), written)
+        self._file.write(to_bytes(watch.firing.values(), watch.unreported), written)
 
-    def _tell(self, watch: Watch, alarm: Alarm) -> None:
+    def _publish(self, watch: Watch, alarm: Alarm) -> None:
         """Report a persisted change to the agent of this machine, which forwards it."""
         self._facts.publish(alarm)
         # This name and number deduplicate the event, whichever monitor sends it.
         source = f"{alarm.rule} {alarm.subject} {alarm.state}"
         event = Event(FIRED if alarm.state == "firing" else RESOLVED, alarm.subject, alarm.rule, source, alarm.fired_ns)
-        tell(self.process.endpoint, event, lambda: watch.untold.pop(alarm, None))
+        notify(self.process.endpoint, event, lambda: watch.unreported.pop(alarm, None))
 
     def _report_alarms(self, watch: Watch, call: IncomingCall) -> None:
         request: AskAlarms = call.message

@@ -17,7 +17,7 @@ from feitian_sim.shennong.rounds import Rounds
 
 
 @dataclass(frozen=True, slots=True)
-class CellParts:
+class MonitoringContext:
     """The parts of a cell that its processes are made from. ``masters``: the election of the master; ``roster`` makes the
     roster of a process."""
 

@@ -51,9 +51,9 @@ class Reporting:
             self._columns[key] = Column(self.machines, named, self._kinds)
         return self._columns[key]
 
-    def subjects(self, machine: int, figure: str, where: str) -> list[str]:
+    def subjects(self, machine: int, metric: str, where: str) -> list[str]:
         """The subjects of a metric on one machine that a subscription selects."""
-        return [name for name in self._subjects_on(machine, figure) if selects(where, name)]
+        return [name for name in self._subjects_on(machine, metric) if selects(where, name)]
 
 
 class Column:
@@ -94,7 +94,7 @@ class SeriesTable:
         self._ends: list[int] = ends.tolist()
         self._rows = self._rows_of(ends - counts)
         self._values: Floats = np.full(int(ends[-1]) if len(ends) else 0, np.nan)
-        self._heard_ns: Ints = np.zeros(len(reporting.machines), dtype=np.int64)
+        self._last_seen_ns: Ints = np.zeros(len(reporting.machines), dtype=np.int64)
         # For the subjects of one metric, their positions in another metric of the same rule.
         self._pairs: dict[tuple[Wanted, Wanted], Ints] = {}
         # The incarnation and the number of the last message of each machine.
@@ -102,8 +102,8 @@ class SeriesTable:
         clocks = next((rows for wanted, rows in self._rows.items() if wanted.figure == CLOCK), None)
         self._clock_row = dict(zip(self._machines_of(CLOCK), clocks.tolist(), strict=True)) if clocks is not None else {}
 
-    def _machines_of(self, figure: str) -> list[int]:
-        return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.figure == figure)
+    def _machines_of(self, metric: str) -> list[int]:
+        return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.figure == metric)
 
     def _rows_of(self, starts: Ints) -> Mapping[Wanted, Ints]:
         """The rows of each metric, in the order of its subjects."""
@@ -129,24 +129,24 @@ class SeriesTable:
         if self._ends[machine] - start != len(samples.values):
             return False
         self._values[start : self._ends[machine]] = samples.values
-        self._heard_ns[machine] = now_ns
+        self._last_seen_ns[machine] = now_ns
         if self._clock_row:
             self._values[self._clock_row[machine]] = (samples.clock_ns - clock_ns) / SECOND
         return True
 
     def excuse(self, machines: Sequence[int], now_ns: int) -> None:
         """Reset the staleness timer of these machines."""
-        self._heard_ns[list(machines)] = now_ns
+        self._last_seen_ns[list(machines)] = now_ns
 
     def last_sample_ns(self, machine: int) -> int | None:
         """When the last samples of a machine arrived: 0 before the first, None if none are expected of it."""
-        return int(self._heard_ns[machine]) if self._counts[machine] else None
+        return int(self._last_seen_ns[machine]) if self._counts[machine] else None
 
     def seen(self, wanted: Sequence[Wanted], now_ns: int) -> Seen:
         """The samples of several metrics since :meth:`forget`, for the subjects of the first."""
         first = self._columns[wanted[0]]
         columns = (self._values[self._rows[wanted[0]]], *(self._beside(wanted[0], other) for other in wanted[1:]))
-        return Seen(now_ns, first.subjects, columns, self._heard_ns[first.machine_of])
+        return Seen(now_ns, first.subjects, columns, self._last_seen_ns[first.machine_of])
 
     def _beside(self, first: Wanted, wanted: Wanted) -> Floats:
         """Join a metric to the subjects of another, by subject or else by machine; NaN where neither matches."""
@@ -164,4 +164,4 @@ class SeriesTable:
         if before_ns is None:
             self._values.fill(np.nan)
         else:
-            self._values[np.repeat(self._heard_ns < before_ns, self._counts)] = np.nan
+            self._values[np.repeat(self._last_seen_ns < before_ns, self._counts)] = np.nan

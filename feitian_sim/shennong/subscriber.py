@@ -18,8 +18,8 @@ from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.shennong.facts import SamplesCounted
-from feitian_sim.shennong.messages import BE_HEARD, Event, Samples, Subscribe, Subscription, Taken
-from feitian_sim.shennong.parts import CellParts
+from feitian_sim.shennong.messages import MAY_NOTIFY, Event, Samples, Subscribe, Subscription, Taken
+from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.series import Reporting, SeriesTable
 
 _CALL_NS = 5 * SECOND
@@ -42,7 +42,9 @@ Term = TypeVar("Term", bound=SubscriberTerm)
 class Subscriber(ElectedServer[Term]):
     """A process of a service that subscribes. ``election``: that of its leader."""
 
-    def __init__(self, parts: CellParts, process: ServerProcess, election: LeaderElection, reporting: Reporting) -> None:
+    def __init__(
+        self, parts: MonitoringContext, process: ServerProcess, election: LeaderElection, reporting: Reporting
+    ) -> None:
         super().__init__(process, election, "not the elected process of this service")
         self.sim = parts.sim
         self.reporting = reporting
@@ -50,26 +52,26 @@ class Subscriber(ElectedServer[Term]):
         self._masters = parts.masters
         # Events already received, by source and number, for deduplication.
         self._events: dict[tuple[str, int], None] = {}
-        process.on_start.insert(0, self._hear)
-        self.serve(Event, self._event, BE_HEARD)
+        process.on_start.insert(0, self._receive)
+        self.serve(Event, self._event, MAY_NOTIFY)
 
-    def _hear(self) -> None:
+    def _receive(self) -> None:
         self._events.clear()
-        self.process.endpoint.hear(Samples, self._sampled, BE_HEARD)
+        self.process.endpoint.subscribe(Samples, self._sampled, MAY_NOTIFY)
 
     def tables_for(self, subscriptions: Sequence[Subscription]) -> dict[str, SeriesTable]:
         """Empty tables."""
         return {subscription.name: SeriesTable(subscription, self.reporting) for subscription in subscriptions}
 
-    def subscribe(self, term: Term, begin: Callable[[SeriesTable], object]) -> None:
-        """Send a new term's subscriptions to the master until each is stored; then call ``begin`` with its table."""
+    def subscribe(self, term: Term, start: Callable[[SeriesTable], object]) -> None:
+        """Send a new term's subscriptions to the master until each is stored; then call ``start`` with its table."""
         finder = LeaderFinder(self.process.endpoint, self._masters.directory_on(self.machine))
         for table in term.tables.values():
             send_until_answered(
                 self.process.owner,
                 partial(finder.call, Subscribe(table.subscription), _CALL_NS),
                 SECOND,
-                partial(_kept, begin, table),
+                partial(_kept, start, table),
                 is_needed=lambda: self.term is term,
             )
 
@@ -106,5 +108,5 @@ class Subscriber(ElectedServer[Term]):
         call.reply(Taken())
 
 
-def _kept(begin: Callable[[SeriesTable], object], table: SeriesTable, _: object) -> None:
-    begin(table)
+def _kept(start: Callable[[SeriesTable], object], table: SeriesTable, _: object) -> None:
+    start(table)

@@ -31,5 +31,5 @@ SHENNONG = Subsystem(
         ),
     ),
     reads_accounts=True,
-    choices=(Choice("shennong.rules", "alarm rule", RULES, Rule, ("judge", "limits")),),
+    choices=(Choice("shennong.rules", "alarm rule", RULES, Rule, ("evaluator", "limits")),),
 )

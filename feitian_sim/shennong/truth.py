@@ -87,13 +87,13 @@ def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
     for machine, role, version, time_s in (
         _rows(tables, "dayu.installed", "machine", "role", "version", "time_s") if bad else ()
     ):
-        begun_s = since_s.pop((role, machine), None)
-        if begun_s is not None:
-            yield FaultSeen(BAD_RELEASE, f"{role}@{machine}", begun_s, time_s)
+        started_s = since_s.pop((role, machine), None)
+        if started_s is not None:
+            yield FaultSeen(BAD_RELEASE, f"{role}@{machine}", started_s, time_s)
         if any((role.partition(".")[0], version, of or role) == (module, known, role) for module, known, of in bad):
             since_s[role, machine] = time_s
-    for (role, machine), begun_s in since_s.items():
-        yield FaultSeen(BAD_RELEASE, f"{role}@{machine}", begun_s, math.inf)
+    for (role, machine), started_s in since_s.items():
+        yield FaultSeen(BAD_RELEASE, f"{role}@{machine}", started_s, math.inf)
 
 
 def alarms_of(tables: Tables) -> list[AlarmSeen]:
@@ -111,8 +111,8 @@ def alarms_of(tables: Tables) -> list[AlarmSeen]:
 
 def first_suspects_of(tables: Tables) -> list[AlarmSeen]:
     """The parts that were named as the most probable causes, each as if it were an alarm."""
-    told = _rows(tables, "shennong.diagnosed", "part", "rank", "time_s")
-    return [AlarmSeen("", part, time_s, time_s, frozenset()) for part, rank, time_s in told if rank == 1]
+    reported = _rows(tables, "shennong.diagnosed", "part", "rank", "time_s")
+    return [AlarmSeen("", part, time_s, time_s, frozenset()) for part, rank, time_s in reported if rank == 1]
 
 
 def belonging(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:

@@ -25,7 +25,7 @@ from feitian_sim.shennong.inspector import Inspector
 from feitian_sim.shennong.master import MasterServer, subscribed
 from feitian_sim.shennong.messages import Subscription
 from feitian_sim.shennong.monitor import AlarmFacts, MonitorServer
-from feitian_sim.shennong.parts import CellParts
+from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, MONITOR_ROLE
 from feitian_sim.shennong.rounds import Rounds
 from feitian_sim.shennong.rules import rules_in_force
@@ -54,7 +54,7 @@ class ShennongCell:
         self.analysis_on = of_analysis.directory_on
         watched = context.machines(AGENT_ROLE)
         rounds = Rounds(sim, kuafu, datacenter.network, config.inspect, batched=config.batched)
-        parts = CellParts(
+        parts = MonitoringContext(
             sim=sim,
             kuafu=kuafu,
             identities=context.identities,
@@ -93,10 +93,10 @@ class ShennongCell:
         rounds.receivers = {subscriber.process.address: subscriber for subscriber in subscribers}
         self._subscribers = subscribers
         self._first = self._prepare_nuwa()
-        context.at_start.append(self._begin)
-        context.at_inspection.append(self._tell_status)
+        context.at_start.append(self._start)
+        context.at_inspection.append(self._emit_status)
 
-    def _tell_status(self) -> None:
+    def _emit_status(self) -> None:
         term = self.active_master.term
         known = term.agents if term is not None else {}
         names = " ".join(
@@ -120,7 +120,7 @@ class ShennongCell:
         nuwa.make(monitor.PATH, monitor.to_bytes((), {}))
         return subscriptions
 
-    def _begin(self) -> None:
+    def _start(self) -> None:
         """Set up the state at time 0: all agents are registered and have all subscriptions."""
         for agent in self.agents:
             agent.inspector = Inspector(agent.machine)
@@ -131,7 +131,7 @@ class ShennongCell:
             sim.emit(Watched(rule.name, rule.metric, means, kind, rule.group or "", limit, period_ns, rule.stale_after))
         for subscriber in self._subscribers:
             if subscriber.process.alive and subscriber.is_elected:
-                subscriber.begin_with_cell()
+                subscriber.start_with_cell()
         serving, term = self.active_master.serving, self.active_master.term
         if serving is None or term is None:
             # On bare machines the first master is elected later.
@@ -153,8 +153,8 @@ class ShennongCell:
         subjects = [
             name
             for agent in self.agents
-            for figure in ("machine.cpu_busy_ratio", "disk.busy_ratio", "process.up")
-            for name in agent.inspector.subjects(figure)
+            for metric in ("machine.cpu_busy_ratio", "disk.busy_ratio", "process.up")
+            for name in agent.inspector.subjects(metric)
         ]
         by_role: dict[str, list[str]] = {}
         for name in subjects:

@@ -13,7 +13,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import SECOND, Simulation, Stream
-from feitian_sim.shennong.rules.rule import Judge, Rule, Seen, Subjects
+from feitian_sim.shennong.rules.rule import Rule, RuleEvaluator, Seen, Subjects
 
 _PERIOD_NS = 10 * SECOND
 _PERIODS = 60
@@ -28,27 +28,27 @@ def check_alarm_rule(rule: Rule) -> None:
     assert rule.figures, "it names no metric: figures is empty"
     seen = _ten_minutes(Simulation(seed=1).stream("testing.alarm_rules"), len(rule.figures))
     order = Simulation(seed=2).stream("testing.alarm_rules").uniforms(_FEW).argsort(kind="stable")
-    judge, mixed = rule.judge(), rule.judge()
+    evaluator, mixed = rule.evaluator(), rule.evaluator()
     scores = []
     for view in seen:
-        before = [column.copy() for column in (*view.values, view.heard_ns)]
-        scores.append(_scores(judge, view))
-        for column, was in zip((*view.values, view.heard_ns), before, strict=True):
+        before = [column.copy() for column in (*view.values, view.last_seen_ns)]
+        scores.append(_scores(evaluator, view))
+        for column, was in zip((*view.values, view.last_seen_ns), before, strict=True):
             assert np.array_equal(column, was, equal_nan=True), "an evaluator modifies its input: make a copy"
         places = np.concatenate([order, np.arange(_FEW, len(view.subjects))])
         found = _scores(mixed, _in_order(view, places))
         same = np.allclose(found, scores[-1][places], rtol=_ROUNDING, atol=_ROUNDING, equal_nan=True)
         assert same, "scores depend on the order of the subjects"
-    again = rule.judge()
+    again = rule.evaluator()
     for view, score in zip(seen, scores, strict=True):
         same = np.array_equal(_scores(again, view), score, equal_nan=True)
         assert same, "two evaluators with the same input give different scores: they must not share state"
 
 
-def _scores(judge: Judge, view: Seen) -> npt.NDArray[np.float64]:
+def _scores(evaluator: RuleEvaluator, view: Seen) -> npt.NDArray[np.float64]:
     try:
         with np.errstate(divide="raise", invalid="raise", over="raise"):
-            scores = judge.scores(view)
+            scores = evaluator.scores(view)
     except FloatingPointError as error:
         raise AssertionError(f"a score cannot be computed: {error}; return NaN where the score is undefined") from error
     shape = (len(view.subjects),)
@@ -58,17 +58,17 @@ def _scores(judge: Judge, view: Seen) -> npt.NDArray[np.float64]:
     return scores.copy()
 
 
-def _ten_minutes(draw: Stream, figures: int) -> list[Seen]:
-    heard_ns = np.zeros(_ALL, dtype=np.int64)
+def _ten_minutes(draw: Stream, metrics: int) -> list[Seen]:
+    last_seen_ns = np.zeros(_ALL, dtype=np.int64)
     found = []
     for number in range(1, _PERIODS + 1):
         now_ns, count = number * _PERIOD_NS, _FEW if number < _PERIODS // 2 else _ALL
         is_missing = draw.uniforms(_ALL) < 0.1
         # All are silent for a while.
         is_missing |= number % 20 == 10
-        heard_ns = np.where(is_missing, heard_ns, now_ns - (draw.uniforms(_ALL) * SECOND).astype(np.int64))
-        values = tuple(np.where(is_missing, np.nan, 1 + draw.uniforms(_ALL))[:count] for _ in range(figures))
-        found.append(Seen(now_ns, _subjects(count), values, heard_ns[:count]))
+        last_seen_ns = np.where(is_missing, last_seen_ns, now_ns - (draw.uniforms(_ALL) * SECOND).astype(np.int64))
+        values = tuple(np.where(is_missing, np.nan, 1 + draw.uniforms(_ALL))[:count] for _ in range(metrics))
+        found.append(Seen(now_ns, _subjects(count), values, last_seen_ns[:count]))
     return found
 
 
@@ -83,4 +83,4 @@ def _in_order(view: Seen, places: npt.NDArray[np.int64]) -> Seen:
     of = view.subjects
     columns = (tuple(column[place] for place in places) for column in (of.names, of.machines, of.racks, of.roles))
     values = tuple(column[places] for column in view.values)
-    return replace(view, subjects=Subjects(*columns), values=values, heard_ns=view.heard_ns[places])
+    return replace(view, subjects=Subjects(*columns), values=values, last_seen_ns=view.last_seen_ns[places])

@@ -17,7 +17,7 @@ from feitian_sim.services.ots.partition.sorted_file import FileMeta
 #: Keys are numbers below this.
 KEYS = 1 << 32
 _KEY_BYTES = 5
-_MOST_MERGES = 1000
+_MAX_MERGES = 1000
 
 
 class PaperPartition:
@@ -43,13 +43,13 @@ class PaperPartition:
         self._add(0, self._runs, low, high, size_bytes)
         self.flushed_bytes += size_bytes
         self.written_bytes += size_bytes
-        for _ in range(_MOST_MERGES):
+        for _ in range(_MAX_MERGES):
             chosen = self._policy.choose(tuple(self.files))
             if chosen is None:
                 return
             yield chosen
             self._merge(chosen)
-        raise AssertionError(f"after {_MOST_MERGES} merges there is always another one")
+        raise AssertionError(f"after {_MAX_MERGES} merges there is always another one")
 
     @property
     def amplification(self) -> float:
@@ -63,8 +63,8 @@ class PaperPartition:
 
     def _add(self, level: int, run: int, low: int, high: int, size_bytes: int) -> None:
         self._named += 1
-        begin, end = low.to_bytes(_KEY_BYTES), high.to_bytes(_KEY_BYTES)
-        meta = FileMeta(f"{self._named}", level, run, begin, end, size_bytes, size_bytes, 0, size_bytes)
+        start, end = low.to_bytes(_KEY_BYTES), high.to_bytes(_KEY_BYTES)
+        meta = FileMeta(f"{self._named}", level, run, start, end, size_bytes, size_bytes, 0, size_bytes)
         self.files.append(meta)
 
     def _merge(self, chosen: Compaction) -> None:
@@ -77,8 +77,8 @@ class PaperPartition:
         if len(chosen.inputs) > 1:
             # One file alone only moves.
             self.written_bytes += size_bytes
-        for begin, end in pairwise(low + (high - low) * place // count for place in range(count + 1)):
-            self._add(chosen.level, chosen.run, begin, end, size_bytes // count)
+        for start, end in pairwise(low + (high - low) * place // count for place in range(count + 1)):
+            self._add(chosen.level, chosen.run, start, end, size_bytes // count)
 
 
 def check_compaction_policy(policy: CompactionPolicy) -> None:

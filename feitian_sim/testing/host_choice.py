@@ -40,7 +40,7 @@ def _check_choice(
     policy: HostPolicy, hosts: HostTable, need: Need, allowed: np.typing.NDArray[np.bool_], uniform: float
 ) -> None:
     where = f"{policy!r}, {need}, allowed hosts {np.flatnonzero(allowed).tolist()}"
-    free, cards, mask = hosts.free.copy(), hosts.cards.copy(), allowed.copy()
+    free, gpus, mask = hosts.free.copy(), hosts.cards.copy(), allowed.copy()
     host = policy.choose(hosts, need, allowed, uniform)
     if not allowed.any():
         assert host == -1, f"{where}: chose {host}, and none is allowed"
@@ -49,11 +49,11 @@ def _check_choice(
         assert host < len(allowed), f"{where}: chose {host}, which is none of them"
         assert allowed[host], f"{where}: chose {host}, which is none of them"
         if 0 < need.gpu_thousandths < 1000:
-            card = policy.card(hosts, host, need, uniform)
-            assert 0 <= card < len(cards), f"{where}: chose card {card}, which host {host} does not have"
-            assert cards[card, host] >= need.gpu_thousandths, f"{where}: chose card {card}, which has no room"
+            gpu = policy.gpu(hosts, host, need, uniform)
+            assert 0 <= gpu < len(gpus), f"{where}: chose card {gpu}, which host {host} does not have"
+            assert gpus[gpu, host] >= need.gpu_thousandths, f"{where}: chose card {gpu}, which has no room"
     assert np.array_equal(mask, allowed), f"{where}: choosing changed the allowed hosts"
-    same = np.array_equal(free, hosts.free) and np.array_equal(cards, hosts.cards)
+    same = np.array_equal(free, hosts.free) and np.array_equal(gpus, hosts.cards)
     assert same, f"{where}: choosing changed the host table"
     again = policy.choose(hosts, need, allowed, uniform)
     assert again == host, f"{where}: the same arguments gave {host}, then {again}"

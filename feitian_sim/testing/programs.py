@@ -48,28 +48,29 @@ def check_task_program(program: TaskProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`TaskProgram`."""
     assert isinstance(program, TaskProgram), f"{program!r} lacks compute_ns(instance) or output_bytes(instance)"
     sights = list(_instances())
-    first = [_said(program, sight) for sight in sights]
-    again = [_said(program, sight) for sight in reversed(sights)][::-1]
+    first = [_reported(program, sight) for sight in sights]
+    again = [_reported(program, sight) for sight in reversed(sights)][::-1]
     for sight, answer, other in zip(sights, first, again, strict=True):
         assert answer == other, (
-            f"{program!r} says {answer} of instance {sight.number} of {sight.instances}, and {other} when it is asked again"
+            f"{program!r} says {answer} of instance {sight.number} of {sight.instances}, and {other} when it is asked "
+            "again"
         )
 
 
-def _said(program: TaskProgram, sight: InstanceSight) -> tuple[Any, ...]:
+def _reported(program: TaskProgram, sight: InstanceSight) -> tuple[Any, ...]:
     """All values that a program returns for an instance, after a check that each is allowed."""
     offered = sum(part.length_bytes for part in sight.files)
     try:
-        said: list[Any] = [amount(program, "compute_ns", sight), amount(program, "output_bytes", sight)]
+        reported: list[Any] = [amount(program, "compute_ns", sight), amount(program, "output_bytes", sight)]
         if isinstance(program, ReadsPart):
             read = amount(program, "read_bytes", sight)
             assert read <= offered, f"{program!r} reads {read} bytes of files that have {offered}"
-            said.append(read)
+            reported.append(read)
         if isinstance(program, MayFail):
-            said += [failure(program, sight, attempt) for attempt in (1, 2, 100)]
+            reported += [failure(program, sight, attempt) for attempt in (1, 2, 100)]
     except ScenarioError as error:
         raise AssertionError(str(error)) from error
-    return tuple(said)
+    return tuple(reported)
 
 
 def _instances() -> Iterator[InstanceSight]:
@@ -93,12 +94,12 @@ def check_job_program(program: JobProgram) -> None:
 
 def _described(program: JobProgram, number: int) -> JobDescription:
     draws = Simulation(seed=1).stream("testing.programs", f"job-{number}")
-    said = program.describe(JobSight(number, draws))
-    if isinstance(said, JobDescription):
-        return said
-    assert isinstance(said, Mapping), f"{program!r} gives {said!r} for job {number}, not a mapping"
+    reported = program.describe(JobSight(number, draws))
+    if isinstance(reported, JobDescription):
+        return reported
+    assert isinstance(reported, Mapping), f"{program!r} gives {reported!r} for job {number}, not a mapping"
     try:
-        return job_of({"name": "job", **said}, f"{program!r}, job {number}")
+        return job_of({"name": "job", **reported}, f"{program!r}, job {number}")
     except ScenarioError as error:
         raise AssertionError(str(error)) from error
 

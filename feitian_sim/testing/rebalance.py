@@ -19,7 +19,7 @@ from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 from feitian_sim.testing.placement import cluster
 
 _CHUNK = 10 * MIB
-_ROUNDS_MOST = 400
+_MAX_ROUNDS = 400
 _NARROW_CHUNKS = 4
 
 
@@ -63,7 +63,7 @@ class PaperCluster:
             stream=Simulation(seed=seed).stream("testing.rebalance"),
         )
 
-    def carry_out(self, moves: Sequence[Move]) -> None:
+    def execute(self, moves: Sequence[Move]) -> None:
         """Apply the moves."""
         for move in moves:
             self.holders[move.chunk] = tuple(
@@ -75,13 +75,13 @@ class PaperCluster:
 
     def settle(self, rebalancer: Rebalancer, each: Callable[[], None] = lambda: None) -> int:
         """Apply the planned moves until there are none; returns the rounds. Raises AssertionError if it never ends."""
-        for done in range(_ROUNDS_MOST):
+        for done in range(_MAX_ROUNDS):
             moves = rebalancer.plan(self.situation(seed=done))
             if not moves:
                 return done
-            self.carry_out(moves)
+            self.execute(moves)
             each()
-        raise AssertionError(f"{rebalancer!r} still moves chunks after {_ROUNDS_MOST} rounds")
+        raise AssertionError(f"{rebalancer!r} still moves chunks after {_MAX_ROUNDS} rounds")
 
     def ratios(self) -> np.ndarray:
         """The fullness of each member: the live servers with disks that accept data."""
@@ -114,7 +114,7 @@ def _check_on_clusters(rebalancer: Rebalancer) -> None:
         assert (situation.view.used_bytes == seen).all(), f"{where}: planning changed the view"
         assert rebalancer.plan(paper.situation()) == moves, f"{where}: the same draws gave other moves"
         _check_moves(rebalancer, paper, moves, where)
-        paper.carry_out(moves)
+        paper.execute(moves)
         assert paper.view.used_bytes.sum() == used.sum(), f"{where}: bytes appeared or disappeared"
         after = paper.ratios()
         assert after.max() <= before.max() + 1e-9, f"{where}: a server is fuller than any was"

@@ -82,10 +82,10 @@ def check_preemption_policy(policy: PreemptionPolicy) -> None:
     scheduler.add_app("urgent", "somebody", submitted_ns=9)
     scheduler.wants("urgent", [UnitDemand(1, 2, (3, 3, 0), 9)], 9)
     priority = {f"app{number}": number % 3 for number in range(4)}
-    told = [move for move in scheduler.wake(10) if move.count < 0]
+    reported = [move for move in scheduler.wake(10) if move.count < 0]
     scheduler.check()
-    assert told, f"{policy!r}: nothing was preempted for a demand of higher priority"
-    for move in told:
+    assert reported, f"{policy!r}: nothing was preempted for a demand of higher priority"
+    for move in reported:
         for app, _, _, held, _ in scheduler.on_machine(move.machine):
             spared = app in priority and held > 0 and priority[app] < priority[move.app]
             assert not spared, f"{policy!r}: {app} was spared on machine {move.machine}, {move.app} was not"

@@ -56,7 +56,7 @@ class HistoryRecorder:
         self._total = plain_sum(weight for _, weight in self._weights)
         self._choices = [context.stream(name, f"client-{client}", "choice") for client in range(config.clients)]
         self._pauses = [context.stream(name, f"client-{client}", "think") for client in range(config.clients)]
-        self._begun = [0] * config.clients
+        self._started = [0] * config.clients
         # Operations of each client that count towards ``operations``.
         self._done = [0] * config.clients
         self._scripts: list[list[Any]] = [[] for _ in range(config.clients)]
@@ -67,7 +67,7 @@ class HistoryRecorder:
         self.ended = 0
         self._lasted_ns = 0
         self._results = 0
-        context.sim.final_probes.append(self._tell_account)
+        context.sim.final_probes.append(self._emit_account)
 
     @property
     def finished(self) -> bool:
@@ -100,8 +100,8 @@ class HistoryRecorder:
                 break
             draw -= weight
         key = self._config.key(int(which * self._config.files))
-        argument = self._doer.draw(client, self._begun[client], op, key)
-        self._begin(client, PlannedOperation(op, key, argument), self._pause)
+        argument = self._doer.draw(client, self._started[client], op, key)
+        self._start(client, PlannedOperation(op, key, argument), self._pause)
 
     # Scripted
 
@@ -112,24 +112,24 @@ class HistoryRecorder:
 
     def _do_scripted(self, client: int) -> None:
         step = self._scripts[client].pop(0)
-        self._begin(client, PlannedOperation(step.op, step.key, step.argument), self._next_scripted)
+        self._start(client, PlannedOperation(step.op, step.key, step.argument), self._next_scripted)
 
     # Both
 
-    def _begin(self, client: int, wish: PlannedOperation, then: Callable[[int], None]) -> None:
-        number = self._begun[client]
-        self._begun[client] += 1
+    def _start(self, client: int, wish: PlannedOperation, then: Callable[[int], None]) -> None:
+        number = self._started[client]
+        self._started[client] += 1
         self.begun += 1
         who = f"{self._name}-{client}"
         wanted = self._sim.facts.wants(Invoked)
         if wanted:
             self._sim.emit(Invoked(self._doer.service, self._name, who, number, wish.key, wish.op, wish.argument))
 
-        began_ns = self._sim.now
+        started_ns = self._sim.now
 
         def ended(outcome: str, result: str) -> None:
             self.ended += 1
-            self._lasted_ns += self._sim.now - began_ns
+            self._lasted_ns += self._sim.now - started_ns
             self._results = crc32(f"{who} {number} {outcome} {result}\n".encode(), self._results)
             self._done[client] += outcome == "ok" or not self._config.until_answered
             if wanted:
@@ -138,7 +138,7 @@ class HistoryRecorder:
 
         self._doer.do(client, wish, ended)
 
-    def _tell_account(self) -> None:
+    def _emit_account(self) -> None:
         self._sim.emit(LoadAccount(self._name, self.begun, self.ended, self._lasted_ns, self._results))
 
 

@@ -19,17 +19,17 @@ Ended = Callable[[bool], None]
 #: Starts one operation of a worker (or arrival number) and later calls back with its success.
 Begin = Callable[[int, Ended], object]
 #: Backoff of a worker whose operation failed without taking time. Without it, instant errors would stop the clock.
-_BREATH_NS = SECOND
+_ERROR_BACKOFF_NS = SECOND
 
 
-class Pace:
+class LoadDriver:
     """Driver of one load. ``workers`` is None for an open load; the workers start evenly spread over ``ramp_ns``."""
 
     def __init__(
         self,
         context: LoadContext,
         name: str,
-        begin: Begin,
+        start: Begin,
         *,
         workers: int | None,
         arrival: Arrival | None,
@@ -42,7 +42,7 @@ class Pace:
         self._context = context
         self._sim: Simulation = context.sim
         self._name = name
-        self._begin = begin
+        self._start = start
         self._workers = workers
         self._arrival = arrival
         self._think = think
@@ -56,15 +56,15 @@ class Pace:
         self.dropped = 0
         #: The sum of the durations of the operations that ended.
         self._lasted_ns = 0
-        self._sim.final_probes.append(self._tell_complete)
+        self._sim.final_probes.append(self._emit_complete)
 
     @classmethod
-    def of(cls, context: LoadContext, name: str, begin: Begin, config: PacedLoad) -> Pace:
+    def of(cls, context: LoadContext, name: str, start: Begin, config: PacedLoad) -> LoadDriver:
         """The driver for a load's configuration."""
         return cls(
             context,
             name,
-            begin,
+            start,
             workers=config.client_count(len(context.datacenter.machines)),
             arrival=config.arrival,
             think=config.think,
@@ -106,7 +106,7 @@ class Pace:
         ``ends_as``: the kind of fact that reports its end.
         """
         unfinished = self._sim.unfinished
-        number = unfinished.begin(self._sim.now, ends_as, what, self._name)
+        number = unfinished.start(self._sim.now, ends_as, what, self._name)
 
         def over(ok: bool) -> None:
             unfinished.end(number)
@@ -120,36 +120,36 @@ class Pace:
             return []
         return [f"load {self._name}: {self.begun} begun, {self.succeeded} succeeded and {self.failed} failed"]
 
-    def tell_account(self) -> None:
+    def emit_account(self) -> None:
         """Emit the load's totals as a canonical fact, for loads whose single operations are not canonical."""
         ended = self.succeeded + self.failed
         self._sim.emit(LoadAccount(self._name, self.begun, ended, self._lasted_ns, 0))
 
-    def _may_begin(self) -> bool:
+    def _may_start(self) -> bool:
         in_time = self._stop_ns is None or self._sim.now < self._stop_ns
         return in_time and (self._limit is None or self.begun + self.dropped < self._limit)
 
-    def _tell_complete(self) -> None:
-        if not self._may_begin():
+    def _emit_complete(self) -> None:
+        if not self._may_start():
             self._sim.emit(LoadComplete(self._name))
 
     def _next(self, worker: int) -> None:
-        if not self._may_begin():
+        if not self._may_start():
             return
         self.begun += 1
-        began_ns = self._sim.now
+        started_ns = self._sim.now
 
         def ended(ok: bool) -> None:
-            self._ended(began_ns, ok)
+            self._ended(started_ns, ok)
             pause_ns = self._think.sample(self._pauses[worker]) if self._think is not None else 0
-            if not ok and self._sim.now == began_ns:
-                pause_ns = max(pause_ns, _BREATH_NS)
+            if not ok and self._sim.now == started_ns:
+                pause_ns = max(pause_ns, _ERROR_BACKOFF_NS)
             if pause_ns:
                 self._sim.call_later(pause_ns, self._next, worker)
             else:
                 self._next(worker)
 
-        self._begin(worker, ended)
+        self._start(worker, ended)
 
     def _schedule_arrival(self) -> None:
         if self._limit is not None and self._arrivals.number >= self._limit:
@@ -164,11 +164,11 @@ class Pace:
             self._sim.emit(OperationDropped(self._name, number, "call", f"{self.in_flight} were in flight"))
         else:
             self.begun += 1
-            self._begin(number, partial(self._ended, self._sim.now))
+            self._start(number, partial(self._ended, self._sim.now))
         self._schedule_arrival()
 
-    def _ended(self, began_ns: int, ok: bool) -> None:
-        self._lasted_ns += self._sim.now - began_ns
+    def _ended(self, started_ns: int, ok: bool) -> None:
+        self._lasted_ns += self._sim.now - started_ns
         if ok:
             self.succeeded += 1
         else:

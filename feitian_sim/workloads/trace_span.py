@@ -10,21 +10,21 @@ AFTER_THE_END = "after the end of the run"
 
 
 def outside_the_run(
-    times_ns: Sequence[int], begins_ns: int, start_ns: int, duration_ns: int, key: str, scale: float = 1.0
+    times_ns: Sequence[int], starts_ns: int, start_ns: int, duration_ns: int, key: str, scale: float = 1.0
 ) -> str:
     """The time span of the trace and the corrections, for a load that starts at ``start_ns`` of the run.
 
-    ``times_ns``: the arrival times, in order, on the trace's clock; ``begins_ns``: the time on that clock at which the
+    ``times_ns``: the arrival times, in order, on the trace's clock; ``starts_ns``: the time on that clock at which the
     load starts, which the scenario sets with ``key``; ``scale``: simulated time per time of the trace.
     """
-    later = [time_ns for time_ns in times_ns if time_ns >= begins_ns]
+    later = [time_ns for time_ns in times_ns if time_ns >= starts_ns]
     remedies = []
     if start_ns < duration_ns:
         remedies.append(f"{key}: {format_duration((later or times_ns)[0])}")
     if later:
-        remedies.append(f"duration: {duration_past(start_ns + round((later[0] - begins_ns) * scale))}")
-    first, last, begins = (format_duration(time_ns) for time_ns in (times_ns[0], times_ns[-1], begins_ns))
+        remedies.append(f"duration: {duration_past(start_ns + round((later[0] - starts_ns) * scale))}")
+    first, last, starts = (format_duration(time_ns) for time_ns in (times_ns[0], times_ns[-1], starts_ns))
     return (
         f"the trace goes from {first} to {last}; the load starts at {format_duration(start_ns)} of a run of "
-        f"{format_duration(duration_ns)}, with {begins} of the trace. Write {', or '.join(remedies)}"
+        f"{format_duration(duration_ns)}, with {starts} of the trace. Write {', or '.join(remedies)}"
     )

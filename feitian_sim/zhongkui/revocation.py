@@ -16,13 +16,13 @@ class Revocations:
     serials: dict[str, None] = field(default_factory=dict)
     version: int = 0
 
-    def least_epoch(self, subject: str) -> int:
+    def min_epoch(self, subject: str) -> int:
         """The lowest valid epoch: capabilities of ``subject`` signed under an older one are void."""
         return max(self.epochs.get(subject, 0), self.epochs.get(ALL_SUBJECTS, 0))
 
     def raised(self, subject: str) -> Revocations:
         """The revocations after all capabilities of a subject, or of all subjects, were revoked."""
-        epochs = {**self.epochs, subject: self.least_epoch(subject) + 1}
+        epochs = {**self.epochs, subject: self.min_epoch(subject) + 1}
         return replace(self, epochs=epochs, version=self.version + 1)
 
     def without(self, serial: str) -> Revocations:

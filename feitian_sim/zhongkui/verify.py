@@ -129,7 +129,7 @@ def _widened(link: Capability, above: Capability) -> Reason | None:
 
 
 def _void(link: Capability, revocations: Revocations, now_ns: int, skew_ns: int) -> Reason | None:
-    if link.epoch < revocations.least_epoch(link.subject) or link.serial in revocations.serials:
+    if link.epoch < revocations.min_epoch(link.subject) or link.serial in revocations.serials:
         return Reason.REVOKED
     if link.grant.not_before_ns and now_ns + skew_ns < link.grant.not_before_ns:
         return Reason.NOT_YET

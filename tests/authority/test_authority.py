@@ -53,7 +53,7 @@ class Cell:
     def user(self, name: str, port: int) -> ServiceCaller:
         return self.caller("r4/m2", self.platform.identities.user(name), port)
 
-    def ask(self, caller: ServiceCaller, target: str, message: object) -> Any:
+    def query(self, caller: ServiceCaller, target: str, message: object) -> Any:
         """The reply or the error, some seconds later."""
         ends: list[Any] = []
         caller.call(target, message, 30 * SECOND, ends.append, ends.append)
@@ -62,7 +62,7 @@ class Cell:
         return ends[0]
 
     def echoes(self, caller: ServiceCaller) -> bool:
-        end = self.ask(caller, "tcp://r3/m2:41000", Done(1))
+        end = self.query(caller, "tcp://r3/m2:41000", Done(1))
         assert isinstance(end, Done) or end.kind == "denied"
         return isinstance(end, Done)
 
@@ -77,7 +77,7 @@ def test_after_a_change_of_keys_the_old_signatures_stay_good_until_everybody_has
     credential = cell.platform.identities.user("ann")
     old = credential.capabilities[0]
     assert cell.echoes(user)
-    assert cell.ask(cell.operator, AUTHORITY, Rotate()) == Done(1)
+    assert cell.query(cell.operator, AUTHORITY, Rotate()) == Done(1)
     assert len(cell.heard) == len(cell.platform.cell(AuthorityCell).agents)
     assert cell.echoes(user)
     cell.sim.run_until(8 * DAY)
@@ -86,21 +86,21 @@ def test_after_a_change_of_keys_the_old_signatures_stay_good_until_everybody_has
     assert not cell.denied
 
 
-def test_what_is_revoked_is_refused_everywhere_once_the_news_is_there(cell: Cell) -> None:
+def test_what_is_revoked_is_rejected_everywhere_once_the_news_is_there(cell: Cell) -> None:
     ann, bob = cell.user("ann", 40_001), cell.user("bob", 40_002)
     assert cell.echoes(ann)
-    assert cell.ask(cell.operator, AUTHORITY, Revoke(subject="user:ann")) == Done(1)
+    assert cell.query(cell.operator, AUTHORITY, Revoke(subject="user:ann")) == Done(1)
     assert not cell.echoes(ann)
     assert cell.denied[-1].reason == "revoked"
     assert cell.echoes(bob)
-    again = cell.ask(ann, AUTHORITY, Renew())
+    again = cell.query(ann, AUTHORITY, Renew())
     assert [one.epoch for one in again.capabilities] == [1]
 
 
 def test_the_barred_get_nothing(cell: Cell) -> None:
     ann = cell.user("ann", 40_001)
-    assert cell.ask(cell.operator, AUTHORITY, Revoke(subject="user:ann", bar=True)) == Done(1)
-    end = cell.ask(ann, AUTHORITY, Renew())
+    assert cell.query(cell.operator, AUTHORITY, Revoke(subject="user:ann", bar=True)) == Done(1)
+    end = cell.query(ann, AUTHORITY, Renew())
     assert isinstance(end, CallError)
     assert end.text == "user:ann is barred"
 
@@ -108,7 +108,7 @@ def test_the_barred_get_nothing(cell: Cell) -> None:
 def test_only_operators_change_anything(cell: Cell) -> None:
     ann = cell.user("ann", 40_001)
     for change in (Rotate(), Revoke(subject="user:bob")):
-        end = cell.ask(ann, AUTHORITY, change)
+        end = cell.query(ann, AUTHORITY, change)
         assert isinstance(end, CallError)
         assert (end.kind, end.text) == ("denied", "permission-missing")
     assert not cell.heard
@@ -117,13 +117,13 @@ def test_only_operators_change_anything(cell: Cell) -> None:
 def test_nothing_but_renewal_is_open_to_everybody(cell: Cell) -> None:
     cell.echo.serve(Renew, lambda call: call.reply(Done(0)), Need("", "pangu://cell/echo"))
     cell.platform.kuafu.needs[Renew] = NEEDS[Renew]
-    end = cell.ask(cell.user("ann", 40_001), "tcp://r3/m2:41000", Renew())
+    end = cell.query(cell.user("ann", 40_001), "tcp://r3/m2:41000", Renew())
     assert isinstance(end, CallError)
     assert end.kind == "denied"
 
 
-def test_changes_survive_the_authority_s_processes_and_the_next_goes_on(cell: Cell) -> None:
-    assert cell.ask(cell.operator, AUTHORITY, Revoke(subject="user:ann")) == Done(1)
+def test_changes_survive_the_authority_s_processes_and_the_next_continues(cell: Cell) -> None:
+    assert cell.query(cell.operator, AUTHORITY, Revoke(subject="user:ann")) == Done(1)
     first = next(server for server in cell.platform.cell(AuthorityCell).servers if server.term is not None)
     daemon = next(one for one in cell.platform.daemons if one.role == AUTHORITY_ROLE and one.machine is first.machine)
     daemon.kill()
@@ -131,7 +131,7 @@ def test_changes_survive_the_authority_s_processes_and_the_next_goes_on(cell: Ce
     serving = [server for server in cell.platform.cell(AuthorityCell).servers if server.term is not None]
     assert len(serving) == 1
     assert serving[0] is not first
-    assert cell.ask(cell.operator, AUTHORITY, Revoke(subject="user:bob")) == Done(2)
+    assert cell.query(cell.operator, AUTHORITY, Revoke(subject="user:bob")) == Done(2)
     assert not cell.echoes(cell.user("ann", 40_001))
 
 
@@ -139,7 +139,7 @@ def test_a_machine_that_was_down_asks_when_it_is_back(cell: Cell) -> None:
     machine = cell.platform.datacenter.machine("r3/m2")
     machine.switch_off("test")
     cell.sim.run_until(cell.sim.now + SECOND)
-    assert cell.ask(cell.operator, AUTHORITY, Revoke(subject="user:ann")) == Done(1)
+    assert cell.query(cell.operator, AUTHORITY, Revoke(subject="user:ann")) == Done(1)
     assert "r3/m2" not in [one.machine for one in cell.heard]
     machine.switch_on()
     cell.sim.run_until(cell.sim.now + 10 * MINUTE)
@@ -151,6 +151,6 @@ def test_processes_renew_before_their_capabilities_end() -> None:
     cell.sim.run_until(25 * DAY)
     user = cell.user("new", 40_009)
     assert not cell.denied
-    assert cell.ask(cell.operator, AUTHORITY, Rotate()) == Done(1)
+    assert cell.query(cell.operator, AUTHORITY, Rotate()) == Done(1)
     assert cell.echoes(user)
     assert not cell.denied

@@ -44,7 +44,7 @@ def test_z4_modules_hold_and_show_capabilities_like_everybody() -> None:
     assert checks.check(module.subject, None, "call", "pangu://cell/.servers") == "no-capability"
 
 
-def test_every_refusal_is_a_fact_with_its_reason() -> None:
+def test_every_rejection_is_a_fact_with_its_reason() -> None:
     checks = Checks()
     ann, bob = checks.issuer.user("ann"), checks.issuer.user("bob")
     assert checks.check(bob.subject, ann.capabilities[0]) == "other-subject"
@@ -85,7 +85,7 @@ def test_news_ends_what_was_known_and_older_news_changes_nothing() -> None:
     assert checks.authorizer.check("r0/m1", ann.subject, ann.capabilities[0], "read", WORKSHOP).reason == ""
 
 
-def test_a_capability_that_ends_between_two_calls_is_refused_at_the_second() -> None:
+def test_a_capability_that_ends_between_two_calls_is_rejected_at_the_second() -> None:
     checks = Checks()
     ann = checks.issuer.user("ann")
     assert checks.check(ann.subject, ann.capabilities[0]) == ""
@@ -119,22 +119,22 @@ def test_remembering_never_changes_a_verdict(steps: list[Any]) -> None:
     shown: list[Any] = [user.capabilities[0] for user in users]
     shown.append(delegated(shown[0], users[0].key, "d", "user:bob", users[1].key.public, narrow))
     shown.append(None)
-    news = Revocations()
+    updates = Revocations()
     for step in steps:
         if step[0] == "wait":
             checks.sim.run_until(checks.sim.now + step[1])
         elif step[0] == "revoke":
-            news = news.without(step[1]) if step[1] == "c1" else news.raised(step[1])
-            checks.authorizer.learn("r0/m0", checks.issuer.keyring, news)
+            updates = updates.without(step[1]) if step[1] == "c1" else updates.raised(step[1])
+            checks.authorizer.learn("r0/m0", checks.issuer.keyring, updates)
         else:
             _, subject, which, permission, resource = step
             forgetful = Authorizer(checks.sim, checks.config, checks.issuer)
-            forgetful.learn("r0/m0", checks.issuer.keyring, news)
+            forgetful.learn("r0/m0", checks.issuer.keyring, updates)
             expected = forgetful.check("r0/m0", subject, shown[which], permission, resource).reason
             assert checks.check(subject, shown[which], permission, resource) == expected
 
 
-def test_each_machine_judges_times_by_its_own_clock_and_so_does_its_cache() -> None:
+def test_each_machine_evaluates_times_by_its_own_clock_and_so_does_its_cache() -> None:
     checks = Checks()
     clocks = {name: MachineClock(checks.sim, name, lambda: None) for name in ("r0/m0", "r0/m1")}
     checks.authorizer = Authorizer(checks.sim, checks.config, checks.issuer, clocks.__getitem__)

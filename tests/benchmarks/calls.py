@@ -55,19 +55,19 @@ def calls(count: int) -> float:
     addresses = [endpoint.address for endpoint in endpoints]
     left = [count]
 
-    def ask(at: int) -> None:
+    def request(at: int) -> None:
         if left[0] > 0:
             left[0] -= 1
             target = addresses[(at + 1 + left[0] % 31) % 32]
-            endpoints[at].call(target, Ask(1), SECOND, lambda _: ask(at), _wrong)
+            endpoints[at].call(target, Ask(1), SECOND, lambda _: request(at), _wrong)
 
     with less_collection():
         for number in range(100):
-            ask(number % 32)
+            request(number % 32)
         sim.run_until(SECOND // 1000)
-        before, began = left[0], process_time()
+        before, started = left[0], process_time()
         sim.run_until(1000 * SECOND)
-        took = process_time() - began
+        took = process_time() - started
     assert left[0] == 0
     return took * count / before
 
@@ -80,9 +80,9 @@ def reads() -> float:
     with less_collection():
         platform.sim.run_until(SECOND // 2)
         done.clear()
-        began = process_time()
+        started = process_time()
         platform.sim.run_until(SECOND)
-        took = process_time() - began
+        took = process_time() - started
     return len(done) / took
 
 

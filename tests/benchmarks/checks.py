@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from time import process_time
 
-from feitian_sim.experiments.check.run_trial import judge
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.run_trial import evaluate_trial
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.scenario import load
 from tests.benchmarks.line import Line
 
@@ -28,14 +28,14 @@ def rate(name: str, seeds: int) -> tuple[float, int]:
 
     Of some rounds over the same seeds the best of each seed: others on the machine only ever add.
     """
-    arena = Arena(load(SCENARIOS / f"{name}.yaml"))
+    generator = TrialGenerator(load(SCENARIOS / f"{name}.yaml"))
     best_s, events = [float("inf")] * seeds, 0
     for _ in range(ROUNDS):
         events = 0
         for seed in range(seeds):
-            began_s = process_time()
-            finding = judge(arena, arena.trial(seed))
-            best_s[seed] = min(best_s[seed], process_time() - began_s)
+            started_s = process_time()
+            finding = evaluate_trial(generator, generator.trial(seed))
+            best_s[seed] = min(best_s[seed], process_time() - started_s)
             assert not finding.failed, f"seed {seed} of check/{name}: {finding.text}"
             events += finding.events
     return seeds / sum(best_s), events // seeds

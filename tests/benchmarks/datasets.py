@@ -44,14 +44,14 @@ def lines() -> Iterator[Line]:
         view.capacity_bytes[:] = 24 * 10**12
         policy, draws = placement_from(kind), Simulation(seed=1).stream("bench")
         policy.prepare(view, 3, draws.child("prepare"))
-        began = process_time()
+        started = process_time()
         policy.place_many(view, CHUNKS, 3, draws, np.full(CHUNKS, 64 * MIB, dtype=np.int64))
-        spent_s = process_time() - began
+        spent_s = process_time() - started
         yield Line(f"10^7 chunks on 1,000 servers, {kind}", spent_s, "s", "processor time", at_most=20.0)
-        began = process_time()
+        started = process_time()
         for _ in range(FEW):
             policy.place(view, 3, draws, size_bytes=64 * MIB)
-        one_by_one_s = (process_time() - began) / FEW * CHUNKS
+        one_by_one_s = (process_time() - started) / FEW * CHUNKS
         yield Line(f"placing all at once, {kind}", one_by_one_s / spent_s, "x", "chunk by chunk")
     yield Line("an hour of repairs forgotten", forgetting(), "x", "time of noting them", at_most=10.0)
     (_, tenth_kib), (peak_kib, kib) = held_kib(CHUNKS // 10), held_kib(CHUNKS)

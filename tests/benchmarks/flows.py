@@ -29,10 +29,10 @@ def lines() -> Iterator[Line]:
     if folder is None:
         yield Line("flows: the oracle is absent", 0, "", "set FEITIAN_DATA")
         return
-    replay(folder, "light", most=100)  # Compiles.
-    for name, most_s, simgrid_s in (("light", 1.0, 1.04), ("heavy5k", 12.0, 23.9)):
+    replay(folder, "light", maximum=100)  # Compiles.
+    for name, max_s, simgrid_s in (("light", 1.0, 1.04), ("heavy5k", 12.0, 23.9)):
         spent_s, finished = replay(folder, name)
-        yield Line(f"oracle {name}: processor time", spent_s, "s", f"SimGrid {simgrid_s} on its machine", at_most=most_s)
+        yield Line(f"oracle {name}: processor time", spent_s, "s", f"SimGrid {simgrid_s} on its machine", at_most=max_s)
         worst_s = largest_difference(folder, name, finished)
         yield Line(f"oracle {name}: largest difference", worst_s, "s", "SimGrid, DSLab, brute force", at_most=1e-6)
     for name, rounds in (("light", 3), ("heavy5k", 1)):
@@ -42,14 +42,14 @@ def lines() -> Iterator[Line]:
     yield Line("oracle heavy, 20,000 flows in 1 s", spent_s, "s", "SimGrid: not in 682 s", at_most=120.0)
 
 
-def replay(folder: Path, name: str, *, most: int | None = None, whole: bool = False) -> tuple[float, dict[str, float]]:
+def replay(folder: Path, name: str, *, maximum: int | None = None, whole: bool = False) -> tuple[float, dict[str, float]]:
     """Seconds of processor time, and when each flow finished."""
     sim = Simulation(seed=1)
     center = DataCenter(sim, ClusterConfig.model_validate(CLUSTER))
     finished: dict[str, float] = {}
     owner = sim.owner("flows")
 
-    def begin(row: dict[str, str]) -> None:
+    def start(row: dict[str, str]) -> None:
         source, target = center.machines[int(row["src"])], center.machines[int(row["dst"])]
         center.network.transfer(
             source,
@@ -60,22 +60,22 @@ def replay(folder: Path, name: str, *, most: int | None = None, whole: bool = Fa
             on_fail=lambda *_: None,
         )
 
-    for row in table(folder / f"flows_{name}.csv.gz")[:most]:
-        sim.call_at(round(float(row["start_s"]) * 1e9), begin, row)
+    for row in table(folder / f"flows_{name}.csv.gz")[:maximum]:
+        sim.call_at(round(float(row["start_s"]) * 1e9), start, row)
     update = rates.update
     if whole:
         rates.update = _always_whole(update)
     try:
-        began = process_time()
+        started = process_time()
         sim.run()
-        return process_time() - began, finished
+        return process_time() - started, finished
     finally:
         rates.update = update
 
 
 def _always_whole(update: Any) -> Any:
-    def solve_all(net: Any, order: Any, begun: Any, ended: Any, _: bool, relist: bool, now_ns: int) -> Any:
-        return update(net, order, begun, ended, True, relist, now_ns)
+    def solve_all(net: Any, order: Any, started: Any, ended: Any, _: bool, relist: bool, now_ns: int) -> Any:
+        return update(net, order, started, ended, True, relist, now_ns)
 
     return solve_all
 

@@ -29,23 +29,29 @@ def lines() -> Iterator[Line]:
         ("tree node", TreeNode(), tree_node),
         ("file", TokenFile(), token_file),
     ):
-        yield Line(f"judge a {what}", judged(legal(model, choice), model, "legal"), "s", yard, at_most=AIM_S)
+        yield Line(f"judge a {what}", evaluated(legal(model, choice), model, "legal"), "s", yard, at_most=AIM_S)
     history = legal(TreeNode(), tree_node, unknown=0.02)
-    yield Line("the same with unknowns", judged(history, TreeNode(), "legal"), "s", "a node, 2 % unknown", at_most=AIM_S)
+    yield Line(
+        "the same with unknowns", evaluated(history, TreeNode(), "legal"), "s", "a node, 2 % unknown", at_most=AIM_S
+    )
     history = stale(legal(Register(), register))
-    yield Line("the same, illegal", judged(history, Register(), "illegal"), "s", "register, a stale read", at_most=AIM_S)
+    yield Line(
+        "the same, illegal", evaluated(history, Register(), "illegal"), "s", "register, a stale read", at_most=AIM_S
+    )
     history = legal(Register(), register, keys=100)
-    began = process_time()
+    started = process_time()
     assert all(verdict.legal for verdict in check_all(history, lambda key: Register()))
-    yield Line("judge 100 registers", process_time() - began, "s", "10,000 operations, 10 clients in all", at_most=AIM_S)
+    yield Line(
+        "judge 100 registers", process_time() - started, "s", "10,000 operations, 10 clients in all", at_most=AIM_S
+    )
 
 
-def judged(history: History, model: Deterministic, expected: str) -> float:
+def evaluated(history: History, model: Deterministic, expected: str) -> float:
     """Seconds of processor time."""
-    began = process_time()
+    started = process_time()
     verdict = check(history.operations, model)
     assert verdict.verdict == expected, verdict.verdict
-    return process_time() - began
+    return process_time() - started
 
 
 def legal(model: Deterministic, choice: Choice, unknown: float = 0.0, keys: int = 1) -> History:

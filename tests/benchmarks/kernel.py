@@ -70,13 +70,13 @@ def hold_heap(pending: int) -> float:
     """Nothing but the heap: what no simulator in Python on heapq can beat."""
     heap = [(DELAYS_NS[number & 0xFFFF], number) for number in range(pending)]
     heapify(heap)
-    began = process_time()
+    started = process_time()
     for number in range(EVENTS):
         now, _ = heap[0]
         heapreplace(heap, (now + DELAYS_NS[number & 0xFFFF], number))
     while heap:
         heappop(heap)
-    return process_time() - began
+    return process_time() - started
 
 
 def asked_simpy() -> float:
@@ -99,17 +99,17 @@ def asked_feitian() -> float:
     """The same with timers."""
     sim = Simulation(seed=1)
 
-    def ask(number: int, left: int) -> None:
+    def request(number: int, left: int) -> None:
         deadline = sim.timer(10_000_000, print, "never")
         sim.call_later(1000 + number * 7919 % 1000, replied, number, left, deadline)
 
     def replied(number: int, left: int, deadline: Any) -> None:
         deadline.cancel()
         if left:
-            ask(number, left - 1)
+            request(number, left - 1)
 
     for number in range(CLIENTS):
-        ask(number, REQUESTS - 1)
+        request(number, REQUESTS - 1)
     return _run(sim)
 
 
@@ -142,6 +142,6 @@ def customers(environment: Any) -> float:
 
 
 def _run(environment: Any) -> float:
-    began = process_time()
+    started = process_time()
     environment.run()
-    return process_time() - began
+    return process_time() - started

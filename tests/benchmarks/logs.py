@@ -45,18 +45,18 @@ def appends(count: int) -> float:
             yield from log.append(100, b"%d" % number)
         ended.append(sim.now)
 
-    def begin() -> Any:
+    def start() -> Any:
         log = yield from client.create_log("/log")
         for _ in range(WRITERS):
             sim.process(write(log))
 
     with less_collection():
         sim.run_until(SECOND // 100)
-        sim.process(begin())
-        began = process_time()
+        sim.process(start())
+        started = process_time()
         while len(ended) < WRITERS:
             sim.run_until(sim.now + SECOND // 10)
-        return process_time() - began
+        return process_time() - started
 
 
 def growth() -> float:
@@ -65,10 +65,10 @@ def growth() -> float:
     crc = (checksum((extent,)),)
 
     def cost_s(count: int) -> float:
-        began = process_time()
+        started = process_time()
         for _ in range(count):
             store.extend(1, 1, 0, (extent,), crc)
-        return process_time() - began
+        return process_time() - started
 
     early_s = min(cost_s(500) for _ in range(4))
     cost_s(APPENDS)

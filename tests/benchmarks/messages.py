@@ -41,10 +41,10 @@ def through_the_network(messages: int) -> float:
 
     for number in range(1000):
         arrived(number % MACHINES)
-    began = process_time()
+    started = process_time()
     sim.run()
     assert left[0] == 0
-    return process_time() - began
+    return process_time() - started
 
 
 def by_processes(messages: int) -> float:
@@ -60,6 +60,6 @@ def by_processes(messages: int) -> float:
 
     for _ in range(1000):
         environment.process(delivery())
-    began = process_time()
+    started = process_time()
     environment.run()
-    return process_time() - began
+    return process_time() - started

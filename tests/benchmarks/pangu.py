@@ -9,7 +9,7 @@ from time import process_time
 
 from feitian_sim.kernel import MIB
 from feitian_sim.scenario import load
-from feitian_sim.scenario.platform.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import RunResult, build
 from tests.benchmarks.line import Line
 
 SCENARIOS = Path(__file__).resolve().parents[2] / "scenarios" / "pangu"
@@ -29,24 +29,24 @@ def lines() -> Iterator[Line]:
     yield Line("its growth from 100 to 1,000 servers", cost_s[200] / cost_s[20], "x", "100 servers", at_most=1.3)
 
 
-def simulated(name: str, *overrides: str) -> tuple[Ran, float]:
+def simulated(name: str, *overrides: str) -> tuple[RunResult, float]:
     """A run, and its seconds of processor time without the placing of the dataset."""
     platform = build(load(SCENARIOS / name, overrides), 0)
-    began = process_time()
-    return platform.run(), process_time() - began
+    started = process_time()
+    return platform.run(), process_time() - started
 
 
-def transfers(ran: Ran) -> int:
+def transfers(ran: RunResult) -> int:
     """Chunks written with all their replicas, and chunks copied by repairs."""
     return _chunks_moved(ran, "write") + int(ran.metrics.get("pangu.replicas_repaired_count", 0.0))
 
 
-def reads(ran: Ran) -> int:
+def reads(ran: RunResult) -> int:
     """Chunks read."""
     return _chunks_moved(ran, "read")
 
 
-def _chunks_moved(ran: Ran, operation: str) -> int:
+def _chunks_moved(ran: RunResult, operation: str) -> int:
     columns = ran.tables.columns("pangu.operation")
     wanted = (columns["op"] == operation) & columns["ok"]
     return sum(math.ceil(size / (64 * MIB)) for size in columns["size_bytes"][wanted].tolist())

@@ -42,8 +42,8 @@ def _replayed(policy: str, trace: dict[str, str]) -> float:
     sim = Simulation(seed=1)
     load = PackingLoad.model_validate({"kind": "instance-packing", "policy": policy, **trace})
     context = context_of(DataCenter(sim, ClusterConfig.model_validate(CLUSTER)))
-    began = process_time()
+    started = process_time()
     (running,) = set_up(context, [load], data_dirs(()))
     running.start()
     sim.run_until(1)
-    return process_time() - began
+    return process_time() - started

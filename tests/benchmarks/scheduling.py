@@ -58,11 +58,11 @@ def _freed(machines: int, shapes: tuple[tuple[int, int, int], ...], fairness: st
     """Microseconds of each decision that follows from a unit's end, in a cell that is full."""
     scheduler = _cell(machines, fairness)
     running = []
-    asked = 2 * machines * CAPACITY[0] // 500 // JOBS
+    requested = 2 * machines * CAPACITY[0] // 500 // JOBS
     for job in range(JOBS):
         scheduler.add_app(f"job{job}", "somebody", submitted_ns=job)
         vector = shapes[job % len(shapes)]
-        for move in scheduler.wants(f"job{job}", [UnitDemand(1, asked, vector)], job):
+        for move in scheduler.wants(f"job{job}", [UnitDemand(1, requested, vector)], job):
             running += [(move.app, move.machine)] * move.count
     # Those that came first have all that they want: a thousand more wait behind the rest.
     for job in range(JOBS, 2 * JOBS):
@@ -75,9 +75,9 @@ def _freed(machines: int, shapes: tuple[tuple[int, int, int], ...], fairness: st
         app, machine = running[place]
         running[place] = running[-1]
         running.pop()
-        began = process_time_ns()
+        started = process_time_ns()
         moves = scheduler.freed(app, 1, machine, 1, now)
-        taken.append((process_time_ns() - began) / 1000)
+        taken.append((process_time_ns() - started) / 1000)
         for move in moves:
             running += [(move.app, move.machine)] * move.count
     return taken
@@ -87,11 +87,11 @@ def _filling(machines: int) -> float:
     """Microseconds a grant when demands arrive in an empty cell."""
     scheduler = _cell(machines)
     grants = 0
-    began = process_time()
+    started = process_time()
     for job in range(JOBS // 10):
         scheduler.add_app(f"job{job}", "somebody")
         grants += len(scheduler.wants(f"job{job}", [UnitDemand(1, 3000, ONE_SHAPE[0])], job))
-    return (process_time() - began) / grants * 1e6
+    return (process_time() - started) / grants * 1e6
 
 
 def _scans(machines: int) -> list[float]:
@@ -100,8 +100,8 @@ def _scans(machines: int) -> list[float]:
     need = np.array(ONE_SHAPE[0])
     taken = []
     for _ in range(DECISIONS):
-        began = process_time_ns()
+        started = process_time_ns()
         room = (free >= need).all(axis=1)
         np.where(room, free[:, 1], -1).argmax()
-        taken.append((process_time_ns() - began) / 1000)
+        taken.append((process_time_ns() - started) / 1000)
     return taken

@@ -64,11 +64,11 @@ def lines() -> Iterator[Line]:
 def _loss(racks: int) -> tuple[float, float]:
     """Processor seconds of the simulation, and of building."""
     loaded = load_text(LOSS.format(racks=racks, bytes=racks * 2000))
-    began_s = process_time()
+    started_s = process_time()
     platform = build(loaded)
     built_s = process_time()
     platform.run()
-    return process_time() - built_s, built_s - began_s
+    return process_time() - built_s, built_s - started_s
 
 
 def _blocked() -> float:
@@ -76,9 +76,9 @@ def _blocked() -> float:
     platform = build(load_text(BLOCKED))
     spent_s = []
     for until in (5, 6, 15, 16):
-        began_s = process_time()
+        started_s = process_time()
         platform.sim.run_until(until * MINUTE)
-        spent_s.append(process_time() - began_s)
+        spent_s.append(process_time() - started_s)
     return spent_s[3] / spent_s[1]
 
 

@@ -35,13 +35,13 @@ def lines() -> Iterator[Line]:
         scenario.write_text(QUEUE, encoding="utf-8")
         axes = {"cluster.machine.cores": ("1", "2")}
         sweep(scenario, SweepOptions(axes=axes, runs=2, output=Path(folder) / "first"))
-        began = monotonic()
+        started = monotonic()
         swept = sweep(scenario, SweepOptions(axes=axes, runs=RUNS // 2, output=Path(folder) / "out"))
-        beside_s = monotonic() - began - sum(record.wall_seconds for _, record in swept.records)
+        beside_s = monotonic() - started - sum(record.wall_seconds for _, record in swept.records)
         yield Line("orchestration and results, per run", 1e3 * beside_s / RUNS, "ms", "wall time", at_most=5.0)
         scenario.write_text(LARGE, encoding="utf-8")
-        began = process_time()
+        started = process_time()
         placed(scenario, (), {"pangu.placement": tuple(POLICIES)[:6]}, None, ())
         yield Line(
-            "feitian place, 10^7 chunks by six policies", process_time() - began, "s", "processor time", at_most=60.0
+            "feitian place, 10^7 chunks by six policies", process_time() - started, "s", "processor time", at_most=60.0
         )

@@ -38,10 +38,10 @@ def operation_s() -> float:
     assert tables is not None, "a platform collects its facts"
     with less_collection():
         sim.run_until(10 * SECOND)
-        began = process_time()
+        started = process_time()
         sim.run_until(16 * SECOND)
         ended = process_time()
     assert len(tables.columns("ots.operation")["time_s"]) == OPERATIONS, "they have not all ended"
     flushed, merged = (len(tables.columns(kind).get("time_s", ())) for kind in ("ots.flush", "ots.compaction"))
     assert min(flushed, merged) > 0, f"{flushed} flushes and {merged} merges: both should be there"
-    return (ended - began) / OPERATIONS
+    return (ended - started) / OPERATIONS

@@ -53,9 +53,9 @@ def lines() -> Iterator[Line]:
 
 def _through_fuxi() -> float:
     platform = build(load(SCENARIO, _ONE_AT_A_TIME), 0)
-    began = process_time()
+    started = process_time()
     ran = platform.run()
-    spent_s = process_time() - began
+    spent_s = process_time() - started
     finished = ran.metrics["fuxi.instances_count"]
     assert finished == TASKS, f"{finished} of {TASKS} tasks are done"
     return spent_s
@@ -87,7 +87,7 @@ def _bare() -> float:
     for number in range(len(orders)):
         environment.process(host(number))
     environment.process(master())
-    began = process_time()
+    started = process_time()
     environment.run()
     assert done[0] == TASKS
-    return process_time() - began
+    return process_time() - started

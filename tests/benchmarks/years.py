@@ -48,17 +48,17 @@ def iteration_s() -> float:
     """Mean processor seconds of an iteration, without the placement."""
     runs = BatchedRuns(load_text(PEER))
     runs.simulate(_ITERATIONS)
-    began_s = process_time()
+    started_s = process_time()
     for run in range(_ITERATIONS):
         runs.simulate(run)
-    return (process_time() - began_s) / _ITERATIONS
+    return (process_time() - started_s) / _ITERATIONS
 
 
 def full_size() -> tuple[float, float, int]:
     """Processor seconds for building and for running, and the most bytes of memory."""
-    began_s = process_time()
+    started_s = process_time()
     platform = build(load(FULL_SIZE))
     built_s = process_time()
     assert platform.run().metrics["pangu.groups_unaccounted_count"] == 0
-    most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return built_s - began_s, process_time() - built_s, most if sys.platform == "darwin" else most * 1024
+    maximum = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    return built_s - started_s, process_time() - built_s, maximum if sys.platform == "darwin" else maximum * 1024

@@ -14,18 +14,18 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import drawn_machine
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.metric import rows
 from feitian_sim.scenario.load import load, load_text
-from feitian_sim.scenario.platform.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import RunResult, build
 from feitian_sim.services.ace.config import ScaleConfig
-from feitian_sim.services.ace.control.scaling import Load, Scaler
+from feitian_sim.services.ace.control.autoscaler import Autoscaler, Load
 
 MODELS = Path(__file__).parent / "models"
 
 
-def run(case: str, *overrides: str) -> Ran:
+def run(case: str, *overrides: str) -> RunResult:
     return build(load(MODELS / f"{case}.yaml", overrides)).run()
 
 
-def facts(result: Ran, kind: str, **values: Any) -> list[dict[str, Any]]:
+def facts(result: RunResult, kind: str, **values: Any) -> list[dict[str, Any]]:
     columns = rows(result.tables.columns(kind), **values)
     return [dict(zip(columns, row, strict=True)) for row in zip(*(c.tolist() for c in columns.values()), strict=True)]
 
@@ -82,7 +82,7 @@ def test_the_autoscaler_is_stable_under_constant_load() -> None:
 
 def test_scale_in_goes_to_the_highest_recommendation_of_the_window() -> None:
     """The initial 8 expires at 300 s, the 6 of 100 s at 400 s. After a gap in the reports the window starts again."""
-    scaler, present, history = Scaler(ScaleConfig(min=1, max=9, requests="1/s")), 8, {}
+    scaler, present, history = Autoscaler(ScaleConfig(min=1, max=9, requests="1/s")), 8, {}
     for time_s in (*range(0, 410, 10), *range(1000, 1310, 10)):
         demand = 6 if time_s == 100 else 3 if time_s < 1000 else 1
         present = history[time_s] = scaler.wanted(time_s * SECOND, present, Load(present, 0, demand, 0))
@@ -115,7 +115,7 @@ def test_a_rule_that_cannot_stop_the_release_is_reported(rule: str, expected: st
     assert expected in found if expected else not found
 
 
-def canaries(result: Ran) -> list[str]:
+def canaries(result: RunResult) -> list[str]:
     batches = facts(result, "dayu.batch_ordered", role="pangu.chunkserver", is_back=False)
     assert all(batch["is_canary"] for batch in batches), "the bad version got past its canaries"
     assert not [gate for gate in facts(result, "dayu.gate_judged", verdict="go") if gate["place"] >= batches[0]["place"]]

@@ -103,7 +103,7 @@ def test_preloaded_blocks_are_read_and_repaired_like_written_ones() -> None:
         bench.settle(1)
         (repair,) = bench.table("pangu.repair")
         repairs_s.append(repair["time_s"] - repair["started_s"])
-        tables = [bench.cell.keepers[server].store.get(chunk).blocks for server in bench.holders(chunk)]
+        tables = [bench.cell.local_replicas[server].store.get(chunk).blocks for server in bench.holders(chunk)]
         assert [table.preloaded.count for table in tables] == [1024 * is_preloaded] * len(tables)
     assert repairs_s[1] == pytest.approx(repairs_s[0], rel=0.05)
 

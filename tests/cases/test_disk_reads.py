@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import KIB, MIB
-from feitian_sim.scenario import Ran, build, load
+from feitian_sim.scenario import RunResult, build, load
 
 CASE = Path(__file__).with_name("models") / "reads-without-seek.yaml"
 SEEK_S, DISK_BYTES_PER_S = 0.0122, 250e6
@@ -17,7 +17,7 @@ ROUND_TRIP_S = 0.0003
 SIZES = (4 * KIB, 64 * KIB, 256 * KIB, 257 * KIB, 1280 * KIB, 1281 * KIB, 8 * MIB, 64 * MIB)
 
 
-def _run(workload: str, *settings: str) -> Ran:
+def _run(workload: str, *settings: str) -> RunResult:
     return build(load(CASE, [f"load[0]={workload}", *settings])).run()
 
 

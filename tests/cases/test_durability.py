@@ -135,7 +135,7 @@ def test_an_outage_makes_the_chunks_on_its_hosts_unavailable():
     assert build(scenario).run().metrics["pangu.chunks_unavailable_max"] == on_them
 
 
-def test_the_methods_refuse_fixed_strikes_that_meet_blocked_repairs():
+def test_the_methods_reject_fixed_strikes_that_meet_blocked_repairs():
     verdict = Assessment(load(MODELS / "replacement-wait-shown.yaml")).verdict(("counting", "biasing"))
     assert all("wait for a replacement" in finding.refused for finding in verdict.findings.values())
 
@@ -159,6 +159,6 @@ def test_both_models_spread_chunks_over_the_same_sets_of_disks(placement: str, t
     settings = (cluster(3), *data, f"pangu.placement={placement}", "faults=[]")
     disks = np.sort(BatchedRuns(load(SEVEN_HOSTS, settings)).layout.disks, axis=1)
     assert len(np.unique(disks, axis=0)) == pytest.approx(triples, rel=0.2)
-    keepers = build(load(SEVEN_HOSTS, (*settings, "pangu.model=explicit"))).cell(PanguCell).keepers
+    keepers = build(load(SEVEN_HOSTS, (*settings, "pangu.model=explicit"))).cell(PanguCell).local_replicas
     for server, keeper in enumerate(keepers.values()):
         assert keeper.store.on_disk(1).tolist() == np.flatnonzero(disks[:, server] == 8 * server + 1).tolist()

@@ -7,15 +7,15 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.experiments.bottleneck import Bottleneck, load_bottleneck, repair_bottleneck
+from feitian_sim.experiments.durability.formatting import remarks, table_rows
 from feitian_sim.experiments.durability.study import Options, assessed
-from feitian_sim.experiments.durability.words import remarks, table_rows
 from feitian_sim.hardware.utilization import RESOURCE_TYPES
 from feitian_sim.kernel.metric import measure
 from feitian_sim.pangu import bottleneck_metrics
 from feitian_sim.pangu.repair_limits import LIMITS
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.explain import explain
-from feitian_sim.scenario.platform.wiring import Ran
+from feitian_sim.scenario.platform.wiring import RunResult
 
 CASE = Path(__file__).parent / "metrics" / "repair-bottleneck.yaml"
 MODELS = ("explicit", "batched")
@@ -89,7 +89,7 @@ def test_the_pause_after_failed_copies_is_named() -> None:
     assert found.key == "pangu.repair.retry_after"
 
 
-def run(text: str, *overrides: str) -> Ran:
+def run(text: str, *overrides: str) -> RunResult:
     return build(load_text(text, overrides=overrides)).run()
 
 

@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.cli.compare import _say
+from feitian_sim.cli.compare import _print
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.experiments.results.summary import judged, units_of
+from feitian_sim.experiments.results.summary import evaluated, units_of
 from feitian_sim.experiments.studies.comparison import Comparison
 from feitian_sim.experiments.studies.comparison_table import main_rows
 from feitian_sim.kernel.metric import AtLeast, Metric
@@ -55,7 +55,7 @@ def comparison(values: Mapping[str, Mapping[str, Sequence[float]]], *expect: str
     }
     expectations = [parse_expectation(text, MetricTable(METRICS)) for text in expect]
     verdicts = {
-        label: judged(expectations, [RunRecord(n, "", 0, 0, 0.0, 0.0, run) for n, run in own.items()])
+        label: evaluated(expectations, [RunRecord(n, "", 0, 0, 0.0, 0.0, run) for n, run in own.items()])
         for label, own in runs.items()
     }
     return Comparison(tuple(runs), next(iter(runs)), runs, units_of(METRICS), verdicts=verdicts, declarations=METRICS)
@@ -194,7 +194,7 @@ def test_four_variants_with_many_expectations_fit_one_screen(capsys: pytest.Capt
         for k in range(4)
     }
     expect = [f"{P99} < 400s", *(f"{PRICE} < {limit}" for limit in range(1000, 1030))]
-    _say(replace(comparison(values, *expect), question="Which one? " * 16), None, (), as_json=False)
+    _print(replace(comparison(values, *expect), question="Which one? " * 16), None, (), as_json=False)
     lines = capsys.readouterr().out.splitlines()
     assert len(lines) <= 30
     assert max(map(len, lines)) <= 100

@@ -10,7 +10,7 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.durability.figures import YEAR_S, loss_figures
-from feitian_sim.experiments.durability.words import answer_lines, cell_words
+from feitian_sim.experiments.durability.formatting import answer_lines, format_cell
 from feitian_sim.experiments.studies.place import cheapest, placed, safest, survey_of
 from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.kernel.metric import AtLeast, Tables, measure
@@ -112,7 +112,7 @@ def test_no_loss_exceeds_the_dataset():
 @pytest.mark.parametrize(("value", "text"), [(6.61e-4, "0.0661 %"), (1.2e-5, "0.0012 %"), (1e-9, "1.0e-7 %")])
 def test_probabilities_have_one_unit(value: float, text: str):
     figures = {"p": {"value": value, "interval": [value, value], "method": "counting"}}
-    assert cell_words({"name": "p", "unit": "ratio"}, figures) == text
+    assert format_cell({"name": "p", "unit": "ratio"}, figures) == text
 
 
 def test_durability_names_ties_and_never_lets_a_bound_win():

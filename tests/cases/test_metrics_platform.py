@@ -16,7 +16,7 @@ from feitian_sim.replog import Vacancy
 from feitian_sim.replog.facts import LeaderAbsent
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.platform.wiring import Ran
+from feitian_sim.scenario.platform.wiring import RunResult
 
 USAGE = Path(__file__).parent / "metrics" / "usage-and-sample-period.yaml"
 CELL = """
@@ -34,7 +34,7 @@ load:
 """
 
 
-def run(text: str) -> Ran:
+def run(text: str) -> RunResult:
     return build(load_text(text)).run()
 
 

@@ -10,7 +10,7 @@ import pytest
 from pydantic import AfterValidator, BaseModel
 from pydantic.fields import FieldInfo
 
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.faults.fault import Fault
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.kernel.distributions import Bathtub, Distribution
@@ -248,6 +248,6 @@ def test_a_policy_that_breaks_its_own_rule_is_still_found(monkeypatch: pytest.Mo
 @pytest.mark.parametrize("replicas", [1, 2])
 def test_a_check_leaves_a_replica_of_each_chunk_in_the_core(replicas: int):
     """With r replicas, at most r - 1 of the 12 servers may stay down."""
-    arena = Arena(load(PG4, [f"pangu.replicas={replicas}", "check={}", "duration=1m"]))
-    in_core = [sum(name.startswith("r") for name in arena.trial(seed).core) for seed in range(20)]
+    generator = TrialGenerator(load(PG4, [f"pangu.replicas={replicas}", "check={}", "duration=1m"]))
+    in_core = [sum(name.startswith("r") for name in generator.trial(seed).core) for seed in range(20)]
     assert min(in_core) == 12 - (replicas - 1)

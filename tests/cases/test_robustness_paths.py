@@ -20,7 +20,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.cli.untrusted_input import reading_results
 from feitian_sim.experiments.check.failure_scenario import keep
 from feitian_sim.experiments.check.run_trial import Finding
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.runs import single_run
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.report.figure_builder import Drawing
@@ -293,8 +293,11 @@ def test_names_in_a_scenario_stay_in_the_output_folder(site: Site):
 @pytest.mark.slow
 def test_the_folder_of_a_check_is_confined(site: Site):
     """A check writes one scenario for each failure. The failure is made up, which saves the search."""
-    arena, finding = Arena(load(site.root / "queue.yaml", ["check={}", "duration=10s"]), "none"), Finding(0, "G6")
-    write = partial(keep, arena, Mock(trial=arena.trial(0), finding=finding), finding, site.out)
+    generator, finding = (
+        TrialGenerator(load(site.root / "queue.yaml", ["check={}", "duration=10s"]), "none"),
+        Finding(0, "G6"),
+    )
+    write = partial(keep, generator, Mock(trial=generator.trial(0), finding=finding), finding, site.out)
     path = write().path
     plant(path, lambda path: path.hardlink_to(site.secret))
     write()

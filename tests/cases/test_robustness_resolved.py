@@ -11,7 +11,7 @@ from ruamel.yaml import YAML
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.replay.repetition import loaded_again, made
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.store import locate
@@ -105,7 +105,7 @@ def test_a_check_of_the_resolved_text_waits_as_long(check: str) -> None:
     """The default of converge, 5s, grows to three times Pangu's timeout of 15m; a written 5s stays."""
     source = _case("duration=1h", f"check={check}")
     expected_s = 2700 if check == "{}" else 5
-    assert [Arena(loaded).check.converge / 1e9 for loaded in (source, from_resolved(source))] == [expected_s] * 2
+    assert [TrialGenerator(loaded).check.converge / 1e9 for loaded in (source, from_resolved(source))] == [expected_s] * 2
 
 
 @pytest.mark.parametrize(

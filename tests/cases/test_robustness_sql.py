@@ -66,7 +66,7 @@ def test_statements_that_fail_on_the_platform_leave_it_serving() -> None:
         "create table q like p": None,
         "insert into q partition (d='x') values (7)": None,
     }
-    answers = bench.begin(*codes, wants_rows=False)
+    answers = bench.start(*codes, wants_rows=False)
     bench.until(lambda: len(answers) == len(codes))
     assert [getattr(answer, "code", None) for answer in answers] == list(codes.values())
     assert bench.run("select * from q") == [(7, "x")]
@@ -76,8 +76,8 @@ def test_statements_that_fail_on_the_platform_leave_it_serving() -> None:
 def test_insert_whose_table_is_dropped_while_it_waits() -> None:
     bench = OdpsBench(projects={"default": {"queries": 1}}, costs={"start": "10s"})
     bench.run("create table p (a bigint)")
-    bench.begin("select 1")
-    waiting = bench.begin("insert into p values (1)")
+    bench.start("select 1")
+    waiting = bench.start("insert into p values (1)")
     bench.until(lambda: bool(bench.table("odps.query_begun")))
     bench.run("drop table p")
     bench.until(lambda: bool(waiting))

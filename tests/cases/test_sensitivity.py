@@ -16,7 +16,7 @@ import pytest
 
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.operations.facts import VacatingBegan, VacatingEnded
-from feitian_sim.scenario import Ran, build, load_text
+from feitian_sim.scenario import RunResult, build, load_text
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.workloads.facts import Invoked, Returned
 
@@ -53,14 +53,14 @@ LONG = "a few round trips are nothing beside its other costs"
 MIGRATES = "vacating a host copies the memory of its instances over the network"
 DECIDES = "it makes placement decisions at one instant, on no hardware"
 
-Measure = Callable[[Ran, list[float]], float]
+Measure = Callable[[RunResult, list[float]], float]
 
 
 def metric(name: str) -> Measure:
     return lambda result, _: result.metrics[name]
 
 
-def recorded(_: Ran, durations_s: list[float]) -> float:
+def recorded(_: RunResult, durations_s: list[float]) -> float:
     """The mean duration of the operations of a history, or of the vacating of a machine."""
     return float(np.mean(durations_s))
 
@@ -68,7 +68,7 @@ def recorded(_: Ran, durations_s: list[float]) -> float:
 def operations(op: str) -> Measure:
     """The mean latency of one operation of Pangu."""
 
-    def mean_s(result: Ran, _: list[float]) -> float:
+    def mean_s(result: RunResult, _: list[float]) -> float:
         table = result.tables.columns("pangu.operation")
         return float((table["time_s"] - table["start_s"])[np.char.endswith(table["op"].astype(str), op)].mean())
 
@@ -78,7 +78,7 @@ def operations(op: str) -> Measure:
 def calls(*prefixes: str) -> Measure:
     """The mean latency of the calls whose method starts so, for loads whose own result is a verdict."""
 
-    def mean_s(result: Ran, _: list[float]) -> float:
+    def mean_s(result: RunResult, _: list[float]) -> float:
         table = result.tables.columns("kuafu.method")
         rows = [method.startswith(prefixes) for method in table["method"].tolist()]
         return float(table["latency_s"][rows].sum() / table["answered"][rows].sum())

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from feitian_sim.checking.history import UNKNOWN, History, Operation
-from feitian_sim.checking.models import Refusal
+from feitian_sim.checking.models import Rejection
 
 Effect = Callable[[dict[str, Any], str, Any], Any]
 
@@ -27,7 +27,7 @@ def register(world: dict[str, Any], op: str, argument: Any) -> Any:
     if op == "stat":
         return world["version"]
     if op == "cas" and argument[1] != world["version"]:
-        return Refusal("bad-version")
+        return Rejection("bad-version")
     world["value"] = argument[0] if op == "cas" else argument
     world["version"] += 1
     return world["version"]
@@ -39,14 +39,14 @@ def tree_node(world: dict[str, Any], op: str, argument: Any) -> Any:
         return "value" in world
     if op == "create":
         if "value" in world:
-            return Refusal("exists")
+            return Rejection("exists")
         world.update(value=argument, version=0)
         return None
     if "value" not in world:
-        return Refusal("no-node")
+        return Rejection("no-node")
     if op == "delete":
         if argument is not None and argument != world["version"]:
-            return Refusal("bad-version")
+            return Rejection("bad-version")
         world.clear()
         return None
     return register(world, op, argument)
@@ -56,11 +56,11 @@ def token_file(world: dict[str, Any], op: str, argument: Any) -> Any:
     """Do it to the world, and say what comes back."""
     if op == "create":
         if "tokens" in world:
-            return Refusal("exists")
+            return Rejection("exists")
         world["tokens"] = []
         return None
     if "tokens" not in world:
-        return Refusal("no-node")
+        return Rejection("no-node")
     tokens = world["tokens"]
     if op == "append":
         tokens.append(argument)
@@ -82,7 +82,7 @@ def precedes(one: Operation, other: Operation) -> bool:
 def explains(operations: list[Operation], effect: Effect) -> bool:
     """Whether some order of all known and any of the unknown operations gives all results: all orders are tried."""
 
-    def go_on(left: list[Operation], world: dict[str, Any]) -> bool:
+    def advance(left: list[Operation], world: dict[str, Any]) -> bool:
         if all(operation.outcome == "unknown" for operation in left):
             return True
         for operation in left:
@@ -91,11 +91,11 @@ def explains(operations: list[Operation], effect: Effect) -> bool:
             after = copy_of(world)
             result = effect(after, operation.op, operation.argument)
             rest = [other for other in left if other is not operation]
-            if (operation.outcome == "unknown" or result == operation.result) and go_on(rest, after):
+            if (operation.outcome == "unknown" or result == operation.result) and advance(rest, after):
                 return True
         return False
 
-    return go_on([operation for operation in operations if operation.outcome != "fail"], {})
+    return advance([operation for operation in operations if operation.outcome != "fail"], {})
 
 
 def copy_of(world: dict[str, Any]) -> dict[str, Any]:

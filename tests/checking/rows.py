@@ -21,7 +21,7 @@ def seen(*rows: Row, key: str = "k") -> History:
     return history
 
 
-def judged(model: Deterministic, *rows: Row) -> Verdict:
+def evaluated(model: Deterministic, *rows: Row) -> Verdict:
     """The verdict; a legal order is replayed, to see that it is one."""
     history = seen(*rows)
     verdict = check(history.operations, model)

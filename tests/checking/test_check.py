@@ -11,10 +11,10 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.repeatability import repeated
-from feitian_sim.experiments.check.run_trial import judge
+from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.seed_search import hunt
 from feitian_sim.experiments.check.shrink import minimised
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.platform.wiring import Platform
@@ -30,28 +30,28 @@ _NOOPS = next(mutant for mutant in MUTANTS if mutant.id == "NW-03")
 def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[str]):
     # Among these seeds is one of the few that come to the state in which NW10a says something.
     assert invoke(["check", str(_NUWA), "--seed", "40", "--seeds", "16", "--json", "-q"]) == ExitCode.DONE
-    told = json.loads(capsys.readouterr().out)
-    assert told["seeds"] == 16
-    assert told["failed"] == []
-    assert told["not_repeatable"] == []
-    assert told["never_judged"] == []
-    assert told["reached"]["two members led at one time"] > 0
+    reported = json.loads(capsys.readouterr().out)
+    assert reported["seeds"] == 16
+    assert reported["failed"] == []
+    assert reported["not_repeatable"] == []
+    assert reported["never_judged"] == []
+    assert reported["reached"]["two members led at one time"] > 0
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["three", "locks", "pangu", "platform"])
 def test_nothing_is_found_in_the_other_checks(name: str):
-    found = hunt(Arena(load(_CHECKS / f"{name}.yaml")), 0, 2 if name in ("pangu", "platform") else 8)
+    found = hunt(TrialGenerator(load(_CHECKS / f"{name}.yaml")), 0, 2 if name in ("pangu", "platform") else 8)
     assert [one.text for one in found.failed] == []
 
 
 @pytest.mark.slow
 def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     with planted(_NOOPS) as ran:
-        said = invoke(["check", str(_NUWA), "--seeds", "20", "-q", "-o", str(tmp_path), "--double", "0", "--json"])
-        told = json.loads(capsys.readouterr().out)
-        assert said == ExitCode.FAILED
-        first = told["failed"][0]
+        reported = invoke(["check", str(_NUWA), "--seeds", "20", "-q", "-o", str(tmp_path), "--double", "0", "--json"])
+        emitted = json.loads(capsys.readouterr().out)
+        assert reported == ExitCode.FAILED
+        first = emitted["failed"][0]
         assert first["invariant"] in ("NW1", "NW8", "NW5")
         assert first["replays"]
         assert first["faults"] <= 3
@@ -65,9 +65,9 @@ def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pyte
 
 
 def test_oracles_change_nothing():
-    arena = Arena(load(_NUWA, ["check.end_early=null"]))
+    generator = TrialGenerator(load(_NUWA, ["check.end_early=null"]))
     # The order of ties is part of the check section, which the other run is without; so are an early end and elision.
-    watched = arena.scenario(replace(arena.trial(3), ties=False, elide=False))
+    watched = generator.scenario(replace(generator.trial(3), ties=False, elide=False))
     alone = replace(watched, scenario=watched.scenario.model_copy(update={"check": None}))
     digests = []
     for loaded in (watched, alone):
@@ -81,32 +81,32 @@ def test_a_trial_is_the_same_from_its_file():
     from feitian_sim.experiments.check.failure_scenario import scenario_text
     from feitian_sim.scenario import load_text
 
-    arena = Arena(load(_NUWA))
-    trial = arena.trial(11)
-    read = load_text(scenario_text(arena.document(trial, "again", "?")), _CHECKS, "again.yaml")
+    generator = TrialGenerator(load(_NUWA))
+    trial = generator.trial(11)
+    read = load_text(scenario_text(generator.document(trial, "again", "?")), _CHECKS, "again.yaml")
     platform = Platform(read, 0, tables=False)
     platform.simulate()
-    assert platform.sim.facts.digest() == judge(arena, trial).digest
+    assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest
 
 
 def test_a_trial_that_is_cut_short_is_the_same_from_its_file():
     """With drawn ties, a stop for a sample changes the order of later events."""
     from feitian_sim.experiments.check.failure_scenario import scenario_text
 
-    arena = Arena(load(_CHECKS / "monitoring.yaml"))
-    trial = replace(arena.trial(19), after=None, core=(), duration="12000ms", invariants=("SN2",))
-    platform = Platform(load_text(scenario_text(arena.document(trial, "short", "?"))), 0, tables=False)
+    generator = TrialGenerator(load(_CHECKS / "monitoring.yaml"))
+    trial = replace(generator.trial(19), after=None, core=(), duration="12000ms", invariants=("SN2",))
+    platform = Platform(load_text(scenario_text(generator.document(trial, "short", "?"))), 0, tables=False)
     platform.simulate()
-    assert platform.sim.facts.digest() == judge(arena, trial).digest
+    assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest
 
 
 def test_a_trial_finds_its_files_from_another_folder(tmp_path: Path):
     from feitian_sim.experiments.check.failure_scenario import text_in_folder
 
-    arena = Arena(load(_CHECKS / "queries.yaml"))
+    generator = TrialGenerator(load(_CHECKS / "queries.yaml"))
     file = tmp_path / "again.yaml"
-    file.write_text(text_in_folder(arena.document(arena.trial(0), "again", "?"), arena.loaded, tmp_path))
-    assert sorted(load(file).inputs.values()) == sorted(arena.loaded.inputs.values()) != []
+    file.write_text(text_in_folder(generator.document(generator.trial(0), "again", "?"), generator.loaded, tmp_path))
+    assert sorted(load(file).inputs.values()) == sorted(generator.loaded.inputs.values()) != []
 
 
 def test_what_is_cut_short_in_its_first_phase_still_loads():
@@ -114,24 +114,24 @@ def test_what_is_cut_short_in_its_first_phase_still_loads():
     from feitian_sim.experiments.check.failure_scenario import scenario_text
     from feitian_sim.scenario import load_text
 
-    arena = Arena(load(_NUWA))
-    trial = replace(arena.trial(11), after=None, core=(), duration="300ms")
-    read = load_text(scenario_text(arena.document(trial, "short", "?")), _CHECKS, "short.yaml")
+    generator = TrialGenerator(load(_NUWA))
+    trial = replace(generator.trial(11), after=None, core=(), duration="300ms")
+    read = load_text(scenario_text(generator.document(trial, "short", "?")), _CHECKS, "short.yaml")
     platform = Platform(read, 0, tables=False)
     platform.simulate()
-    assert platform.sim.facts.digest() == judge(arena, trial).digest
+    assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest
     assert platform.sim.now == 300_000_000
 
 
 def test_seeds_differ_and_repeat():
-    arena = Arena(load(_NUWA))
-    assert arena.trial(1) == arena.trial(1)
-    assert judge(arena, arena.trial(1)).digest != judge(arena, arena.trial(2)).digest
+    generator = TrialGenerator(load(_NUWA))
+    assert generator.trial(1) == generator.trial(1)
+    assert evaluate_trial(generator, generator.trial(1)).digest != evaluate_trial(generator, generator.trial(2)).digest
 
 
 @pytest.mark.slow
 def test_a_seed_gives_the_same_elsewhere():
-    assert repeated(Arena(load(_NUWA)), 5) == []
+    assert repeated(TrialGenerator(load(_NUWA)), 5) == []
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_a_seed_gives_the_same_elsewhere():
         (["--set", "check.invariants=[NW99]"], "there is no invariant 'NW99'"),
     ],
 )
-def test_bad_input_is_refused(arguments: list[str], said: str, capsys: pytest.CaptureFixture[str]):
+def test_bad_input_is_rejected(arguments: list[str], said: str, capsys: pytest.CaptureFixture[str]):
     assert invoke(["check", str(_NUWA), "-q", *arguments]) == ExitCode.REFUSED
     assert said in capsys.readouterr().err
 
@@ -168,28 +168,28 @@ load: [{kind: write, file_size: 1MiB, clients: 1, think: 1s}]
 
 def test_default_timeouts_in_a_short_run_raise_no_false_alarm():
     """In seed 3 a server stays away. Pangu waits for it for 15 minutes, so no repair can be due."""
-    arena = Arena(load_text(f"{_USUAL}duration: 20s\ncheck: {{}}\n"))
-    finding = judge(arena, arena.trial(3))
+    generator = TrialGenerator(load_text(f"{_USUAL}duration: 20s\ncheck: {{}}\n"))
+    finding = evaluate_trial(generator, generator.trial(3))
     assert not finding.failed, finding.text
     assert finding.evaluated["PG1"]
-    assert "recovery is NOT judged" in arena.note
-    assert "pangu.heartbeat.timeout 900s" in arena.note
+    assert "recovery is NOT judged" in generator.note
+    assert "pangu.heartbeat.timeout 900s" in generator.note
 
 
 def test_a_bound_that_is_too_short_is_kept_with_a_warning():
-    arena = Arena(load_text(f"{_USUAL}duration: 20s\ncheck: {{converge: 5s}}\n"))
-    assert judge(arena, arena.trial(3)).invariant in ("PG3", "PG3c")
-    assert "may fail for that reason alone" in arena.note
+    generator = TrialGenerator(load_text(f"{_USUAL}duration: 20s\ncheck: {{converge: 5s}}\n"))
+    assert evaluate_trial(generator, generator.trial(3)).invariant in ("PG3", "PG3c")
+    assert "may fail for that reason alone" in generator.note
 
 
 def test_the_default_bound_grows_with_the_timeouts_of_a_long_run():
-    arena = Arena(load_text(f"{_USUAL}duration: 1h\ncheck: {{}}\n"))
-    trial = arena.trial(0)
+    generator = TrialGenerator(load_text(f"{_USUAL}duration: 1h\ncheck: {{}}\n"))
+    trial = generator.trial(0)
     assert trial.invariants is None
-    assert arena.document(trial, "kept", "")["check"]["converge"] == "2700000000us"
+    assert generator.document(trial, "kept", "")["check"]["converge"] == "2700000000us"
 
 
-def test_a_folder_that_cannot_be_written_is_refused_before_the_hunt(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def test_a_folder_that_cannot_be_written_is_rejected_before_the_hunt(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     there = tmp_path / "there"
     there.write_text("")
     assert invoke(["check", str(_NUWA), "-q", "--seeds", "100000", "-o", str(there)]) == ExitCode.REFUSED
@@ -197,35 +197,35 @@ def test_a_folder_that_cannot_be_written_is_refused_before_the_hunt(tmp_path: Pa
 
 
 @pytest.mark.slow
-def test_a_scenario_that_fails_by_itself_is_told_so():
+def test_a_scenario_that_fails_by_itself_is_notified():
     from feitian_sim.experiments.check.seed_search import fails_by_itself
 
     with planted(next(mutant for mutant in MUTANTS if mutant.id == "OWN-18")):
         # So much is asked of one seed that two clients certainly meet.
-        arena = Arena(load(_NUWA, ["load[0].operations=40"]))
+        generator = TrialGenerator(load(_NUWA, ["load[0].operations=40"]))
         with pytest.raises(ScenarioError, match="fails without any fault"):
-            fails_by_itself(arena)
-    assert not fails_by_itself(arena).failed
+            fails_by_itself(generator)
+    assert not fails_by_itself(generator).failed
 
 
 @pytest.mark.parametrize("needed", [[3], [1, 7], [0, 4, 9], []])
 def test_what_is_not_needed_is_left_out(needed: list[int]):
-    asked: list[int] = []
+    requested: list[int] = []
 
     def fails(items: list[int]) -> bool:
-        asked.append(len(items))
+        requested.append(len(items))
         return all(one in items for one in needed)
 
     assert minimised(list(range(10)), fails) == needed
-    assert max(asked) < 10
+    assert max(requested) < 10
 
 
 def test_a_run_whose_time_stands_still_is_stopped():
     def spin(sim: Simulation) -> None:
         sim.call_later(0, spin, sim)
 
-    arena = Arena(load(_NUWA, ["check.invariants=[NW1]"]))
-    finding = judge(arena, arena.trial(0), lambda sim: sim.call_later(1000, spin, sim))
+    generator = TrialGenerator(load(_NUWA, ["check.invariants=[NW1]"]))
+    finding = evaluate_trial(generator, generator.trial(0), lambda sim: sim.call_later(1000, spin, sim))
     assert (finding.invariant, finding.time_ns) == ("G8", 1000)
 
 
@@ -241,14 +241,14 @@ ots: {workers: 2, tables: [{name: usertable, records: 1000, partitions: 2}]}
 faults: [{kind: process-kill, at: 8s, target: {leader: pangu.master}}]
 check: {keep_faults: true, profile: none, invariants: [PG8T]}
 """
-    arena = Arena(load_text(text))
-    finding = judge(arena, arena.trial(0))
+    generator = TrialGenerator(load_text(text))
+    finding = evaluate_trial(generator, generator.trial(0))
     assert not finding.failed, finding.text
     assert finding.probes["a master took over"]
     assert finding.probes["a file was renamed"]
 
 
-def test_a_misspelt_knob_is_refused_with_its_line():
+def test_a_misspelt_knob_is_rejected_with_its_line():
     with pytest.raises(ScenarioError, match=r":7:\d+: unknown key 'windw'.*did you mean 'window'"):
         load_text(f"{_USUAL}duration: 20s\ncheck: {{knobs: {{nuwa.log.windw: [1, 2]}}}}\n")
 
@@ -269,7 +269,7 @@ def test_an_invariant_can_be_looked_up(capsys: pytest.CaptureFixture[str]):
     assert "PG10" in out
 
 
-def test_an_invariant_that_is_named_and_cannot_be_judged_is_refused(capsys: pytest.CaptureFixture[str]):
+def test_an_invariant_that_is_named_and_cannot_be_evaluated_is_rejected(capsys: pytest.CaptureFixture[str]):
     assert invoke(["check", str(_NUWA), "-q", "--no-shrink", "--set", "check.invariants=[NW1, PG3]"]) == ExitCode.REFUSED
     assert "PG3 needs pangu" in capsys.readouterr().err
 
@@ -278,6 +278,6 @@ def test_an_invariant_that_is_named_and_cannot_be_judged_is_refused(capsys: pyte
     ("liveness", "words"),
     [("{after: 1s, core: [r9/m0]}", "there is no machine 'r9/m0'"), ("{after: 5m, core: [r0/m0]}", "the run is over")],
 )
-def test_a_second_phase_that_would_judge_nothing_is_refused(liveness: str, words: str):
+def test_a_second_phase_that_would_judge_nothing_is_rejected(liveness: str, words: str):
     with pytest.raises(ScenarioError, match=words):
         load(_NUWA, [f"check.liveness={liveness}"])

@@ -11,9 +11,9 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.check.run_trial import judge
+from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.seed_search import hunt
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu.facts import MethodTotals
 from feitian_sim.scenario import load
@@ -23,15 +23,18 @@ _NUWA = _CHECKS / "nuwa.yaml"
 
 
 def test_counting_changes_no_run():
-    arena = Arena(load(_NUWA))
+    generator = TrialGenerator(load(_NUWA))
     for seed in range(4):
-        plain, counted = judge(arena, arena.trial(seed)), judge(arena, arena.trial(seed), coverage=True)
+        plain, counted = (
+            evaluate_trial(generator, generator.trial(seed)),
+            evaluate_trial(generator, generator.trial(seed), coverage=True),
+        )
         assert (plain.digest, plain.events) == (counted.digest, counted.events)
         assert not plain.exercised
 
 
 def test_the_counts_are_those_that_clients_and_servers_report():
-    arena = Arena(load(_NUWA, ["load[0].operations=30", "check.end_early=null"]), "none")
+    generator = TrialGenerator(load(_NUWA, ["load[0].operations=30", "check.end_early=null"]), "none")
     fault = {"kind": "machine-slow", "every": "1s", "duration": "1ms", "factor": 2, "target": {"machine": "r0/m0"}}
     errors: Counter[str] = Counter()
     calls: Counter[str] = Counter()
@@ -40,8 +43,8 @@ def test_the_counts_are_those_that_clients_and_servers_report():
         sim.facts.subscribe("nuwa.operation", lambda _, fact: errors.update([fact.error]))
         sim.facts.subscribe(MethodTotals, lambda _, fact: calls.update({fact.method: fact.calls}))
 
-    counts = judge(
-        arena, replace(arena.trial(0), faults=({**fault, "until": "3500ms"},)), record, coverage=True
+    counts = evaluate_trial(
+        generator, replace(generator.trial(0), faults=({**fault, "until": "3500ms"},)), record, coverage=True
     ).exercised
     assert counts["faults", "machine-slow"] == 3
     assert counts["messages", "nuwa.Write"] == calls["nuwa.Write"] > 0
@@ -50,9 +53,9 @@ def test_the_counts_are_those_that_clients_and_servers_report():
 
 
 def test_times_and_seeds_are_summed():
-    arena = Arena(load(_NUWA))
-    each = [judge(arena, arena.trial(seed), coverage=True).exercised for seed in range(5)]
-    found = hunt(arena, 0, 5, coverage=True).coverage
+    generator = TrialGenerator(load(_NUWA))
+    each = [evaluate_trial(generator, generator.trial(seed), coverage=True).exercised for seed in range(5)]
+    found = hunt(generator, 0, 5, coverage=True).coverage
     for item, times in found.times.items():
         assert times == sum(one.get(item, 0) for one in each)
         assert found.seeds[item] == sum(one.get(item, 0) > 0 for one in each)
@@ -64,23 +67,23 @@ def test_times_and_seeds_are_summed():
 def test_several_checks_have_one_coverage(capsys: pytest.CaptureFixture[str]):
     options = ["-n", "2", "--coverage", "--double", "0", "--no-shrink", "-q"]
     assert invoke(["check", str(_NUWA), str(_CHECKS / "calls.yaml"), *options, "--json"]) == ExitCode.DONE
-    told = json.loads(capsys.readouterr().out)
-    assert [one["seeds"] for one in told["checks"]] == [2, 2]
-    assert told["coverage"]["invariants"]["G4"]["seeds"] <= 4
-    assert told["coverage"]["messages"]["paxos.Heartbeat"]["seeds"] == 4
-    assert told["coverage"]["messages"]["workloads.RpcRequest"]["seeds"] == 2
-    assert "zhongkui.forged" in told["never_exercised"]["refusals"]
+    reported = json.loads(capsys.readouterr().out)
+    assert [one["seeds"] for one in reported["checks"]] == [2, 2]
+    assert reported["coverage"]["invariants"]["G4"]["seeds"] <= 4
+    assert reported["coverage"]["messages"]["paxos.Heartbeat"]["seeds"] == 4
+    assert reported["coverage"]["messages"]["workloads.RpcRequest"]["seeds"] == 2
+    assert "zhongkui.forged" in reported["never_exercised"]["refusals"]
     assert invoke(["check", str(_NUWA), *options]) == ExitCode.DONE
     (line,) = (one for one in capsys.readouterr().out.splitlines() if one.startswith("refusals: "))
     assert "zhongkui.forged" in line.partition("never:")[2]
 
 
-def test_a_folder_without_scenarios_is_refused(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def test_a_folder_without_scenarios_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert invoke(["check", str(tmp_path), "-q"]) == ExitCode.REFUSED
     assert "has no file *.yaml" in capsys.readouterr().err
 
 
-def test_what_was_never_judged_names_its_remedy(capsys: pytest.CaptureFixture[str]):
+def test_what_was_never_evaluated_names_its_remedy(capsys: pytest.CaptureFixture[str]):
     invoke(["check", str(_NUWA), "-n", "1", "--profile", "none", "--double", "0", "--no-shrink", "-q"])
     lines = capsys.readouterr().out.splitlines()
     (place,) = (number for number, line in enumerate(lines) if line.startswith("never judged: NW9L: "))

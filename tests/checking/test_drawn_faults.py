@@ -8,14 +8,14 @@ from typing import get_args
 import pytest
 
 from feitian_sim.experiments.check.failure_scenario import scenario_text
-from feitian_sim.experiments.check.run_trial import judge
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.run_trial import evaluate_trial
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.lint.rules import targets_exist
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.source.parse import parse
 
 _KINDS = {get_args(fault.model_fields["kind"].annotation)[0] for fault in get_args(get_args(FaultConfig)[0])}
@@ -42,46 +42,48 @@ _ODD_CLUSTERS = {
 }
 
 
-def _cell(budget: str, profile: str = "swarm") -> Arena:
-    return Arena(load_text(_CELL.replace("BUDGET", budget)), profile)
+def _cell(budget: str, profile: str = "swarm") -> TrialGenerator:
+    return TrialGenerator(load_text(_CELL.replace("BUDGET", budget)), profile)
 
 
-def _drawn(arena: Arena, seeds: int) -> tuple[str, ...]:
-    return tuple(sorted({line["kind"] for seed in range(seeds) for line in arena.trial(seed).faults}))
+def _drawn(generator: TrialGenerator, seeds: int) -> tuple[str, ...]:
+    return tuple(sorted({line["kind"] for seed in range(seeds) for line in generator.trial(seed).faults}))
 
 
 def test_the_default_profile_draws_every_kind():
-    arena = _cell("{servers_down: 1, disks_lost: 1}")
-    assert set(arena.fault_kinds) == _KINDS
-    assert _drawn(arena, 200) == arena.fault_kinds
+    generator = _cell("{servers_down: 1, disks_lost: 1}")
+    assert set(generator.fault_kinds) == _KINDS
+    assert _drawn(generator, 200) == generator.fault_kinds
 
 
 def test_the_shipped_checks_draw_every_kind():
-    platform, fuxi = (set(Arena(load(f"scenarios/check/{name}.yaml")).fault_kinds) for name in ("platform", "fuxi"))
+    platform, fuxi = (
+        set(TrialGenerator(load(f"scenarios/check/{name}.yaml")).fault_kinds) for name in ("platform", "fuxi")
+    )
     assert _KINDS - platform == {"process-launch-fail"} <= fuxi
 
 
 @pytest.mark.parametrize("profile", [one for one in PROFILES if one != "swarm"])
 def test_a_profile_draws_the_kinds_that_it_names(profile: str):
-    arena = _cell("{servers_down: 1}", profile)
-    assert _drawn(arena, 100) == arena.fault_kinds
+    generator = _cell("{servers_down: 1}", profile)
+    assert _drawn(generator, 100) == generator.fault_kinds
 
 
-def test_only_what_the_cluster_has_is_struck():
-    arena = Arena(load("scenarios/check/nuwa.yaml"))
-    assert _drawn(arena, 400) == arena.fault_kinds
-    assert not {"disk-misdirect", "process-launch-fail"} & set(arena.fault_kinds)
-    assert set(_LOSSES) <= set(arena.fault_kinds)
+def test_only_what_the_cluster_has_is_affected():
+    generator = TrialGenerator(load("scenarios/check/nuwa.yaml"))
+    assert _drawn(generator, 400) == generator.fault_kinds
+    assert not {"disk-misdirect", "process-launch-fail"} & set(generator.fault_kinds)
+    assert set(_LOSSES) <= set(generator.fault_kinds)
 
 
 def test_lost_disks_and_servers_that_stay_down_are_within_the_budget():
-    arena, seen = _cell("{servers_down: 2, disk_loss_probability: 0.5}"), set()
+    generator, seen = _cell("{servers_down: 2, disk_loss_probability: 0.5}"), set()
     for seed in range(150):
-        trial = arena.trial(seed)
+        trial = generator.trial(seed)
         lost = {one["target"]["machine"] for one in trial.faults if one["kind"] in _LOSSES or one.get("of") == "journal"}
         assert len(lost) <= trial.lost_instead
         for role in ("nuwa.server", "pangu.master"):
-            members = set(arena.ground.roles[role])
+            members = set(generator.targets.roles[role])
             seen.add((len(members - set(trial.core)), len(members & lost)))
     assert seen == {(0, 0), (1, 0), (2, 0), (0, 1), (1, 1), (0, 2)}
 
@@ -94,7 +96,7 @@ def test_lost_disks_and_servers_that_stay_down_are_within_the_budget():
         ("{disks_lost: 4}", "servers_down 2 (the default) + disks_lost 4 = 6", "servers_down: 0, disks_lost: 2"),
     ],
 )
-def test_a_budget_that_leaves_no_majority_is_refused_with_one_that_does(budget: str, said: str, right: str):
+def test_a_budget_that_leaves_no_majority_is_rejected_with_one_that_does(budget: str, said: str, right: str):
     with pytest.raises(ScenarioError) as caught:
         _cell(budget)
     assert said in str(caught.value)
@@ -104,11 +106,14 @@ def test_a_budget_that_leaves_no_majority_is_refused_with_one_that_does(budget: 
 
 def _assert_valid_draws(loaded: Loaded, seeds: range) -> None:
     """The faults of these seeds parse, and pass the check of targets that a scenario file gets, under every profile."""
-    arena, source = Arena(loaded), parse("{}", "drawn")[0]
-    for arena.profile in PROFILES:
+    generator, source = TrialGenerator(loaded), parse("{}", "drawn")[0]
+    for generator.profile in PROFILES:
         for seed in seeds:
-            scenario = arena.scenario(arena.trial(seed)).scenario
-            assert [problem.message for problem in targets_exist(Draft(scenario, source))] == [], (arena.profile, seed)
+            scenario = generator.scenario(generator.trial(seed)).scenario
+            assert [problem.message for problem in targets_exist(PartialScenario(scenario, source))] == [], (
+                generator.profile,
+                seed,
+            )
 
 
 @pytest.mark.slow
@@ -124,22 +129,22 @@ def test_the_draws_on_an_odd_cluster_are_valid(name: str, tmp_path: Path):
     (tmp_path / "odd.yaml").write_text(f"name: odd\nduration: 20s\n{_ODD_CLUSTERS[name]}")
     loaded = load(tmp_path / "odd.yaml")
     _assert_valid_draws(loaded, range(10))
-    arena = Arena(loaded, "amnesia")
-    load_text(scenario_text(arena.document(arena.trial(0), "kept", "")))
+    generator = TrialGenerator(loaded, "amnesia")
+    load_text(scenario_text(generator.document(generator.trial(0), "kept", "")))
 
 
 def test_no_draw_is_dropped_where_the_cluster_has_everything(monkeypatch: pytest.MonkeyPatch):
     """Dropping invalid draws must not hide a mistake in a family of faults."""
     loaded = load_text(_CELL.replace("BUDGET", "{servers_down: 1, disks_lost: 1}"), overrides=["fuxi.masters=3"])
-    arenas = [Arena(loaded, profile) for profile in PROFILES]
-    validated = [arena.trial(seed) for arena in arenas for seed in range(12)]
+    generators = [TrialGenerator(loaded, profile) for profile in PROFILES]
+    validated = [generator.trial(seed) for generator in generators for seed in range(12)]
     monkeypatch.setattr("feitian_sim.experiments.check.trial._is_valid", lambda *_: True)
-    assert validated == [arena.trial(seed) for arena in arenas for seed in range(12)]
+    assert validated == [generator.trial(seed) for generator in generators for seed in range(12)]
 
 
 @pytest.mark.slow
 def test_a_group_of_two_is_not_split_three_ways():
     """This seed draws a bridge partition of the two FuxiMasters, which ended the run with an unhandled error."""
-    arena = Arena(load(_CHECKS / "fuxi.yaml"), "amnesia")
-    finding = judge(arena, arena.trial(900_000))
+    generator = TrialGenerator(load(_CHECKS / "fuxi.yaml"), "amnesia")
+    finding = evaluate_trial(generator, generator.trial(900_000))
     assert not finding.failed, finding.text

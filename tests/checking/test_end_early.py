@@ -14,8 +14,8 @@ import pytest
 from feitian_sim.checking.checker import Checker
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant
-from feitian_sim.experiments.check.run_trial import Finding, judge
-from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
+from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import SECOND, FactBus, Simulation
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
@@ -32,14 +32,14 @@ _HEALED_NS = 600 * _MS
 _QUIET_NS = 450 * _MS
 
 
-def _arena(whole: float) -> Arena:
-    return Arena(load(_NUWA, [f"check.end_early.full_run_share={whole}"]))
+def _generator(whole: float) -> TrialGenerator:
+    return TrialGenerator(load(_NUWA, [f"check.end_early.full_run_share={whole}"]))
 
 
-def _run(arena: Arena, trial: Trial) -> tuple[Finding, int]:
+def _run(generator: TrialGenerator, trial: Trial) -> tuple[Finding, int]:
     """What was found, and when the run ended."""
     sims: list[Simulation] = []
-    finding = judge(arena, trial, sims.append)
+    finding = evaluate_trial(generator, trial, sims.append)
     return finding, sims[0].now
 
 
@@ -56,14 +56,14 @@ def _oracles(name: str) -> tuple[Checker, Invariant, Callable[[str, int, Any], N
     parts = ("nuwa", "nuwa-history")
     checker = Checker(config, FactBus(lambda: 0), parts, invariants_for(config, parts))
     (found,) = (one for one in checker.invariants if one.id == name)
-    return checker, found, partial(_tell, found)
+    return checker, found, partial(_emit, found)
 
 
-def _tell(invariant: Invariant, kind: str, now_ns: int, fact: Any) -> None:
-    invariant.hears()[kind](now_ns, fact)
+def _emit(invariant: Invariant, kind: str, now_ns: int, fact: Any) -> None:
+    invariant.subscriptions()[kind](now_ns, fact)
 
 
-def _asked(number: int) -> Any:
+def _on_request(number: int) -> Any:
     return SimpleNamespace(service="nuwa", client="ops-0", number=number, op="put", key="f0")
 
 
@@ -76,7 +76,7 @@ def _answer(number: int, outcome: str) -> Any:
 
 @pytest.mark.slow
 def test_most_seeds_end_early_and_the_others_run_to_their_end():
-    early, whole = _arena(0.0), _arena(1.0)
+    early, whole = _generator(0.0), _generator(1.0)
     trials = [early.trial(seed) for seed in (0, 1)]
     ends = [_run(early, trial)[1] for trial in trials]
     assert _SCENARIO.check is not None
@@ -86,29 +86,29 @@ def test_most_seeds_end_early_and_the_others_run_to_their_end():
 
 @pytest.mark.slow
 def test_seeds_that_run_on_are_drawn():
-    arena = _arena(0.5)
-    ends = [_run(arena, arena.trial(seed))[1] for seed in range(5)]
+    generator = _generator(0.5)
+    ends = [_run(generator, generator.trial(seed))[1] for seed in range(5)]
     assert 0 < sum(end == _END_NS for end in ends) < 5
 
 
-def test_a_run_ends_at_the_same_time_whoever_judges_it():
-    arena = _arena(0.0)
-    trial = arena.trial(1)
+def test_a_run_ends_at_the_same_time_whoever_evaluates_it():
+    generator = _generator(0.0)
+    trial = generator.trial(1)
     alone = replace(trial, invariants=("NW6",))
-    assert _run(arena, alone)[1] == _run(arena, trial)[1] < _END_NS
+    assert _run(generator, alone)[1] == _run(generator, trial)[1] < _END_NS
 
 
 def test_a_core_that_answers_nobody_is_waited_for(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(NuwaClient, "_finish", lambda *_: None)
-    arena = _arena(0.0)
-    finding, end_ns = _run(arena, arena.trial(1))
+    generator = _generator(0.0)
+    finding, end_ns = _run(generator, generator.trial(1))
     assert end_ns == _END_NS
     assert finding.invariant == "NW15"
 
 
 def test_without_a_healed_core_a_run_has_its_whole_length():
-    arena = _arena(0.0)
-    assert _run(arena, replace(arena.trial(1), after=None))[1] == _END_NS
+    generator = _generator(0.0)
+    assert _run(generator, replace(generator.trial(1), after=None))[1] == _END_NS
 
 
 @pytest.mark.parametrize(("until_answered", "begun"), [(False, 2), (True, 4)])
@@ -140,65 +140,65 @@ def test_operations_that_were_not_answered_count_only_where_nobody_insists(until
 # What each still waits for
 
 
-def test_operations_are_waited_for_until_one_that_was_begun_in_a_healthy_core_is_answered():
-    _, oracle, tell = _oracles("NW15")
-    tell("history.invoked", 500 * _MS, _asked(0))
-    tell("history.returned", 700 * _MS, _answer(0, "ok"))
+def test_operations_are_waited_for_until_one_that_was_started_in_a_healthy_core_is_answered():
+    _, oracle, notify = _oracles("NW15")
+    notify("history.invoked", 500 * _MS, _on_request(0))
+    notify("history.returned", 700 * _MS, _answer(0, "ok"))
     assert not oracle.settled(1000 * _MS)
-    tell("history.invoked", 800 * _MS, _asked(1))
-    tell("history.returned", 900 * _MS, _answer(1, "unknown"))
+    notify("history.invoked", 800 * _MS, _on_request(1))
+    notify("history.returned", 900 * _MS, _answer(1, "unknown"))
     assert not oracle.settled(1000 * _MS)
-    tell("history.invoked", 910 * _MS, _asked(2))
-    tell("history.returned", 950 * _MS, _answer(2, "ok"))
+    notify("history.invoked", 910 * _MS, _on_request(2))
+    notify("history.returned", 950 * _MS, _answer(2, "ok"))
     assert oracle.settled(1000 * _MS)
-    tell("history.invoked", 960 * _MS, _asked(3))
+    notify("history.invoked", 960 * _MS, _on_request(3))
     assert not oracle.settled(1000 * _MS)
 
 
 def test_a_leader_has_stayed_after_a_stretch_without_elections():
-    _, oracle, tell = _oracles("NW15a")
+    _, oracle, notify = _oracles("NW15a")
     assert not oracle.settled(_HEALED_NS + _QUIET_NS - 1)
     assert oracle.settled(_HEALED_NS + _QUIET_NS)
-    tell("replog.leader_elected", 800 * _MS, SimpleNamespace(group="nuwa", member="a"))
+    notify("replog.leader_elected", 800 * _MS, SimpleNamespace(group="nuwa", member="a"))
     assert not oracle.settled(_HEALED_NS + _QUIET_NS)
     assert oracle.settled(800 * _MS + _QUIET_NS)
 
 
 def test_a_silent_session_is_waited_for_while_it_counts():
-    checker, oracle, tell = _oracles("NW9L")
+    checker, oracle, notify = _oracles("NW9L")
     (tree,) = (one for one in checker.invariants if isinstance(one, TreeIsAsCommanded))
     sessions: dict[int, Any] = tree.model.sessions
     sessions[7] = object()
-    tell("nuwa.session_founded", 100 * _MS, SimpleNamespace(session=7, timeout_ns=600 * _MS))
+    notify("nuwa.session_founded", 100 * _MS, SimpleNamespace(session=7, timeout_ns=600 * _MS))
     assert oracle.settled(1000 * _MS)
-    tell("nuwa.session_lost", 300 * _MS, SimpleNamespace(session=7, owner="a"))
+    notify("nuwa.session_lost", 300 * _MS, SimpleNamespace(session=7, owner="a"))
     assert not oracle.settled(1000 * _MS)
     del sessions[7]
     assert oracle.settled(1000 * _MS)
 
 
 def test_a_notice_is_waited_for_once_there_is_something_to_tell():
-    checker, oracle, tell = _oracles("NW10L")
+    checker, oracle, notify = _oracles("NW10L")
     (tree,) = (one for one in checker.invariants if isinstance(one, TreeIsAsCommanded))
     watch = SimpleNamespace(owner="a", number=1, what="node", path="/f", session=7)
     tree.model.sessions[7] = None
-    tell("nuwa.watch_set", 700 * _MS, watch)
-    tell(
+    notify("nuwa.watch_set", 700 * _MS, watch)
+    notify(
         "nuwa.operation", 710 * _MS, SimpleNamespace(owner="a", op="get", path="/f", start_ns=700 * _MS, error="", zxid=3)
     )
     assert oracle.settled(1000 * _MS)
     tree.model.changes["/f"] = [2, 4]
     assert not oracle.settled(1000 * _MS)
-    tell("nuwa.notice", 900 * _MS, SimpleNamespace(owner="a", number=1))
+    notify("nuwa.notice", 900 * _MS, SimpleNamespace(owner="a", number=1))
     assert oracle.settled(1000 * _MS)
 
 
 def test_nothing_is_owed_to_a_client_whose_session_is_over():
-    checker, oracle, tell = _oracles("NW10L")
+    checker, oracle, notify = _oracles("NW10L")
     (tree,) = (one for one in checker.invariants if isinstance(one, TreeIsAsCommanded))
     tree.model.sessions[7] = None
-    tell("nuwa.watch_set", 700 * _MS, SimpleNamespace(owner="a", number=1, what="node", path="/f", session=7))
-    tell(
+    notify("nuwa.watch_set", 700 * _MS, SimpleNamespace(owner="a", number=1, what="node", path="/f", session=7))
+    notify(
         "nuwa.operation", 710 * _MS, SimpleNamespace(owner="a", op="get", path="/f", start_ns=700 * _MS, error="", zxid=3)
     )
     tree.model.changes["/f"] = [4]
@@ -221,37 +221,37 @@ def test_what_does_not_know_better_waits_for_the_bound():
 
 
 @pytest.mark.parametrize(("until", "is_elided"), [("300ms", True), ("2s", False)])
-def test_heartbeats_are_elided_again_once_no_message_can_be_struck(until: str, is_elided: bool):
-    arena = _arena(whole=1)
+def test_heartbeats_are_elided_again_once_no_message_can_be_affected(until: str, is_elided: bool):
+    generator = _generator(whole=1)
     fault = {"kind": "network-duplicate", "at": "0s", "duration": until, "share": 0.1, "target": {"machine": "r0/m0"}}
-    trial = replace(arena.trial(0), faults=(fault,))
-    explicit, elided = (judge(arena, replace(trial, elide=elide)) for elide in (False, True))
+    trial = replace(generator.trial(0), faults=(fault,))
+    explicit, elided = (evaluate_trial(generator, replace(trial, elide=elide)) for elide in (False, True))
     assert not explicit.failed
     assert not elided.failed
     assert elided.events < 0.6 * explicit.events if is_elided else elided.events == explicit.events
 
 
 def test_heartbeats_are_explicit_only_around_a_fault_of_messages():
-    arena = _arena(whole=1)
+    generator = _generator(whole=1)
     fault = {"kind": "network-duplicate", "at": "2s", "duration": "300ms", "share": 1, "target": {"machine": "r0/m0"}}
-    trial = replace(arena.trial(0), faults=(fault,), loads=(), after="3000000us", elide=True)
-    struck: dict[int | None, int] = {None: 0, 100 * _MS: 0}
+    trial = replace(generator.trial(0), faults=(fault,), loads=(), after="3000000us", elide=True)
+    affected: dict[int | None, int] = {None: 0, 100 * _MS: 0}
 
     def count(margin_ns: int | None, sim: Simulation) -> None:
-        sim.facts.subscribe("faults.deviation", lambda *_: struck.update({margin_ns: struck[margin_ns] + 1}))
+        sim.facts.subscribe("faults.deviation", lambda *_: affected.update({margin_ns: affected[margin_ns] + 1}))
 
-    always, around = (judge(arena, replace(trial, margin_ns=one), partial(count, one)) for one in struck)
+    always, around = (evaluate_trial(generator, replace(trial, margin_ns=one), partial(count, one)) for one in affected)
     assert not always.failed
     assert not around.failed
     assert around.events < 0.5 * always.events
     # Without a load there are only heartbeats to strike.
-    assert struck[100 * _MS] == pytest.approx(struck[None], abs=4)
-    assert struck[None] >= 8
+    assert affected[100 * _MS] == pytest.approx(affected[None], abs=4)
+    assert affected[None] >= 8
 
 
 def test_drawn_faults_of_messages_are_over_when_the_core_is_healed():
-    arena = Arena(load(_NUWA), "network")
-    faults = [one for seed in range(30) for one in arena.scenario(arena.trial(seed)).scenario.faults]
+    generator = TrialGenerator(load(_NUWA), "network")
+    faults = [one for seed in range(30) for one in generator.scenario(generator.trial(seed)).scenario.faults]
     delays = [one for one in faults if one.kind == "network-delay"]
     assert any(one.delay_jitter for one in delays)
-    assert all(one.at + one.jitter + one.lasting.value <= arena.check.faults_until for one in delays)
+    assert all(one.at + one.jitter + one.lasting.value <= generator.check.faults_until for one in delays)

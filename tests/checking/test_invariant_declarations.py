@@ -33,8 +33,8 @@ def test_a_name_is_accepted_in_place_of_an_id():
 def test_handlers_are_annotated_with_their_facts():
     """Handlers are subscribed by kind, so mypy cannot check this."""
     for invariant in known_invariants():
-        for kind, handler in invariant.hears().items():
-            if kind not in invariant._handlers:  # subscribed by its own hears()
+        for kind, handler in invariant.subscriptions().items():
+            if kind not in invariant._handlers:  # subscribed by its own subscriptions()
                 continue
             annotation = list(inspect.signature(handler).parameters.values())[1].annotation
             if annotation == "Fact":

@@ -10,12 +10,12 @@ import pytest
 
 from feitian_sim.checking.history import MULTI, UNKNOWN, History, Operation, Part
 from feitian_sim.checking.linearizability import Verdict, check, check_all
-from feitian_sim.checking.models import Directory, Refusal, Register, TokenFile
+from feitian_sim.checking.models import Directory, Register, Rejection, TokenFile
 from feitian_sim.checking.register_zones import first_failure, spans_of
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.checking.agreement import agree, rarest_share, replays
 from tests.checking.brute import EFFECTS, explains, random_history
-from tests.checking.rows import Row, judged, seen
+from tests.checking.rows import Row, evaluated, seen
 
 
 class Plain:
@@ -32,11 +32,11 @@ def test_nothing_is_legal() -> None:
 
 def test_concurrent_reads_may_straddle_a_write() -> None:
     rows: list[Row] = [("a", "write", 1, None, 0, 10), ("b", "get", None, None, 1, 2), ("c", "get", None, 1, 3, 4)]
-    assert judged(Register(), *rows).legal
+    assert evaluated(Register(), *rows).legal
 
 
 def test_a_stale_read_is_illegal_and_named() -> None:
-    verdict = judged(
+    verdict = evaluated(
         Register(), ("a", "write", 1, None, 0, 10), ("b", "get", None, 1, 1, 2), ("c", "get", None, None, 3, 4)
     )
     assert verdict.verdict == "illegal"
@@ -47,21 +47,21 @@ def test_a_stale_read_is_illegal_and_named() -> None:
 
 def test_a_lost_write_is_illegal() -> None:
     rows: list[Row] = [("a", "write", 1, None, 0, 1), ("a", "write", 2, None, 2, 3), ("b", "get", None, 1, 4, 5)]
-    assert judged(Register(), *rows).verdict == "illegal"
+    assert evaluated(Register(), *rows).verdict == "illegal"
 
 
 def test_an_unknown_write_may_show_up_much_later_or_never() -> None:
     unknown: Row = ("a", "write", 1, UNKNOWN, 0, None)
     old: Row = ("b", "get", None, None, 100, 110)
     new: Row = ("b", "get", None, 1, 200, 210)
-    assert judged(Register(), unknown, old).legal
-    assert judged(Register(), unknown, old, new).legal
+    assert evaluated(Register(), unknown, old).legal
+    assert evaluated(Register(), unknown, old, new).legal
 
 
 def test_an_unknown_write_does_not_show_up_before_its_call_nor_vanish_again() -> None:
-    assert not judged(Register(), ("b", "get", None, 1, 0, 1), ("a", "write", 1, UNKNOWN, 2, None)).legal
+    assert not evaluated(Register(), ("b", "get", None, 1, 0, 1), ("a", "write", 1, UNKNOWN, 2, None)).legal
     rows: list[Row] = [("a", "write", 1, UNKNOWN, 0, None), ("b", "get", None, 1, 2, 3), ("b", "get", None, None, 4, 5)]
-    assert not judged(Register(), *rows).legal
+    assert not evaluated(Register(), *rows).legal
 
 
 def test_an_operation_that_failed_had_no_effect() -> None:
@@ -77,29 +77,29 @@ def test_a_write_that_takes_effect_twice_is_illegal() -> None:
         ("b", "create", None, None, 0, 1),
         ("b", "read", None, ("x",), 3, 4),
     ]
-    assert judged(TokenFile(), *rows).legal
-    assert not judged(TokenFile(), *rows, ("b", "read", None, ("x", "x"), 5, 6)).legal
+    assert evaluated(TokenFile(), *rows).legal
+    assert not evaluated(TokenFile(), *rows, ("b", "read", None, ("x", "x"), 5, 6)).legal
 
 
 def test_a_retry_that_counts_twice_is_seen_in_the_version() -> None:
     rows: list[Row] = [("a", "create", "v", None, 0, 1), ("a", "put", "w", 1, 2, 3), ("b", "stat", None, 2, 4, 5)]
-    assert not judged(TreeNode(), *rows).legal
+    assert not evaluated(TreeNode(), *rows).legal
 
 
 def test_of_two_racing_conditional_writes_one_wins() -> None:
     def race(first: object, second: object) -> bool:
-        return judged(Register(), ("a", "cas", (1, 0), first, 0, 10), ("b", "cas", (2, 0), second, 1, 9)).legal
+        return evaluated(Register(), ("a", "cas", (1, 0), first, 0, 10), ("b", "cas", (2, 0), second, 1, 9)).legal
 
-    assert race(1, Refusal.BAD_VERSION)
-    assert race(Refusal.BAD_VERSION, 1)
+    assert race(1, Rejection.BAD_VERSION)
+    assert race(Rejection.BAD_VERSION, 1)
     assert not race(1, 1)
     assert not race(1, 2)
-    assert not race(Refusal.BAD_VERSION, Refusal.BAD_VERSION)
+    assert not race(Rejection.BAD_VERSION, Rejection.BAD_VERSION)
 
 
 def test_what_a_client_does_after_its_own_return_in_the_same_nanosecond_is_after_it() -> None:
     def read_at_once(reader: str) -> bool:
-        return judged(Register(), ("a", "write", 1, None, 0, 5), (reader, "get", None, None, 5, 7)).legal
+        return evaluated(Register(), ("a", "write", 1, None, 0, 5), (reader, "get", None, None, 5, 7)).legal
 
     assert not read_at_once("a")
     assert read_at_once("b")
@@ -107,8 +107,8 @@ def test_what_a_client_does_after_its_own_return_in_the_same_nanosecond_is_after
 
 def test_an_unknown_operation_called_in_the_nanosecond_of_its_clients_return_is_after_it() -> None:
     rows: list[Row] = [("a", "write", 1, None, 0, 5), ("a", "write", 2, UNKNOWN, 5, None), ("b", "get", None, 2, 3, 5)]
-    assert judged(Register(), *rows).legal
-    assert not judged(Register(), *rows, ("c", "get", None, 1, 6, 7)).legal
+    assert evaluated(Register(), *rows).legal
+    assert not evaluated(Register(), *rows, ("c", "get", None, 1, 6, 7)).legal
 
 
 def test_of_two_equal_unknown_operations_the_one_bound_to_its_client_does_not_hold_the_other_back() -> None:
@@ -119,7 +119,7 @@ def test_of_two_equal_unknown_operations_the_one_bound_to_its_client_does_not_ho
         ("a", "delete", None, UNKNOWN, 5, None),
         ("b", "delete", None, UNKNOWN, 5, None),
     ]
-    assert judged(TreeNode(), *rows).legal
+    assert evaluated(TreeNode(), *rows).legal
 
 
 def test_zones_see_a_value_read_before_it_was_written() -> None:
@@ -157,10 +157,10 @@ def test_a_spent_budget_is_unknown_and_so_red() -> None:
 def test_many_unknown_deletes_count_as_one_choice() -> None:
     rows: list[Row] = [(f"c{number}", "delete", None, UNKNOWN, number, None) for number in range(40)]
     rows += [("x", "create", number, None, 100 + 2 * number, 101 + 2 * number) for number in range(40)]
-    verdict = judged(TreeNode(), *rows)
+    verdict = evaluated(TreeNode(), *rows)
     assert verdict.legal
     rows += [("x", "create", number, None, 200 + 2 * number, 201 + 2 * number) for number in range(2)]
-    verdict = judged(TreeNode(), *rows)
+    verdict = evaluated(TreeNode(), *rows)
     assert verdict.verdict == "illegal"
     assert verdict.steps < 10_000
 
@@ -172,7 +172,7 @@ def test_ten_thousand_operations_need_no_recursion() -> None:
     assert check(history.operations, Register()).legal
 
 
-def test_each_key_is_judged_by_itself() -> None:
+def test_each_key_is_evaluated_by_itself() -> None:
     history = History()
     history.ok(history.invoke("a", "/good", "create", "v", 0), None, 1)
     history.ok(history.invoke("a", "/bad", "get", None, 2), "v", 3)
@@ -200,8 +200,8 @@ def test_a_multi_joins_its_keys_and_is_atomic() -> None:
     assert [verdict.verdict for verdict in transfer(1, None)] == ["illegal", "legal"]
 
 
-def test_a_multi_that_was_refused_did_nothing_and_must_have_had_a_reason() -> None:
-    def refused(reason: Refusal, value: object) -> str:
+def test_a_multi_that_was_rejected_did_nothing_and_must_have_had_a_reason() -> None:
+    def rejected(reason: Rejection, value: object) -> str:
         history = History()
         history.ok(history.invoke("a", "x", "create", 0, 0), None, 1)
         both = (Part("x", "put", 1), Part("y", "put", 1))
@@ -210,9 +210,9 @@ def test_a_multi_that_was_refused_did_nothing_and_must_have_had_a_reason() -> No
         (verdict,) = check_all(history, lambda key: TreeNode())
         return verdict.verdict
 
-    assert refused(Refusal.NO_NODE, 0) == "legal"
-    assert refused(Refusal.NO_NODE, 1) == "illegal"
-    assert refused(Refusal.EXISTS, 0) == "illegal"
+    assert rejected(Rejection.NO_NODE, 0) == "legal"
+    assert rejected(Rejection.NO_NODE, 1) == "illegal"
+    assert rejected(Rejection.EXISTS, 0) == "illegal"
 
 
 def test_groups_are_joined_over_common_keys() -> None:

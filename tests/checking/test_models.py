@@ -11,8 +11,8 @@ from feitian_sim.checking.history import UNKNOWN, Part
 from feitian_sim.checking.models import (
     Deterministic,
     Directory,
-    Refusal,
     Register,
+    Rejection,
     Together,
     TokenFile,
 )
@@ -20,10 +20,10 @@ from feitian_sim.nuwa.invariants.histories import TreeNode
 from feitian_sim.services.ots.invariants import RowGroup
 from tests.checking.brute import EFFECTS, OPS
 
-NO_NODE, EXISTS, BAD_VERSION = Refusal.NO_NODE, Refusal.EXISTS, Refusal.BAD_VERSION
+NO_NODE, EXISTS, BAD_VERSION = Rejection.NO_NODE, Rejection.EXISTS, Rejection.BAD_VERSION
 
 
-def told(model: Deterministic, *calls: tuple[Any, ...]) -> list[object]:
+def reported(model: Deterministic, *calls: tuple[Any, ...]) -> list[object]:
     """The results of operations one after the other."""
     state, results = model.initial(), []
     for op, *argument in calls:
@@ -34,38 +34,38 @@ def told(model: Deterministic, *calls: tuple[Any, ...]) -> list[object]:
 
 def test_a_register_counts_its_writes() -> None:
     calls = (("get",), ("put", "a"), ("stat",), ("cas", ("b", 0)), ("cas", ("b", 1)), ("get",), ("write", "c"), ("get",))
-    assert told(Register(), *calls) == [None, 1, 1, BAD_VERSION, 2, "b", None, "c"]
+    assert reported(Register(), *calls) == [None, 1, 1, BAD_VERSION, 2, "b", None, "c"]
 
 
-def test_a_register_may_begin_with_a_value() -> None:
-    assert told(Register("first"), ("get",), ("stat",)) == ["first", 0]
+def test_a_register_may_start_with_a_value() -> None:
+    assert reported(Register("first"), ("get",), ("stat",)) == ["first", 0]
 
 
-def test_a_path_without_a_node_refuses_all_but_create_and_exists() -> None:
+def test_a_path_without_a_node_rejects_all_but_create_and_exists() -> None:
     calls = (("get",), ("stat",), ("put", "v"), ("cas", ("v", 0)), ("delete",), ("exists",))
-    assert told(TreeNode(), *calls) == [NO_NODE, NO_NODE, NO_NODE, NO_NODE, NO_NODE, False]
+    assert reported(TreeNode(), *calls) == [NO_NODE, NO_NODE, NO_NODE, NO_NODE, NO_NODE, False]
 
 
-def test_a_nodes_version_counts_each_write_once_and_begins_anew() -> None:
+def test_a_nodes_version_counts_each_write_once_and_restarts() -> None:
     calls = (("create", "a"), ("create", "b"), ("put", "c"), ("cas", ("d", 1)), ("cas", ("e", 1)), ("stat",), ("get",))
-    assert told(TreeNode(), *calls) == [None, EXISTS, 1, 2, BAD_VERSION, 2, "d"]
+    assert reported(TreeNode(), *calls) == [None, EXISTS, 1, 2, BAD_VERSION, 2, "d"]
     calls = (("create", "a"), ("put", "b"), ("delete", 0), ("delete", 1), ("exists",), ("create", "c"), ("stat",))
-    assert told(TreeNode(), *calls) == [None, 1, BAD_VERSION, None, False, None, 0]
+    assert reported(TreeNode(), *calls) == [None, 1, BAD_VERSION, None, False, None, 0]
 
 
 def test_a_directory_lists_its_names_sorted() -> None:
     calls = (("create", "b"), ("create", "a"), ("create", "b"), ("names",), ("delete", "c"), ("delete", "b"), ("names",))
-    assert told(Directory(), *calls) == [None, None, EXISTS, ("a", "b"), NO_NODE, None, ("a",)]
+    assert reported(Directory(), *calls) == [None, None, EXISTS, ("a", "b"), NO_NODE, None, ("a",)]
 
 
 def test_a_directory_believes_not_empty_of_what_is_there() -> None:
-    assert Directory().step(("a/",), "delete", "a/", Refusal.NOT_EMPTY) == (True, ("a/",))
-    assert not Directory().step((), "delete", "a/", Refusal.NOT_EMPTY)[0]
+    assert Directory().step(("a/",), "delete", "a/", Rejection.NOT_EMPTY) == (True, ("a/",))
+    assert not Directory().step((), "delete", "a/", Rejection.NOT_EMPTY)[0]
 
 
 def test_a_file_tells_positions() -> None:
     calls = (("append", 1), ("create",), ("create",), ("append", 1), ("append", 2), ("read",), ("delete",), ("read",))
-    assert told(TokenFile(), *calls) == [NO_NODE, None, EXISTS, 0, 1, (1, 2), None, NO_NODE]
+    assert reported(TokenFile(), *calls) == [NO_NODE, None, EXISTS, 0, 1, (1, 2), None, NO_NODE]
 
 
 def test_a_group_of_rows_is_scanned_as_it_is() -> None:
@@ -81,7 +81,7 @@ def test_a_group_of_rows_is_scanned_as_it_is() -> None:
         ("scan",),
     )
     rows = (("a", 3), ("b", 4))
-    assert told(RowGroup(), *calls) == [None, None, EXISTS, BAD_VERSION, None, None, None, None, rows]
+    assert reported(RowGroup(), *calls) == [None, None, EXISTS, BAD_VERSION, None, None, None, None, rows]
 
 
 def test_several_keys_change_together_or_not_at_all() -> None:
@@ -89,13 +89,13 @@ def test_several_keys_change_together_or_not_at_all() -> None:
     create = (Part("x", "create", 1), Part("y", "create", 2))
     clash = (Part("x", "put", 9), Part("y", "create", 3))
     both = (Part("x", "get", None), Part("y", "get", None))
-    assert told(model, ("multi", create), ("multi", clash), ("multi", both)) == [(None, None), EXISTS, (1, 2)]
+    assert reported(model, ("multi", create), ("multi", clash), ("multi", both)) == [(None, None), EXISTS, (1, 2)]
 
 
 def test_a_part_sees_what_the_parts_before_it_did() -> None:
     model = Together(("x",), lambda key: TreeNode())
     parts = (Part("x", "create", 1), Part("x", "put", 2), Part("x", "get", None))
-    assert told(model, ("multi", parts)) == [(None, 1, 2)]
+    assert reported(model, ("multi", parts)) == [(None, 1, 2)]
 
 
 @pytest.mark.parametrize("model", [Register(), TreeNode(), TokenFile()])

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.checking.liveness import Recoverable
-from feitian_sim.checking.promises import Core
 from feitian_sim.fuxi.invariants.services import PartitionsAreServed
 from feitian_sim.fuxi.service.facts import PartitionLoaded, PartitionUnloaded, ServiceLease, ServiceWanted
 from feitian_sim.kernel import SECOND
@@ -25,27 +25,27 @@ class _Service:
         config = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2s", "core": core.split()}})
         self._core = Core(config, Recoverable())
         self.invariant = PartitionsAreServed(self._core)
-        self.tell(0, ServiceWanted("kv", 1, 2, has_partitions=True))
+        self.notify(0, ServiceWanted("kv", 1, 2, has_partitions=True))
         for number in (1, 2):
             self.load(0, number)
 
-    def tell(self, time_s: int, fact: Any) -> None:
+    def notify(self, time_s: int, fact: Any) -> None:
         for one in (self._core, self.invariant):
-            if fact.kind in one.hears():
-                one.hears()[fact.kind](time_s * SECOND, fact)
+            if fact.kind in one.subscriptions():
+                one.subscriptions()[fact.kind](time_s * SECOND, fact)
 
     def load(self, time_s: int, number: int) -> None:
         low, high = ("", "80") if number == 1 else ("80", "")
-        self.tell(time_s, ServiceLease("kv", number, "r0/m0", 100 * SECOND))
-        self.tell(time_s, PartitionLoaded("kv", number, low, high, number, "r0/m0", number, 0))
+        self.notify(time_s, ServiceLease("kv", number, "r0/m0", 100 * SECOND))
+        self.notify(time_s, PartitionLoaded("kv", number, low, high, number, "r0/m0", number, 0))
 
     def unload(self, time_s: int, number: int) -> None:
-        self.tell(time_s, PartitionUnloaded("kv", number, number, "r0/m0", number, "moved", 0))
+        self.notify(time_s, PartitionUnloaded("kv", number, number, "r0/m0", number, "moved", 0))
 
     def inspect(self, *times_s: int) -> None:
         for time_s in times_s:
-            self.tell(time_s, RoleStatus("nuwa.server", _NUWA, _NUWA, _NUWA, _NUWA, True, "r0/m0", True))
-            self.tell(time_s, Inspected(20 * SECOND))
+            self.notify(time_s, RoleStatus("nuwa.server", _NUWA, _NUWA, _NUWA, _NUWA, True, "r0/m0", True))
+            self.notify(time_s, Inspected(20 * SECOND))
 
 
 def test_keys_without_a_worker_for_the_bound_are_a_violation():
@@ -59,7 +59,7 @@ def test_keys_without_a_worker_for_the_bound_are_a_violation():
 
 def test_a_worker_whose_lease_has_expired_serves_nothing():
     service = _Service()
-    service.tell(1, ServiceLease("kv", 1, "r0/m0", SECOND))
+    service.notify(1, ServiceLease("kv", 1, "r0/m0", SECOND))
     with pytest.raises(InvariantViolated, match="keys from the first on"):
         service.inspect(2, 6)
 

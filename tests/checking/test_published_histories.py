@@ -14,7 +14,7 @@ import pytest
 
 from feitian_sim.checking.history import History, Operation
 from feitian_sim.checking.linearizability import check, check_all
-from feitian_sim.checking.models import Deterministic, Refusal
+from feitian_sim.checking.models import Deterministic, Rejection
 
 #: Number 95 is of a cluster that did not start.
 ETCD = tuple(number for number in range(103) if number != 95)
@@ -38,7 +38,7 @@ class ComparedByValue(Deterministic):
         if op == "write":
             return None, argument
         expected, new = argument
-        return (None, new) if state == expected else (Refusal.BAD_VERSION, state)
+        return (None, new) if state == expected else (Rejection.BAD_VERSION, state)
 
 
 class Text(Deterministic):
@@ -77,7 +77,7 @@ def etcd_history(log: Path) -> History:
         elif kind == "ok":
             history.ok(running.pop(process), words if op == "read" else None, now)
         elif kind == "fail" and op == "cas":
-            history.ok(running.pop(process), Refusal.BAD_VERSION, now)
+            history.ok(running.pop(process), Rejection.BAD_VERSION, now)
     return history
 
 

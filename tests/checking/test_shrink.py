@@ -11,11 +11,11 @@ import pytest
 
 from feitian_sim.experiments.check.run_trial import Finding
 from feitian_sim.experiments.check.shrink import Shrinker, Shrunk, minimised
-from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario import load
 
-_ARENA = Arena(load(Path(__file__).resolve().parents[2] / "scenarios" / "check" / "three.yaml"))
+_GENERATOR = TrialGenerator(load(Path(__file__).resolve().parents[2] / "scenarios" / "check" / "three.yaml"))
 _TIME_NS = 500_000_000
 Fails = Callable[[Trial], bool]
 
@@ -38,13 +38,13 @@ def _keys(trial: Trial) -> list[str]:
 
 
 def _shrunk(trial: Trial, fails: Fails, budget: int = 500) -> tuple[Shrunk, list[Trial]]:
-    asked: list[Trial] = []
+    requested: list[Trial] = []
 
-    def judging(_: Arena, one: Trial, recorder: Any = None) -> Finding:
-        asked.append(one)
+    def evaluating(_: TrialGenerator, one: Trial, recorder: Any = None) -> Finding:
+        requested.append(one)
         return Finding(one.seed, "NW1", time_ns=_TIME_NS) if fails(one) else Finding(one.seed)
 
-    return Shrinker(_ARENA, trial, judging(_ARENA, trial), budget, judging).run(), asked[1:]
+    return Shrinker(_GENERATOR, trial, evaluating(_GENERATOR, trial), budget, evaluating).run(), requested[1:]
 
 
 def _needs(names: Sequence[str]) -> Fails:
@@ -53,10 +53,10 @@ def _needs(names: Sequence[str]) -> Fails:
 
 @pytest.mark.parametrize("needed", [(), ("f3",), ("f0", "f19"), ("f5", "f6", "f7"), ("f0", "f7", "f13", "f18")])
 def test_the_faults_that_matter_are_left_and_no_other(needed):
-    found, asked = _shrunk(Trial(7, _kills(*(f"f{number}" for number in range(20))), ()), _needs(needed))
+    found, requested = _shrunk(Trial(7, _kills(*(f"f{number}" for number in range(20))), ()), _needs(needed))
     assert tuple(_names(found.trial)) == needed
     assert not found.stopped
-    assert found.runs == len(asked)
+    assert found.runs == len(requested)
 
 
 def test_no_single_fault_can_go_even_where_parts_can_replace_each_other():
@@ -74,10 +74,10 @@ def test_no_single_fault_can_go_even_where_parts_can_replace_each_other():
 
 def test_whole_clients_go_before_single_operations():
     trial = Trial(7, (), (_script(40),))
-    found, asked = _shrunk(trial, lambda one: {"k5", "k13"} <= set(_keys(one)))
+    found, requested = _shrunk(trial, lambda one: {"k5", "k13"} <= set(_keys(one)))
     assert _keys(found.trial) == ["k5", "k13"]
     # Both are of client 1: three clients went at one blow each.
-    sizes = [len(_keys(one)) for one in asked]
+    sizes = [len(_keys(one)) for one in requested]
     assert sizes.index(30) < sizes.index(5)
 
 
@@ -97,9 +97,9 @@ def test_operations_that_are_drawn_keep_their_seed():
     def fails(trial: Trial) -> bool:
         return bool(trial.loads) and "script" not in trial.loads[0] and "a" in _names(trial)
 
-    found, asked = _shrunk(Trial(7, _kills(*"ab"), (drawn,)), fails)
+    found, requested = _shrunk(Trial(7, _kills(*"ab"), (drawn,)), fails)
     assert _names(found.trial) == ["a"]
-    assert {one.seed for one in asked} == {7}
+    assert {one.seed for one in requested} == {7}
 
 
 def test_the_time_after_the_violation_goes():
@@ -109,26 +109,26 @@ def test_the_time_after_the_violation_goes():
 
 
 def test_a_violation_at_the_end_makes_nothing_longer():
-    end_ns = _ARENA.loaded.scenario.duration
+    end_ns = _GENERATOR.loaded.scenario.duration
 
-    def judging(_: Arena, one: Trial, recorder: Any = None) -> Finding:
+    def evaluating(_: TrialGenerator, one: Trial, recorder: Any = None) -> Finding:
         return Finding(one.seed, "NW6", time_ns=end_ns)
 
     trial = Trial(7, (), ())
-    assert Shrinker(_ARENA, trial, judging(_ARENA, trial), 50, judging).run().trial.duration is None
+    assert Shrinker(_GENERATOR, trial, evaluating(_GENERATOR, trial), 50, evaluating).run().trial.duration is None
 
 
 def test_the_best_so_far_is_kept_when_the_budget_is_spent():
     needed = ("f3", "f11", "f17")
-    found, asked = _shrunk(Trial(7, _kills(*(f"f{number}" for number in range(20))), ()), _needs(needed), budget=12)
+    found, requested = _shrunk(Trial(7, _kills(*(f"f{number}" for number in range(20))), ()), _needs(needed), budget=12)
     assert set(needed) <= set(_names(found.trial))
     assert len(found.trial.faults) < 20
-    assert len(asked) == found.runs == 12
+    assert len(requested) == found.runs == 12
     assert found.stopped
 
 
 def test_a_trial_that_fails_otherwise_or_cannot_be_built_is_not_the_same():
-    def judging(_: Arena, one: Trial, recorder: Any = None) -> Finding:
+    def evaluating(_: TrialGenerator, one: Trial, recorder: Any = None) -> Finding:
         if "a" not in _names(one):
             return Finding(one.seed, "NW8", time_ns=_TIME_NS)
         if "b" not in _names(one):
@@ -136,16 +136,16 @@ def test_a_trial_that_fails_otherwise_or_cannot_be_built_is_not_the_same():
         return Finding(one.seed, "NW1", time_ns=_TIME_NS)
 
     trial = Trial(7, _kills(*"abc"), ())
-    assert _names(Shrinker(_ARENA, trial, judging(_ARENA, trial), 100, judging).run().trial) == ["a", "b"]
+    assert _names(Shrinker(_GENERATOR, trial, evaluating(_GENERATOR, trial), 100, evaluating).run().trial) == ["a", "b"]
 
 
 def _with_messages(needed: Sequence[int], monkeypatch: pytest.MonkeyPatch) -> Shrunk:
-    def record(_: Simulation, struck: list[dict[str, Any]]) -> None:
-        struck += [{"kind": "network-message", "name": f"m{number}"} for number in range(30)]
+    def record(_: Simulation, affected: list[dict[str, Any]]) -> None:
+        affected += [{"kind": "network-message", "name": f"m{number}"} for number in range(30)]
 
     monkeypatch.setattr("feitian_sim.experiments.check.shrink._record_deviations", record)
 
-    def judging(_: Arena, one: Trial, recorder: Any = None) -> Finding:
+    def evaluating(_: TrialGenerator, one: Trial, recorder: Any = None) -> Finding:
         if recorder is not None:
             recorder(None)
         kinds = {fault["kind"] for fault in one.faults}
@@ -153,7 +153,7 @@ def _with_messages(needed: Sequence[int], monkeypatch: pytest.MonkeyPatch) -> Sh
         return Finding(one.seed, "NW1", time_ns=_TIME_NS) if failed else Finding(one.seed)
 
     trial = Trial(7, ({"kind": "network-loss", "loss": 0.3}, *_kills(*"xyz")), ())
-    return Shrinker(_ARENA, trial, judging(_ARENA, trial), 500, judging).run()
+    return Shrinker(_GENERATOR, trial, evaluating(_GENERATOR, trial), 500, evaluating).run()
 
 
 def test_a_rate_becomes_the_messages_that_matter(monkeypatch: pytest.MonkeyPatch):
@@ -169,8 +169,8 @@ def test_one_needed_among_many_is_found_in_about_twice_the_logarithm(count):
     for needed in range(count):
         asked: list[int] = []
 
-        def fails(left: list[int], needed: int = needed, asked: list[int] = asked) -> bool:
-            asked.append(len(left))
+        def fails(left: list[int], needed: int = needed, requested: list[int] = asked) -> bool:
+            requested.append(len(left))
             return needed in left
 
         assert minimised(list(range(count)), fails) == [needed]

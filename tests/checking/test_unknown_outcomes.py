@@ -11,15 +11,15 @@ from feitian_sim.workloads.facts import Invoked, Returned
 
 
 def test_an_operation_may_be_lost_before_the_first_master_and_not_later() -> None:
-    hears = EverythingEnds().hears()
+    is_reachable = EverythingEnds().subscriptions()
 
     def lost(service: str) -> None:
-        hears["history.invoked"](0, Invoked(service, "load", "client", 1, "/a", "create", ""))
-        hears["history.returned"](1, Returned("load", "client", 1, "unknown", "no answer"))
+        is_reachable["history.invoked"](0, Invoked(service, "load", "client", 1, "/a", "create", ""))
+        is_reachable["history.returned"](1, Returned("load", "client", 1, "unknown", "no answer"))
 
     lost("pangu")
     with pytest.raises(InvariantViolated, match="without a fault"):
         lost("nuwa")
-    hears["pangu.master_ready"](2, MasterReady("r0/m0", 0, 0, 1))
+    is_reachable["pangu.master_ready"](2, MasterReady("r0/m0", 0, 0, 1))
     with pytest.raises(InvariantViolated, match="without a fault"):
         lost("pangu")

@@ -48,7 +48,7 @@ def test_a_plan_has_the_batches_in_their_order(tiny: Path, capsys: pytest.Captur
     assert (rest["is_canary"], rest["machines"], rest["soak_s"]) == (False, ["r0/m1", "r0/m2"], 2.0)
 
 
-def test_a_rollout_that_would_be_refused_has_its_line(tiny: Path, capsys: pytest.CaptureFixture[str]):
+def test_a_rollout_that_would_be_rejected_has_its_line(tiny: Path, capsys: pytest.CaptureFixture[str]):
     tiny.write_text(TEXT.replace("{kuafu: '1.1'}", "{kuafu: '1.2'}"), encoding="utf-8")
     for command in (["dayu", "plan"], ["lint"]):
         assert invoke([*command, str(tiny)]) == ExitCode.REFUSED

@@ -46,8 +46,8 @@ def answer(cell: Path, capsys: pytest.CaptureFixture[str]):
     def run(*arguments: str, code: ExitCode = ExitCode.DONE):
         call = ["durability", str(cell), "-o", str(cell.parent / "out"), "--no-figures", "--json", "-q", *arguments]
         assert invoke(call) == code
-        said = capsys.readouterr()
-        return json.loads(said.out or "null"), said.err
+        reported = capsys.readouterr()
+        return json.loads(reported.out or "null"), reported.err
 
     return run
 
@@ -65,34 +65,34 @@ def test_the_three_methods_agree_with_each_other_and_with_the_closed_form(cell: 
     assert max(plain.errors_above(biased), biased.errors_above(plain)) < 3
 
 
-def test_too_few_cycles_are_refused_with_the_method_that_serves(answer):
-    document, said = answer("--method", "biasing", "--set", "durability.cycles=60", code=ExitCode.REFUSED)
+def test_too_few_cycles_are_rejected_with_the_method_that_serves(answer):
+    document, reported = answer("--method", "biasing", "--set", "durability.cycles=60", code=ExitCode.REFUSED)
     assert "durability.nines" not in document["variants"][0]["figures"]
-    assert "and 100 are needed" in said
-    assert "counting serves: --method counting" in said
+    assert "and 100 are needed" in reported
+    assert "counting serves: --method counting" in reported
 
 
 def test_a_year_without_a_loss_gives_no_figure_by_plain_simulation(answer):
-    document, said = answer("--method", "plain", code=ExitCode.REFUSED)
+    document, reported = answer("--method", "plain", code=ExitCode.REFUSED)
     assert document["variants"][0]["methods"]["plain"]["incidents_seen"] == 0
-    assert "serves: --method" in said
+    assert "serves: --method" in reported
 
 
-def test_a_horizon_too_short_for_a_repair_is_refused(answer):
-    _, said = answer("--horizon", "1h", code=ExitCode.REFUSED)
-    assert "too short" in said
-    assert "--horizon" in said
+def test_a_horizon_too_short_for_a_repair_is_rejected(answer):
+    _, reported = answer("--horizon", "1h", code=ExitCode.REFUSED)
+    assert "too short" in reported
+    assert "--horizon" in reported
 
 
 @pytest.mark.parametrize("faults", ["[]", f"[{{kind: machine-crash, rate: 1/year, duration: 5m, {ALL}}}]"])
 def test_a_scenario_that_cannot_lose_data_reaches_no_target(answer, faults):
-    document, said = answer("--set", f"faults={faults}", "--target", "11", code=ExitCode.REFUSED)
+    document, reported = answer("--set", f"faults={faults}", "--target", "11", code=ExitCode.REFUSED)
     assert document["target"]["reached_by"] == []
-    assert said.count("no fault of the scenario destroys data") == 1
+    assert reported.count("no fault of the scenario destroys data") == 1
     assert "durability.unavailable_s" in document["variants"][0]["figures"]
 
 
-def test_too_little_memory_is_said_before_the_faults_are_looked_at(answer, monkeypatch):
+def test_too_little_memory_is_said_before_the_faults_are_checked(answer, monkeypatch):
     monkeypatch.setattr("feitian_sim.scenario.lint.batched_limits.machine_bytes", lambda: 1 << 20)
     monkeypatch.delattr("feitian_sim.experiments.durability.assessment.failure_sources")
     assert "GiB of memory" in answer(code=ExitCode.REFUSED)[1]
@@ -102,20 +102,22 @@ def test_repairs_that_run_most_of_the_time_give_no_figure(answer):
     # Without the refusal both rare-event methods lie nearly three times below 250 simulated years of such a cell.
     cluster = "cluster={racks: 12, machines_per_rack: 1, machine: {disks: 1, disk: hdd-2tb}}"
     faults = f"faults=[{{kind: disk-fail, rate: 3/year, replace_after: 2d, {ALL}}}]"
-    _, said = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s", code=ExitCode.REFUSED)
-    assert "failures wait for each other" in said
-    assert "plain simulation serves" in said
+    _, reported = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s", code=ExitCode.REFUSED)
+    assert "failures wait for each other" in reported
+    assert "plain simulation serves" in reported
 
 
-def test_a_trace_that_names_absent_machines_is_refused(cell: Path, answer):
+def test_a_trace_that_names_absent_machines_is_rejected(cell: Path, answer):
     (cell.parent / "t.csv").write_text("time,machine\n100,r0/m0\n200,r77/m9\n", encoding="utf-8")
     trace = "{file: t.csv, time_format: seconds, columns: {time: time, machine: machine}}"
-    _, said = answer("--set", f"faults=[{{kind: machine-crash, duration: 1h, trace: {trace}}}]", code=ExitCode.REFUSED)
-    assert "t.csv:3" in said
-    assert "r77/m9" in said
+    _, reported = answer(
+        "--set", f"faults=[{{kind: machine-crash, duration: 1h, trace: {trace}}}]", code=ExitCode.REFUSED
+    )
+    assert "t.csv:3" in reported
+    assert "r77/m9" in reported
 
 
-def test_a_burst_beyond_the_horizon_is_refused_and_not_ignored(answer):
+def test_a_burst_beyond_the_horizon_is_rejected_and_not_ignored(answer):
     burst = "{kind: machine-loss, every: 2year, target: {role: pangu.chunkserver, mode: fixed, value: 3}}"
     assert "never strikes within the horizon" in answer("--set", f"faults=[{burst}]", code=ExitCode.REFUSED)[1]
 
@@ -135,10 +137,10 @@ def test_a_burst_outweighs_independent_failures(answer):
 def test_a_fault_that_no_method_follows_makes_the_answer_a_bound(answer):
     slow = f"{{kind: disk-slow, factor: 100, rate: 1/year, duration: 1d, {ALL}}}"
     faults = f"faults=[{{kind: disk-fail, rate: 4%/year, {ALL}}}, {slow}]"
-    document, said = answer("--set", faults, "--target", "3", code=ExitCode.FAILED)
+    document, reported = answer("--set", faults, "--target", "3", code=ExitCode.FAILED)
     assert document["variants"][0]["reaches_target"] == "uncertain"
-    assert "only a bound" in said
-    assert "disk-slow" in said
+    assert "only a bound" in reported
+    assert "disk-slow" in reported
 
 
 @pytest.mark.slow

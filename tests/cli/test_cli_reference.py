@@ -72,7 +72,7 @@ def test_an_estimate_says_that_it_is_rough(queue: Path, capsys: pytest.CaptureFi
     assert "rough estimate" in shown
 
 
-def test_the_doctor_looks_at_everything(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_doctor_checks_everything(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     found = _document(["doctor", "-o", str(tmp_path / "results")], capsys)
     checks = found["checks"]
     assert isinstance(checks, list)
@@ -80,5 +80,5 @@ def test_the_doctor_looks_at_everything(tmp_path: Path, capsys: pytest.CaptureFi
     assert {"Python", "numpy", "results folder", "free disk", "numba cache", "published traces", "fonts"} <= set(names)
 
 
-def test_the_doctor_refuses_an_unwritable_folder(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_doctor_rejects_an_unwritable_folder(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["doctor", "-o", "/proc/results"]) == ExitCode.REFUSED

@@ -129,7 +129,7 @@ def test_a_signal_in_the_middle_keeps_finished_runs_as_interrupted(queue: Path, 
 
 
 @pytest.mark.slow
-def test_a_second_run_into_the_same_folder_is_told_so(queue: Path) -> None:
+def test_a_second_run_into_the_same_folder_is_notified(queue: Path) -> None:
     out = queue.parent / "out"
     command = [*FEITIAN, "run", str(queue), "--runs", "90000", "-o", str(out), "--quiet"]
     first = subprocess.Popen(command, stderr=subprocess.DEVNULL)
@@ -187,6 +187,6 @@ def test_an_error_of_a_statement_says_where_it_stands_in_its_file(
         "load: [{kind: odps-queries, clients: 1, limit: 2, file: q.sql}]\n"
     )
     _run(tmp_path / "q.yaml")
-    said = " ".join(capsys.readouterr().out.split())
-    assert "line 2, column 3: no column amuont" in said
-    assert "line 1 of the statement is line 3 of q.sql" in said
+    text = " ".join(capsys.readouterr().out.split())
+    assert "line 2, column 3: no column amuont" in text
+    assert "line 1 of the statement is line 3 of q.sql" in text

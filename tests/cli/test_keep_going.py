@@ -28,9 +28,9 @@ def test_the_rest_of_a_bad_trace_runs_when_asked_to(tmp_path: Path, capsys: pyte
     (tmp_path / "jobs.csv").write_text(TRACE, encoding="utf-8")
     call = ["run", str(scenario), "-o", str(tmp_path / "out"), "-q", "--no-figures", "--json"]
     assert invoke(call) == ExitCode.REFUSED
-    refused = capsys.readouterr().err
-    assert "jobs.csv:2: duration_s is 'five'" in refused
-    assert "--keep-going" in refused
+    rejected = capsys.readouterr().err
+    assert "jobs.csv:2: duration_s is 'five'" in rejected
+    assert "--keep-going" in rejected
     assert invoke([*call, "--keep-going"]) == ExitCode.DONE
     metrics = {row["name"]: row["value"] for row in json.loads(capsys.readouterr().out)["metrics"]}
     assert (metrics["fuxi.trace_dropped_count"], metrics["fuxi.jobs_finished_count"]) == (1, 2)

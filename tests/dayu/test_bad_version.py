@@ -33,14 +33,14 @@ load:
 def test_an_alarm_turns_a_rollout_back_before_the_time_of_the_canary_is_over() -> None:
     """Clients soon use the server less, and then the alarm may be over before that."""
     platform = build(load_text(TEXT))
-    told: list[tuple[float, Any]] = []
+    reported: list[tuple[float, Any]] = []
     for kind in ("dayu.rollout_ended", "dayu.batch_ordered", "shennong.alarm_fired"):
-        platform.sim.facts.subscribe(kind, lambda now, fact: told.append((now / SECOND, fact)))
+        platform.sim.facts.subscribe(kind, lambda now, fact: reported.append((now / SECOND, fact)))
     platform.run()
-    ended_s, ended = next((time_s, fact) for time_s, fact in told if fact.kind == "dayu.rollout_ended")
-    fired_s = next(time_s for time_s, fact in told if fact.kind == "shennong.alarm_fired")
+    ended_s, ended = next((time_s, fact) for time_s, fact in reported if fact.kind == "dayu.rollout_ended")
+    fired_s = next(time_s for time_s, fact in reported if fact.kind == "shennong.alarm_fired")
     assert ended.outcome == "rolled-back"
     canary = ended.reason.removeprefix("errors at pangu.chunkserver@")
     assert ended_s < fired_s + 15
-    servers = [fact for _, fact in told if fact.kind == "dayu.batch_ordered" and fact.role == "pangu.chunkserver"]
+    servers = [fact for _, fact in reported if fact.kind == "dayu.batch_ordered" and fact.role == "pangu.chunkserver"]
     assert [(batch.machines, batch.version) for batch in servers] == [(canary, "1.1"), (canary, "1.0")]

@@ -27,7 +27,7 @@ BATCHES = (
     Batch("nuwa.server", "1.1", MACHINES[1:], 2, 0),
     Batch("pangu.chunkserver", "1.1", MACHINES, 3, 0),
 )
-BEGIN = BeginRollout("order 0", "upgrade", VERSIONS, BATCHES, 7)
+START = BeginRollout("order 0", "upgrade", VERSIONS, BATCHES, 7)
 
 
 def _database(*commands: Command) -> Database:
@@ -46,7 +46,7 @@ def _ran(place: int, *, but: str = "") -> list[Command]:
 
 def test_a_rollout_that_is_done_leaves_its_versions():
     steps = [command for place in range(3) for command in (*_ran(place), PassGate(1, place, asked=False))]
-    database = _database(BEGIN, *steps)
+    database = _database(START, *steps)
     assert database.rollout is None
     assert (database.version("nuwa"), database.version("pangu"), database.machines_hit) == ("1.1", "1.1", 3)
     assert not database.waiting
@@ -54,24 +54,24 @@ def test_a_rollout_that_is_done_leaves_its_versions():
 
 def test_a_machine_that_hands_a_server_over_still_gets_its_other_versions():
     steps = [command for place in range(2) for command in (*_ran(place), PassGate(1, place, asked=False))]
-    database = _database(BEGIN, *steps, OrderBatch(1, 2, MACHINES), PlaceRole("nuwa.server", "r0/m1", "r1/m1"))
-    assert database.lacking("r0/m1") == ("pangu.chunkserver",)
-    assert database.lacking("r1/m1") == ("nuwa.server",)
+    database = _database(START, *steps, OrderBatch(1, 2, MACHINES), PlaceRole("nuwa.server", "r0/m1", "r1/m1"))
+    assert database.missing("r0/m1") == ("pangu.chunkserver",)
+    assert database.missing("r1/m1") == ("nuwa.server",)
 
 
 def test_one_rollout_at_a_time_and_each_order_once():
-    database = _database(BEGIN)
-    refusal = database.apply(2, BeginRollout("order 1", "upgrade", VERSIONS, BATCHES, 8))
-    assert refusal == "rollout 1 is under way: wait for its end, or stop it"
-    assert database.apply(3, BEGIN) == ""
+    database = _database(START)
+    rejection = database.apply(2, BeginRollout("order 1", "upgrade", VERSIONS, BATCHES, 8))
+    assert rejection == "rollout 1 is under way: wait for its end, or stop it"
+    assert database.apply(3, START) == ""
     assert database.rollouts == 1
     # The answer to an order stays the same when the order comes again.
     database.apply(4, Steer(1, "stop", "enough"))
-    assert database.apply(5, BeginRollout("order 1", "upgrade", VERSIONS, BATCHES, 8)) == refusal
+    assert database.apply(5, BeginRollout("order 1", "upgrade", VERSIONS, BATCHES, 8)) == rejection
 
 
 def test_a_rollback_takes_back_the_last_batch_first_and_none_that_was_not_ordered():
-    database = _database(BEGIN, *_ran(0), PassGate(1, 0, asked=False), *_ran(1, but="r1/m0"), Steer(1, "rollback", "bad"))
+    database = _database(START, *_ran(0), PassGate(1, 0, asked=False), *_ran(1, but="r1/m0"), Steer(1, "rollback", "bad"))
     rollout = database.rollout
     assert rollout is not None
     back = [(batch.role, batch.version, batch.machines) for batch in rollout.batches[rollout.place :]]
@@ -81,10 +81,10 @@ def test_a_rollback_takes_back_the_last_batch_first_and_none_that_was_not_ordere
 def test_a_machine_whose_order_is_taken_back_must_say_so():
     """It may have carried out the order meanwhile, though nobody has heard of it."""
     database = _database(
-        BEGIN, OrderBatch(1, 0, MACHINES[:1]), Steer(1, "rollback", "bad"), OrderBatch(1, 1, MACHINES[:1])
+        START, OrderBatch(1, 0, MACHINES[:1]), Steer(1, "rollback", "bad"), OrderBatch(1, 1, MACHINES[:1])
     )
     assert database.wanted("r0/m0", "nuwa.server") == database.installed("r0/m0", "nuwa.server") == "1.0"
-    assert database.lacking("r0/m0") == ("nuwa.server",)
+    assert database.missing("r0/m0") == ("nuwa.server",)
     assert not database.is_batch_done()
     assert database.apply(9, NoteInstalled("r0/m0", "nuwa.server", "1.1", "")) == "another version is wanted by now"
     assert database.apply(10, NoteInstalled("r0/m0", "nuwa.server", "1.0", "")) == ""
@@ -92,13 +92,13 @@ def test_a_machine_whose_order_is_taken_back_must_say_so():
 
 
 def test_a_gate_that_waited_before_the_rollback_opens_nothing_behind_it():
-    database = _database(BEGIN, *_ran(0), Steer(1, "rollback", "bad"), OrderBatch(1, 1, MACHINES[:1]))
+    database = _database(START, *_ran(0), Steer(1, "rollback", "bad"), OrderBatch(1, 1, MACHINES[:1]))
     assert database.apply(9, PassGate(1, 0, asked=False)) == "the rollout is elsewhere"
     assert not database.is_batch_done()
 
 
 def test_who_is_away_is_not_waited_for_and_gets_its_version_later():
-    database = _database(BEGIN, OrderBatch(1, 0, MACHINES[:1]), NoteAway("r0/m0", 3))
+    database = _database(START, OrderBatch(1, 0, MACHINES[:1]), NoteAway("r0/m0", 3))
     assert database.is_batch_done()
     assert database.waiting == ("r0/m0",)
 
@@ -123,9 +123,9 @@ _commands = st.one_of(
 
 @pytest.mark.slow
 @given(st.lists(_commands, max_size=25), st.lists(_commands, max_size=25))
-def test_a_database_restored_from_its_image_goes_on_alike(before: list[Command], after: list[Command]):
+def test_a_database_restored_from_its_image_continues_alike(before: list[Command], after: list[Command]):
     first, second = Database(ROLES, "1.0"), Database(ROLES, "1.0")
-    for index, command in enumerate([BEGIN, *before]):
+    for index, command in enumerate([START, *before]):
         first.apply(index, command)
     image, _ = first.image()
     expected = [first.apply(100 + index, command) for index, command in enumerate(after)]

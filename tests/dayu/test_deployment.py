@@ -25,7 +25,7 @@ from feitian_sim.kernel import SECOND
 
 MACHINES = "r0/m0 r0/m1 r1/m0 r1/m1"
 NUWA, CHUNKS = "nuwa.server", "pangu.chunkserver"
-BEGINNING = (
+START = (
     CareTaken("1.0", 5 * SECOND, SECOND, 0.5),
     RoleKnown(NUWA, "r0/m0 r0/m1 r1/m0", is_group=True, keeps_majority=True, at_once=0),
     RoleKnown(CHUNKS, MACHINES, is_group=False, keeps_majority=False, at_once=0),
@@ -46,18 +46,18 @@ def _batch(place: int, machines: str, *, is_canary: bool = False) -> BatchOrdere
     return BatchOrdered(1, place, CHUNKS, "1.1", machines, is_canary, is_back=False)
 
 
-def _tell(*facts: Any) -> dict[str, int]:
+def _emit(*facts: Any) -> dict[str, int]:
     """Tell the invariants these facts, one a second, after the beginning. Returns how often each has judged."""
     invariants = dayu_invariants(InvariantContext(CheckConfig()))
-    for place, fact in enumerate((*BEGINNING, *facts)):
+    for place, fact in enumerate((*START, *facts)):
         for invariant in invariants:
-            if fact.kind in invariant.hears():
-                invariant.hears()[fact.kind](place * SECOND, fact)
+            if fact.kind in invariant.subscriptions():
+                invariant.subscriptions()[fact.kind](place * SECOND, fact)
     return {invariant.id: invariant.evaluated for invariant in invariants}
 
 
 def test_a_careful_rollout_is_right():
-    judged = _tell(
+    evaluated = _emit(
         ReleaseNeeds("pangu", "1.1", "nuwa", "1.0"),
         RolloutBegun(1, "upgrade", "pangu 1.1", 2),
         _batch(0, "r0/m0 r0/m1"),
@@ -70,7 +70,7 @@ def test_a_careful_rollout_is_right():
         NodeAway("r1/m1", 0),
         RolloutEnded(1, "upgrade", "done", 0, 3, ""),
     )
-    assert all(judged.values()), judged
+    assert all(evaluated.values()), evaluated
 
 
 @pytest.mark.parametrize(
@@ -101,4 +101,4 @@ def test_a_careful_rollout_is_right():
 )
 def test_what_is_wrong_is_seen(facts: list[Any], finder: str):
     with pytest.raises(InvariantViolated, match=finder):
-        _tell(*facts)
+        _emit(*facts)

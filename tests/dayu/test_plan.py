@@ -14,7 +14,7 @@ from feitian_sim.dayu.plan import (
     Role,
     deployment_plan,
     in_order,
-    most_at_once,
+    max_concurrent,
     rack_of,
     rollout_plan,
 )
@@ -39,10 +39,10 @@ def _plan(*packages: PackageConfig, roles: tuple[Role, ...] = ROLES, **care: obj
     return tuple(batch for batch in batches if not batch.role.endswith(PACKAGE))
 
 
-def _refusal(*packages: PackageConfig, **care: object) -> tuple[tuple[str, ...], str]:
-    with pytest.raises(PlanRefused) as refused:
+def _rejection_reason(*packages: PackageConfig, **care: object) -> tuple[tuple[str, ...], str]:
+    with pytest.raises(PlanRefused) as rejected:
         _plan(*packages, **care)
-    return refused.value.key, str(refused.value)
+    return rejected.value.key, str(rejected.value)
 
 
 # Order
@@ -59,14 +59,14 @@ def test_without_needs_the_order_is_that_of_the_platform():
 
 
 def test_a_circle_is_named():
-    key, text = _refusal(_package("nuwa", needs={"pangu": "1.1"}), _package("pangu", needs={"nuwa": "1.1"}))
+    key, text = _rejection_reason(_package("nuwa", needs={"pangu": "1.1"}), _package("pangu", needs={"nuwa": "1.1"}))
     assert key[0] == "releases"
     assert "in a circle" in text
     assert text.count("nuwa") + text.count("pangu") == 3
 
 
-def test_a_need_that_nobody_meets_is_refused_with_the_remedy():
-    assert "pangu 1.1 needs nuwa 1.1, and there would be 1.0: upgrade nuwa too" in _refusal(
+def test_a_need_that_nobody_meets_is_rejected_with_the_remedy():
+    assert "pangu 1.1 needs nuwa 1.1, and there would be 1.0: upgrade nuwa too" in _rejection_reason(
         _package("pangu", needs={"nuwa": "1.1"})
     )
 
@@ -91,8 +91,8 @@ def test_whatever_the_needs_all_modules_come_after_theirs(modules: list[str], pa
 # Groups
 
 
-def test_a_group_that_would_lose_its_majority_is_refused_with_the_numbers():
-    key, text = _refusal(_package("nuwa"), max_unavailable={"nuwa.server": 3})
+def test_a_group_that_would_lose_its_majority_is_rejected_with_the_numbers():
+    key, text = _rejection_reason(_package("nuwa"), max_unavailable={"nuwa.server": 3})
     assert key[0] == "strategy"
     assert "3 of the 5 servers of nuwa.server at once leave 2, and a majority is 3" in text
 
@@ -132,7 +132,7 @@ def test_batches_are_within_one_rack_and_below_the_share_and_leave_nobody_out(co
 def test_the_share_is_rounded_down_as_in_a_rolling_update():
     """Kubernetes rounds maxUnavailable down: of 10 replicas 25 % are 2, so that 8 stay available."""
     role = Role("pangu.chunkserver", tuple(f"r0/m{place}" for place in range(10)), is_group=False)
-    assert most_at_once(role, CareConfig(batch=0.25)) == 2
+    assert max_concurrent(role, CareConfig(batch=0.25)) == 2
     batches = _plan(_package("pangu"), roles=(role,), batch=0.25, canary=0)
     assert [len(batch.machines) for batch in batches] == [2] * 5
 
@@ -149,14 +149,14 @@ def test_a_canary_lets_only_its_share_of_the_errors_through(canaries: int, share
 # Refusals and the first installation
 
 
-def test_what_is_not_in_the_database_is_refused():
-    assert "there is no module ots" in _refusal(_package("ots"))[1]
+def test_what_is_not_in_the_database_is_rejected():
+    assert "there is no module ots" in _rejection_reason(_package("ots"))[1]
     with pytest.raises(PlanRefused, match=r"no release 1\.2 of nuwa is in the database; there is 1\.1"):
         rollout_plan({"nuwa": "1.2"}, INSTALLED, ROLES, [_package("nuwa")], CareConfig())
 
 
-def test_a_release_without_a_way_back_needs_an_operator():
-    key, text = _refusal(_package("nuwa", can_roll_back=False))
+def test_a_release_without_a_rollback_needs_an_operator():
+    key, text = _rejection_reason(_package("nuwa", can_roll_back=False))
     assert (key, "nuwa 1.1 has no way back" in text) == (("releases", "nuwa"), True)
     assert _plan(_package("nuwa", can_roll_back=False), on_alarm="pause")
 

@@ -8,22 +8,22 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from feitian_sim.dayu.disruption_budget import DisruptionBudget
 from feitian_sim.dayu.plan import rack_of
-from feitian_sim.dayu.turns import Turns
 
 
 def test_a_machine_that_returns_waits_for_the_batch():
-    began: list[str] = []
-    turns = Turns(lambda _: 2)
+    started: list[str] = []
+    budget = DisruptionBudget(lambda _: 2)
     for machine in ("r0/m0", "r0/m1", "r0/m2", "r1/m0"):
-        turns.take("pangu.chunkserver", machine, partial(began.append, machine))
-    turns.take("nuwa.agent", "r1/m0", partial(began.append, "another role"))
-    assert began == ["r0/m0", "r0/m1", "another role"]
-    turns.end("pangu.chunkserver", "r0/m0")
-    assert began[3:] == ["r0/m2"]
-    turns.end("pangu.chunkserver", "r0/m1")
-    turns.end("pangu.chunkserver", "r0/m2")
-    assert began[4:] == ["r1/m0"]
+        budget.take("pangu.chunkserver", machine, partial(started.append, machine))
+    budget.take("nuwa.agent", "r1/m0", partial(started.append, "another role"))
+    assert started == ["r0/m0", "r0/m1", "another role"]
+    budget.end("pangu.chunkserver", "r0/m0")
+    assert started[3:] == ["r0/m2"]
+    budget.end("pangu.chunkserver", "r0/m1")
+    budget.end("pangu.chunkserver", "r0/m2")
+    assert started[4:] == ["r1/m0"]
 
 
 @pytest.mark.slow
@@ -31,9 +31,9 @@ def test_a_machine_that_returns_waits_for_the_batch():
 def test_everybody_has_a_turn_and_the_limits_hold(places: list[tuple[int, int]], most: int, dice: object):
     down: list[str] = []
     had: list[str] = []
-    turns = Turns(lambda _: most)
+    budget = DisruptionBudget(lambda _: most)
 
-    def begin(machine: str) -> None:
+    def start(machine: str) -> None:
         down.append(machine)
         had.append(machine)
         assert len(down) <= most
@@ -41,8 +41,8 @@ def test_everybody_has_a_turn_and_the_limits_hold(places: list[tuple[int, int]],
 
     machines = [f"r{rack}/m{place}" for rack, place in places]
     for machine in machines:
-        turns.take("role", machine, partial(begin, machine))
+        budget.take("role", machine, partial(start, machine))
     while down:
         machine = down.pop(dice.randrange(len(down)))  # type: ignore[attr-defined]
-        turns.end("role", machine)
+        budget.end("role", machine)
     assert sorted(had) == sorted(machines)

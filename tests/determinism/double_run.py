@@ -24,9 +24,9 @@ from typing import Any
 from feitian_sim.experiments.replay.divergence import (
     Divergence,
     FactDivergence,
-    divergence_words,
-    fact_words,
     first_fact,
+    format_divergence,
+    format_fact,
     located,
     window_of,
 )
@@ -67,10 +67,10 @@ class DoubleRun:
             return [f"the same in {len(self.digests)} runs: {self.digests[0]}"]
         lines = [f"not deterministic: {self.where}, the same scenario and seed gave another run"]
         if self.divergence is not None:
-            lines += divergence_words(self.divergence, ("the first run", "the other"))
+            lines += format_divergence(self.divergence, ("the first run", "the other"))
         if self.fact is not None:
-            lines.append(f"first fact in the first run  {fact_words(self.fact.first)}")
-            lines.append(f"first fact in the other      {fact_words(self.fact.second)}")
+            lines.append(f"first fact in the first run  {format_fact(self.fact.first)}")
+            lines.append(f"first fact in the other      {format_fact(self.fact.second)}")
         return lines
 
 
@@ -91,9 +91,9 @@ def double_run(loaded: Loaded, run: int = 0, *, seed: int | None = None, prepare
         return _parted(SAME_PROCESS, digests, events, first, second)
     with TemporaryDirectory(prefix="feitian-double-run-") as folder:
         hash_seed = "1" if os.environ.get("PYTHONHASHSEED") != "1" else "2"
-        told = _elsewhere(loaded, run, prepare, Path(folder), hash_seed, first.digest)
-        digests, events = (*digests, told["digest"]), (*events, told["event_digest"])
-        if told["digest"] == digest and told["event_digest"] == first.digest:
+        reported = _elsewhere(loaded, run, prepare, Path(folder), hash_seed, first.digest)
+        digests, events = (*digests, reported["digest"]), (*events, reported["event_digest"])
+        if reported["digest"] == digest and reported["event_digest"] == first.digest:
             return DoubleRun("", digests, events)
         where = f"in another process with PYTHONHASHSEED={hash_seed}"
         return _parted(where, digests, events, first, StoredEvents(Path(folder)))
@@ -136,8 +136,8 @@ def _elsewhere(loaded: Loaded, run: int, prepare: str, folder: Path, hash_seed: 
     if done.returncode:
         last = (done.stderr.strip().splitlines() or ["no message"])[-1]
         raise DoubleRunError(f"the run in another process failed, unlike the run in this one: {last}")
-    told: dict[str, Any] = json.loads(done.stdout.splitlines()[-1])
-    return told
+    reported: dict[str, Any] = json.loads(done.stdout.splitlines()[-1])
+    return reported
 
 
 class DoubleRunError(FeitianError):
@@ -154,9 +154,9 @@ def _parted(
     window = window_of(first.checkpoints, second.checkpoints)
     divergence = None
     if window is not None:
-        begin = max(0, window.first - 1)
-        theirs = second.lines(begin, window.end) if isinstance(second, StoredEvents) else _part(second, begin, window.end)
-        divergence = located(window, (_part(first, begin, window.end), theirs), (first.facts, second.facts))
+        start = max(0, window.first - 1)
+        theirs = second.lines(start, window.end) if isinstance(second, StoredEvents) else _part(second, start, window.end)
+        divergence = located(window, (_part(first, start, window.end), theirs), (first.facts, second.facts))
     return DoubleRun(where, digests, events, divergence, first_fact(first.facts, second.facts))
 
 

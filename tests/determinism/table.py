@@ -149,25 +149,25 @@ def _effect(variation: Variation, observed: Observed, plain: Observed) -> tuple[
 
 
 def table(
-    scenario: str, overrides: tuple[str, ...] = (), jobs: int = 2, tell: Callable[[Row], None] | None = None
+    scenario: str, overrides: tuple[str, ...] = (), jobs: int = 2, notify: Callable[[Row], None] | None = None
 ) -> list[Row]:
-    """The whole table; ``tell`` is called with each row when it is finished."""
+    """The whole table; ``notify`` is called with each row when it is finished."""
     plain_variation, *others = variations()
     plain = observe(plain_variation, scenario, overrides)
-    rows = [_told(compared(plain_variation, plain, plain if plain["digests"] else {"digests": [""]}), tell)]
+    rows = [_reported(compared(plain_variation, plain, plain if plain["digests"] else {"digests": [""]}), notify)]
     if not plain["digests"]:
         return rows
     with ThreadPoolExecutor(jobs) as pool:
         for variation, found in zip(
             others, pool.map(lambda each: observe(each, scenario, overrides), others), strict=True
         ):
-            rows.append(_told(compared(variation, found, plain), tell))
+            rows.append(_reported(compared(variation, found, plain), notify))
     return rows
 
 
-def _told(row: Row, tell: Callable[[Row], None] | None) -> Row:
-    if tell is not None:
-        tell(row)
+def _reported(row: Row, notify: Callable[[Row], None] | None) -> Row:
+    if notify is not None:
+        notify(row)
     return row
 
 
@@ -175,7 +175,7 @@ def _main(arguments: list[str]) -> int:
     scenario = arguments[0] if arguments else "scenarios/quickstart.yaml"
     sys.stdout.write(f"{scenario}, seed {SEED}\n")
 
-    def tell(row: Row) -> None:
+    def notify(row: Row) -> None:
         verdict = "same" if row.ok else "DIFFERENT"
         if "must differ" in row.name:
             verdict = "differs" if row.ok else "THE SAME"
@@ -183,7 +183,7 @@ def _main(arguments: list[str]) -> int:
         sys.stdout.write(f"{row.name:<28} {row.digest[:16]:<17} {verdict:<10} {shown}\n")
         sys.stdout.flush()
 
-    rows = table(scenario, tuple(arguments[1:]), jobs=os.cpu_count() or 1, tell=tell)
+    rows = table(scenario, tuple(arguments[1:]), jobs=os.cpu_count() or 1, notify=notify)
     idle = [row.name for row in rows if row.ok and not row.took_effect]
     if idle:
         sys.stdout.write(f"could not be varied on this machine: {', '.join(idle)}\n")

@@ -85,7 +85,7 @@ class FakeEcs:
         machines = self._bench.datacenter.machines
         machine = machines[self.made % len(machines)]
         self.instances[name] = instance = ComputingInstance(self._bench, name, boot, machine, settings)
-        self._bench.cell.program.begin(instance)
+        self._bench.cell.program.start(instance)
 
     def reboot(self, name: str) -> None:
         """The instance dies, and boots on another machine."""
@@ -128,8 +128,8 @@ class AceBench:
         self.cell: AceCell = self.context.build(replace(ACE, build=AceCell), config, ground=ground)
         self.context.cells[AceCell] = self.cell
         self.nuwa.start()
-        for begin in self.context.at_start:
-            begin()
+        for start in self.context.at_start:
+            start()
         self._browsers = 0
 
     def browser(self, name: str = "") -> Browser:
@@ -147,12 +147,12 @@ class AceBench:
             self.run(0.01)
         return found[0]
 
-    def ask_steadily(self, per_s: float, seconds: float, page: str = "home") -> None:
+    def request_steadily(self, per_s: float, seconds: float, page: str = "home") -> None:
         """Ask for a page at equal intervals, from now on."""
         browser = self.browser()
         for number in range(round(per_s * seconds)):
-            ask = partial(browser.get, page, 0, Visitor(number), lambda error, cookie: None)
-            self.sim.call_later(round(number * SECOND / per_s), ask)
+            request = partial(browser.get, page, 0, Visitor(number), lambda error, cookie: None)
+            self.sim.call_later(round(number * SECOND / per_s), request)
 
     def run(self, seconds: float) -> None:
         self.sim.run_until(self.sim.now + round(seconds * SECOND))
@@ -163,6 +163,6 @@ class AceBench:
         return [dict(zip(columns, row, strict=True)) for row in rows]
 
     @property
-    def keeper(self) -> Any:
+    def reconciler(self) -> Any:
         """The keeper of the application."""
-        return next(one.term for one in self.cell.controls if one.term is not None).keepers["app"]
+        return next(one.term for one in self.cell.controls if one.term is not None).reconcilers["app"]

@@ -104,7 +104,7 @@ class CellBench:
         """Servers that really have a sound replica of the version that the master knows."""
         version = int(self.core.context.state.chunks.versions[chunk])
         found = []
-        for server, keeper in self.cell.keepers.items():
+        for server, keeper in self.cell.local_replicas.items():
             replica = keeper.store.get(chunk)
             if replica is not None and replica.sound and replica.version >= version:
                 found.append(server)

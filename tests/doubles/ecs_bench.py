@@ -60,7 +60,7 @@ class EcsBench:
         results: list[Any] = [None] * len(operations)
         left = [len(operations)]
 
-        def carried_out(number: int, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, None]:
+        def execute(number: int, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, None]:
             try:
                 results[number] = yield from steps
             except EcsError as error:
@@ -68,7 +68,7 @@ class EcsBench:
             left[0] -= 1
 
         for number, steps in enumerate(operations):
-            self.sim.process(carried_out(number, steps))
+            self.sim.process(execute(number, steps))
         for _ in range(3600):
             if not left[0]:
                 return results

@@ -21,7 +21,7 @@ class FakeElection:
         self.address = ""
         self._followers: list[Callable[[str], object]] = []
 
-    def stand(
+    def join_election(
         self, owner: Owner, endpoint: Endpoint, on_elected: Callable[[], object], on_deposed: Callable[[], object]
     ) -> FakeCandidacy:
         candidacy = FakeCandidacy(self, owner, endpoint, on_elected, on_deposed)

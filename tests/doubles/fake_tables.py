@@ -50,7 +50,7 @@ class FakePartitions:
         """A partition begins at this key from now on. Clients do not know it."""
         insort(self.bounds, key)
 
-    def ask(
+    def query(
         self,
         key: bytes,
         done: Callable[[Answered | None, int], object],

@@ -74,7 +74,7 @@ class InstanceBench:
         self.sim.emit(FaultEnded("test", "process-pause", daemon.name))
         daemon.resume()
 
-    def heard(self, kind: str) -> list[Fact]:
+    def record_contact(self, kind: str) -> list[Fact]:
         """The facts of a kind from now on."""
         found: list[Fact] = []
         self.sim.facts.subscribe(kind, lambda _, fact: found.append(fact))

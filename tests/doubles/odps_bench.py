@@ -54,8 +54,8 @@ class OdpsBench:
         config = {"split": "16KiB", "exchange_split": "4KiB", "compile": "10ms", **odps}
         self.odps: OdpsCell = self.context.build(ODPS, OdpsConfig.model_validate(config))
         nuwa.start()
-        for begin in self.context.at_start:
-            begin()
+        for start in self.context.at_start:
+            start()
         self._clients = 0
         ready: list[bool] = []
         self.odps.when_ready(lambda: ready.append(True))
@@ -68,7 +68,7 @@ class OdpsBench:
             assert self.sim.now < end_ns, "it never became so"
             self.sim.run_until(self.sim.now + SECOND)
 
-    def begin(self, *texts: str, project: str = "default", wants_rows: bool = True) -> list[Answer | OdpsError | None]:
+    def start(self, *texts: str, project: str = "default", wants_rows: bool = True) -> list[Answer | OdpsError | None]:
         """Have a client run statements one after the other; the list fills with answers and errors."""
         self._clients += 1
         client = self.odps.client(self.datacenter.machines[-1], project, "user", f"test-{self._clients}")
@@ -86,7 +86,7 @@ class OdpsBench:
 
     def run(self, *texts: str, project: str = "default", wants_rows: bool = True) -> list[Any]:
         """The rows of the last statement's answer, as tuples. Raises the first error."""
-        answers = self.begin(*texts, project=project, wants_rows=wants_rows)
+        answers = self.start(*texts, project=project, wants_rows=wants_rows)
         self.until(lambda: len(answers) == len(texts))
         for one in answers:
             if isinstance(one, OdpsError):

@@ -79,8 +79,8 @@ class Servers:
     def __init__(self, bench: OssBench) -> None:
         self._bench = bench
 
-    def follow(self, _: str, told: Callable[[tuple[str, ...]], object]) -> None:
-        told(tuple(server.process.address for server in self._bench.servers))
+    def follow(self, _: str, reported: Callable[[tuple[str, ...]], object]) -> None:
+        reported(tuple(server.process.address for server in self._bench.servers))
 
 
 def code_of(steps: Any) -> Any:

@@ -49,7 +49,7 @@ class ContextOnBench:
 
     compute_for_request = compute
 
-    def give_up(self, why: str) -> None:
+    def give_up(self, reason: str) -> None:
         """Stop at once."""
-        self.why = why
+        self.why = reason
         self.owner.kill()

@@ -148,7 +148,7 @@ class RdsBench:
         for of, device in list(self.disks):
             if self._pangu is not None and of == name:
                 self.disks[of, device] = self._pangu.open(instance, device)
-        self.program.begin(instance)
+        self.program.start(instance)
 
     def crash(self, name: str) -> None:
         """The instance is gone, and with it what its disks had not flushed."""

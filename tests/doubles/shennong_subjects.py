@@ -29,8 +29,10 @@ def processes(role: str, racks: int, each: int) -> Subjects:
     return Subjects(tuple(f"{role}@{name}" for name in on.names), on.machines, on.racks, (role,) * len(on))
 
 
-def seen(now_ns: int, subjects: Subjects, *values: Sequence[float], heard_ns: Sequence[int] | None = None) -> Seen:
-    """What a rule sees; subjects with a value were heard now unless ``heard_ns`` says otherwise."""
+def seen(now_ns: int, subjects: Subjects, *values: Sequence[float], last_seen_ns: Sequence[int] | None = None) -> Seen:
+    """What a rule sees; subjects with a value were heard now unless ``last_seen_ns`` says otherwise."""
     columns = tuple(np.array(column, dtype=np.float64) for column in values)
-    heard = np.where(np.isnan(columns[0]), 0, now_ns) if heard_ns is None else np.array(heard_ns, dtype=np.int64)
-    return Seen(now_ns, subjects, columns, heard)
+    received = (
+        np.where(np.isnan(columns[0]), 0, now_ns) if last_seen_ns is None else np.array(last_seen_ns, dtype=np.int64)
+    )
+    return Seen(now_ns, subjects, columns, received)

@@ -48,11 +48,11 @@ class TableBench:
 
     def load(self, partition: int = 1, **where: Any) -> ServedPartition:
         """Load a partition with a new token."""
-        served = self.begin(partition, **where)
+        served = self.start(partition, **where)
         self.run_until(lambda: served.partition is not None)
         return served
 
-    def begin(self, partition: int = 1, **where: Any) -> ServedPartition:
+    def start(self, partition: int = 1, **where: Any) -> ServedPartition:
         """Begin to load a partition."""
         self._tokens += 1
         return ServedPartition(self, ContextOnBench(self.cell, self._tokens, partition=partition, **where))
@@ -100,7 +100,7 @@ class ServedPartition:
     def _load(self) -> Any:
         self.partition = yield from self.bench.program.load(self.context)
 
-    def ask(self, body: object, *, write: bool = False, within_ns: int = NEVER) -> list[Answered]:
+    def query(self, body: object, *, write: bool = False, within_ns: int = NEVER) -> list[Answered]:
         """Send a request; its answer is in the list when it has come."""
         answers: list[Answered] = []
         assert self.partition is not None
@@ -110,7 +110,7 @@ class ServedPartition:
 
     def answer(self, body: object, *, write: bool = False) -> Any:
         """The answer to a request, when it has come; None: not here."""
-        answers = self.ask(body, write=write)
+        answers = self.query(body, write=write)
         self.bench.run_until(lambda: answers)
         return answers[0].body if answers[0].ok else None
 
@@ -122,9 +122,9 @@ class ServedPartition:
 
     def write_all(self, writes: Iterable[Write]) -> None:
         """Write rows at once, each by a request of its own."""
-        asked = [self.ask(WriteRows(self.bench.new_id(), (write,)), write=True) for write in writes]
-        self.bench.run_until(lambda: all(asked))
-        assert all(answers[0].ok for answers in asked)
+        requested = [self.query(WriteRows(self.bench.new_id(), (write,)), write=True) for write in writes]
+        self.bench.run_until(lambda: all(requested))
+        assert all(answers[0].ok for answers in requested)
 
     def read(self, *keys: bytes, columns: tuple[str, ...] = ()) -> tuple[Row | None, ...]:
         """Read rows."""

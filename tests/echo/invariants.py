@@ -20,7 +20,7 @@ class EchoesAreFaithful(Invariant):
         """The echo is what was said."""
         self.evaluated += 1
         if fact.echo != fact.said:
-            self.broken(now_ns, f"{fact.said!r} came back as {fact.echo!r}")
+            self.violate(now_ns, f"{fact.said!r} came back as {fact.echo!r}")
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

@@ -11,7 +11,7 @@ from feitian_sim.runtime.lint import LintContext, LintRule, Problem
 def servers_have_machines(draft: LintContext) -> Iterator[Problem]:
     """Each server has a machine of its own."""
     echo, machines = draft.config(EchoConfig), draft.cluster.server_count
-    if echo is not None and draft.sound(("echo",), ("cluster",)) and echo.servers > machines:
+    if echo is not None and draft.is_valid(("echo",), ("cluster",)) and echo.servers > machines:
         yield draft.problem(("echo", "servers"), f"{echo.servers} servers need as many machines; there are {machines}")
 
 

@@ -19,7 +19,7 @@ class EchoServer(ElectedServer[int]):
 
     def __init__(self, context: CellContext, machine: Machine, election: LeaderElection) -> None:
         process = ServerProcess(context.kuafu, context.identities, machine, ROLE, PORT)
-        super().__init__(process, election, refusal="this server is not the leader")
+        super().__init__(process, election, rejection="this server is not the leader")
         self.serve(Say, self._say, USE)
 
     def elected(self) -> None:

@@ -84,8 +84,8 @@ def test_the_names_say_which_is_which(queue: Path, tmp_path: Path) -> None:
     def name(**options: int) -> str:
         return feitian_sim.run(queue, output=out, **options).directory.name.rpartition("-")[0]
 
-    said: list[dict[str, int]] = [{}, {"seed": 7, "runs": 1}, {"seed": 2}, {"seed": 2, "runs": 2}, {"runs": 2}]
-    assert [name(**options) for options in said] == [
+    reported: list[dict[str, int]] = [{}, {"seed": 7, "runs": 1}, {"seed": 2}, {"seed": 2, "runs": 2}, {"runs": 2}]
+    assert [name(**options) for options in reported] == [
         "queue", "queue", "queue-seed2", "queue-seed2-runs2", "queue-runs2",
     ]  # fmt: skip
     assert len(list(out.iterdir())) == 4

@@ -182,9 +182,9 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     vary = "--vary=pangu.placement=rack-spread,emptiest.py:Emptiest,copyset"
     arguments = ["compare", str(cell), vary, "--runs", "2", "-o", str(tmp_path / "out"), "-q"]
     assert invoke(arguments) == ExitCode.DONE
-    said = capsys.readouterr().out
-    assert "emptiest.py:Emptiest" in said
-    assert "against rack-spread" in said
+    reported = capsys.readouterr().out
+    assert "emptiest.py:Emptiest" in reported
+    assert "against rack-spread" in reported
     (page,) = tmp_path.glob("out/cell-*-compare/report.html")
     text = page.read_text(encoding="utf-8")
     assert "emptiest.py:Emptiest" in text
@@ -217,15 +217,15 @@ def test_a_policy_that_is_wrong_is_named(
     )
     vary = "--vary=pangu.placement=rack-spread,bad.py:Bad"
     code = invoke(["compare", str(cell), vary, "--runs", "1", "-o", str(tmp_path / "out"), "-q"])
-    said = capsys.readouterr().err
-    assert code == ExitCode.SOME_FAILED, said
-    assert "bad.py" in said
-    assert wrong in said
+    reported = capsys.readouterr().err
+    assert code == ExitCode.SOME_FAILED, reported
+    assert "bad.py" in reported
+    assert wrong in reported
     (summary,) = tmp_path.glob("out/*/summary.json")
     assert len(json.loads(summary.read_text())["points"]) == 1
 
 
-def test_bad_questions_are_refused(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def test_bad_questions_are_rejected(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     output = ["-o", str(tmp_path / "out"), "-q"]
     for arguments, words in (
         (["--vary", "cluster.machine.kores=1,2"], "did you mean"),
@@ -243,7 +243,7 @@ def test_bad_questions_are_refused(queue: Path, tmp_path: Path, capsys: pytest.C
     assert not list((tmp_path / "out").glob("*")) if (tmp_path / "out").exists() else True
 
 
-def test_place_goes_on_after_a_policy_that_fails_and_names_it(cell: Path, capsys: pytest.CaptureFixture[str]):
+def test_place_continues_after_a_policy_that_fails_and_names_it(cell: Path, capsys: pytest.CaptureFixture[str]):
     (cell.parent / "full.py").write_text(
         "from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy\n\n\n"
         "class Full(PlacementPolicy):\n"
@@ -251,10 +251,10 @@ def test_place_goes_on_after_a_policy_that_fails_and_names_it(cell: Path, capsys
         encoding="utf-8",
     )
     assert invoke(["place", str(cell), "--set=pangu.placement=full.py:Full,random", "--json"]) == ExitCode.SOME_FAILED
-    said = capsys.readouterr()
-    assert [row["policy"] for row in json.loads(said.out)["policies"]] == ["random"]
-    assert "failed: full.py:Full: " in said.err
-    assert "no room" in said.err
+    reported = capsys.readouterr()
+    assert [row["policy"] for row in json.loads(reported.out)["policies"]] == ["random"]
+    assert "failed: full.py:Full: " in reported.err
+    assert "no room" in reported.err
     assert invoke(["place", str(cell), "--set=pangu.placement=full.py:Full"]) == ExitCode.REFUSED
     assert "full.py:Full: " in capsys.readouterr().err
 
@@ -339,8 +339,8 @@ def test_published_numbers_stand_beside_the_variants_that_they_are_of(
 ):
     text = queue.read_text(encoding="utf-8")
     queue.write_text(f"{text}\n{PUBLISHED}", encoding="utf-8")
-    asked = ["compare", str(queue), "--runs", "2", "-o", str(tmp_path), "-q", "--metric", WAIT]
-    assert invoke([*asked, "--vary", "cluster.machine.cores=1,2"]) == ExitCode.DONE
+    requested = ["compare", str(queue), "--runs", "2", "-o", str(tmp_path), "-q", "--metric", WAIT]
+    assert invoke([*requested, "--vary", "cluster.machine.cores=1,2"]) == ExitCode.DONE
     lines = capsys.readouterr().out.splitlines()
     place = next(number for number, line in enumerate(lines) if line.startswith(f"{library().label(WAIT)}  "))
     assert lines[place + 1].split() == ["M/M/2", "19.1", "ms"]
@@ -348,5 +348,5 @@ def test_published_numbers_stand_beside_the_variants_that_they_are_of(
     (page,) = tmp_path.glob("*/report.html")
     assert "M/M/2" in page.read_text(encoding="utf-8")
     # They are those of the scenario as the file has it.
-    assert invoke([*asked, "--vary", "cluster.machine.cores=1,2", "--set", "duration=30s"]) == ExitCode.DONE
+    assert invoke([*requested, "--vary", "cluster.machine.cores=1,2", "--set", "duration=30s"]) == ExitCode.DONE
     assert "M/M/2" not in capsys.readouterr().out

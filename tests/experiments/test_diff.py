@@ -49,7 +49,7 @@ def _draws_once_more(queue: RequestQueue, _: Any) -> None:
         queue._service.uniform()
 
 
-def _tells_more(queue: RequestQueue, given: Any) -> None:
+def _reports_more(queue: RequestQueue, given: Any) -> None:
     if queue.served == 30:
         queue._sim.emit(Happened(30))
 
@@ -133,7 +133,7 @@ def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
 
 
 def test_an_event_with_another_outcome_is_named_with_the_fact(made: Made, changed: Callable[..., Path]) -> None:
-    found = diff(made(), changed("_served", _tells_more))
+    found = diff(made(), changed("_served", _reports_more))
     divergence = _divergence(found)
     assert divergence.same_event
     assert divergence.first is not None
@@ -183,25 +183,25 @@ def test_a_run_that_ended_earlier_has_no_event_there(made: Made) -> None:
     assert divergence.common.time_ns <= 10 * 10**9
 
 
-def test_what_cannot_be_repeated_is_refused(made: Made, changed: Callable[..., Path]) -> None:
+def test_what_cannot_be_repeated_is_rejected(made: Made, changed: Callable[..., Path]) -> None:
     other = changed("_arrive", _draws_once_more, events="checkpoints")
     with pytest.raises(EnvironmentRefusal, match="cannot be repeated"):
         diff(made(), other)
 
 
-def test_what_was_made_without_events_is_refused(made: Made) -> None:
+def test_what_was_made_without_events_is_rejected(made: Made) -> None:
     with pytest.raises(EnvironmentRefusal, match="without its events: run it again with --events or --event-lines"):
         diff(made(), made(""))
 
 
-def test_a_broken_file_is_refused(made: Made) -> None:
+def test_a_broken_file_is_rejected(made: Made) -> None:
     folder = made()
     (folder / "runs/base/run=0000" / CHECKPOINTS).write_bytes(b"nothing")
     with pytest.raises(EnvironmentRefusal, match="cannot be read"):
         diff(made(), folder)
 
 
-def test_another_scenario_is_refused(made: Made) -> None:
+def test_another_scenario_is_rejected(made: Made) -> None:
     with pytest.raises(EnvironmentRefusal, match="only runs of one scenario"):
         diff(made(), made(overrides=("name=other",)))
 
@@ -227,7 +227,7 @@ def test_the_command_says_the_same_or_where(
 def test_the_command_answers_in_json(
     made: Made, changed: Callable[..., Path], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert _command(made(), changed("_served", _tells_more), "--json") == ExitCode.FAILED
+    assert _command(made(), changed("_served", _reports_more), "--json") == ExitCode.FAILED
     document = json.loads(capsys.readouterr().out)
     assert document["equal"] is False
     assert document["event"]["same_event"] is True
@@ -235,7 +235,7 @@ def test_the_command_answers_in_json(
     assert document["fact"]["second"] == {**document["fact"]["second"], "kind": "test.happened", "values": ["30"]}
 
 
-def test_the_command_refuses_with_exit_code_2(made: Made, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_command_rejects_with_exit_code_2(made: Made, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     plain = made()
     for other in (tmp_path / "absent", made(""), made(overrides=("name=other",))):
         assert _command(plain, other) == ExitCode.REFUSED
@@ -280,8 +280,8 @@ def test_bisection_finds_what_a_look_at_every_event_finds(
         return
     assert window is not None
     assert window.first <= differs[0] < window.end
-    begin = max(0, window.first - 1)
-    lines = [islice(journal.lines(), begin, window.end) for journal in (one, other)]
+    start = max(0, window.first - 1)
+    lines = [islice(journal.lines(), start, window.end) for journal in (one, other)]
     found = located(window, (lines[0], lines[1]), (one.facts, other.facts))
     assert found is not None
     assert found.number == differs[0]

@@ -6,20 +6,20 @@ from feitian_sim.experiments.runs.progress import Progress, ProgressReporter
 
 
 def test_events_of_finished_runs_count() -> None:
-    heard: list[Progress] = []
-    reporter = ProgressReporter(heard.append, runs=2, duration_s=10.0)
-    reporter.tell(0, 10.0, 500, last=True)
-    reporter.tell(1, 5.0, 200, last=True)
-    assert [progress.events for progress in heard] == [500, 700]
-    assert [progress.done_ratio for progress in heard] == [0.5, 0.75]
+    received: list[Progress] = []
+    reporter = ProgressReporter(received.append, runs=2, duration_s=10.0)
+    reporter.notify(0, 10.0, 500, last=True)
+    reporter.notify(1, 5.0, 200, last=True)
+    assert [progress.events for progress in received] == [500, 700]
+    assert [progress.done_ratio for progress in received] == [0.5, 0.75]
 
 
-def test_what_is_fresh_is_not_told_again() -> None:
-    heard: list[Progress] = []
-    reporter = ProgressReporter(heard.append, runs=1, duration_s=1.0)
+def test_what_is_fresh_is_not_reported_again() -> None:
+    received: list[Progress] = []
+    reporter = ProgressReporter(received.append, runs=1, duration_s=1.0)
     for _ in range(1000):
-        reporter.tell(0, 0.5, 1)
-    assert len(heard) < 10
+        reporter.notify(0, 0.5, 1)
+    assert len(received) < 10
 
 
 def test_the_rest_is_unknown_at_first_and_then_in_proportion() -> None:

@@ -62,16 +62,16 @@ def wait_for_runs(output: Path, runs: int) -> None:
         time.sleep(0.02)
 
 
-def test_finished_runs_are_told_while_others_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_finished_runs_are_reported_while_others_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     for name in ("run=0001", "run=0002", ".run=0003-7-0", ".run=0004-7-1"):
         (tmp_path / name).mkdir()
         (tmp_path / name / "DONE").touch()
-    look_into, placed = os.scandir, tmp_path / ".run=0004-7-1"
+    inspect_into, placed = os.scandir, tmp_path / ".run=0004-7-1"
 
     def too_late(path: str) -> object:
         if Path(path) == placed and placed.exists():
             placed.rename(tmp_path / "run=0004")
-        return look_into(path)
+        return inspect_into(path)
 
     monkeypatch.setattr(os, "scandir", too_late)
     assert [path.name for path in finished_runs(tmp_path)] == ["run=0001", "run=0002"]
@@ -218,7 +218,7 @@ def test_dask_at_an_address_that_is_given(longer: Path, undisturbed: str, tmp_pa
 
 
 @pytest.mark.slow
-def test_dask_workers_with_other_code_are_refused(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_dask_workers_with_other_code_are_rejected(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr("feitian_sim.experiments.runs.executors.source_hash", lambda: "that of another version")
     with pytest.raises(EnvironmentRefusal, match="another feitian_sim than this process"):
         sweep(queue, SweepOptions(axes=AXES, engine=DaskEngine(None, 1), output=tmp_path))

@@ -21,7 +21,7 @@ def source(tmp_path: Path) -> Source:
 
 def step(source: Source, *answers: Answer) -> Steered:
     """Give answers, and run to the next gate."""
-    return apply(source, answers, None, None, ask=True)
+    return apply(source, answers, None, None, request=True)
 
 
 def outcomes(found: Steered) -> list[str]:
@@ -30,7 +30,7 @@ def outcomes(found: Steered) -> list[str]:
 
 
 def test_a_rollout_step_by_step_is_the_automatic_one(source: Source):
-    automatic = apply(source, (), None, None, ask=False)
+    automatic = apply(source, (), None, None, request=False)
     assert outcomes(automatic) == ["done"]
     first = step(source)
     assert first.kept.gate is not None
@@ -69,7 +69,7 @@ def test_answers_end_a_rollout(source: Source):
     assert stopped.unused == 1
 
 
-def test_a_pause_lasts_until_the_end_of_the_run_and_then_the_rollout_can_go_on(source: Source):
+def test_a_pause_lasts_until_the_end_of_the_run_and_then_the_rollout_can_continue(source: Source):
     step(source)
     assert outcomes(step(source, "pause")) == ["paused"]
     assert outcomes(step(source, "go", "go")) == ["done"]
@@ -79,7 +79,7 @@ def test_a_scenario_may_have_the_first_answers(source: Source):
     source.file.write_text(
         TEXT.replace("  strategy:", "  manual_approval: true\n  answers: [go]\n  strategy:"), encoding="utf-8"
     )
-    found = apply(source, (), None, None, ask=False)
+    found = apply(source, (), None, None, request=False)
     assert found.kept.answers == ("go",)
     assert found.kept.gate is not None
     assert outcomes(step(source, "go")) == ["done"]
@@ -95,14 +95,14 @@ def test_a_rollback_answers_the_open_gate(source: Source):
 
 
 def test_a_rollback_after_the_end_is_a_new_order(source: Source):
-    apply(source, (), None, None, ask=False)
+    apply(source, (), None, None, request=False)
     found = roll_back(source, None, None)
     assert outcomes(found) == ["done", "done"]
     assert found.kept.rollouts[1].versions == {"kuafu": "1.0"}
     assert found.kept.rollouts[1].began_s > 60
 
 
-def test_a_version_without_a_way_back_is_not_rolled_back(source: Source):
+def test_a_version_without_a_rollback_is_not_rolled_back(source: Source):
     text = TEXT.replace("'1.1'}]", "'1.1', can_roll_back: false}]", 1).replace(
         "strategy: {", "strategy: {on_alarm: stop, "
     )
@@ -119,7 +119,7 @@ def test_the_status_simulates_nothing(source: Source, monkeypatch: pytest.Monkey
     assert kept_at(Source(found.folder)).kept == found.kept
 
 
-def test_a_folder_of_another_scenario_is_refused(source: Source):
+def test_a_folder_of_another_scenario_is_rejected(source: Source):
     step(source)
     source.file.write_text(TEXT.replace("1m", "50s").replace("100%", "50%"), encoding="utf-8")
     for command in (step, kept_at):
@@ -129,13 +129,13 @@ def test_a_folder_of_another_scenario_is_refused(source: Source):
 
 def test_an_automatic_rollout_can_be_changed_and_run_again(source: Source):
     """Its folder has nothing that the operator has said."""
-    apply(source, (), None, None, ask=False)
+    apply(source, (), None, None, request=False)
     source.file.write_text(TEXT.replace("1m", "50s"), encoding="utf-8")
-    assert outcomes(apply(source, (), None, None, ask=False)) == ["done"]
+    assert outcomes(apply(source, (), None, None, request=False)) == ["done"]
 
 
 @pytest.mark.parametrize("text", ["", "{}", '{"answers": ["perhaps"]}'])
-def test_a_damaged_folder_is_refused(source: Source, text: str):
+def test_a_damaged_folder_is_rejected(source: Source, text: str):
     folder = source.output / "tiny.rollout"
     folder.mkdir(parents=True)
     (folder / "rollout.json").write_text(text, encoding="utf-8")

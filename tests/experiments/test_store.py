@@ -11,7 +11,7 @@ import pytest
 
 from feitian_sim.experiments.results import store
 from feitian_sim.experiments.results.lock import FolderLock
-from feitian_sim.experiments.results.store import building, locate, refusing
+from feitian_sim.experiments.results.store import building, locate, wrapping_os_errors
 from feitian_sim.kernel import EnvironmentRefusal
 
 
@@ -98,18 +98,18 @@ def test_a_released_lock_leaves_no_file_and_can_be_taken_again(tmp_path: Path) -
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_full_disk_is_said_in_words(tmp_path: Path) -> None:
-    with pytest.raises(EnvironmentRefusal, match="the disk is full"), refusing(tmp_path):
+def test_a_full_disk_is_said_as_text(tmp_path: Path) -> None:
+    with pytest.raises(EnvironmentRefusal, match="the disk is full"), wrapping_os_errors(tmp_path):
         raise OSError(errno.ENOSPC, "No space left on device")
 
 
-def test_too_little_free_space_is_refused_before_the_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(store, "FREE_BYTES_LEAST", 1 << 62)
+def test_too_little_free_space_is_rejected_before_the_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(store, "MIN_FREE_BYTES", 1 << 62)
     with pytest.raises(EnvironmentRefusal, match="MiB needed"), building(tmp_path, "a-1"):
         pass
 
 
-def test_a_results_root_that_is_a_file_is_refused(tmp_path: Path) -> None:
+def test_a_results_root_that_is_a_file_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     with pytest.raises(EnvironmentRefusal, match="is a file"), building(tmp_path / "file", "a-1"):
         pass

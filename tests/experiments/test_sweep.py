@@ -82,15 +82,15 @@ def test_a_sweep_is_verified_and_drawn_again(queue: Path, tmp_path: Path, capsys
     assert len(list(tmp_path.glob("*-sweep"))) == 2
 
 
-def test_an_expectation_is_judged_at_every_point(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def test_an_expectation_is_evaluated_at_every_point(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     document = ruamel.yaml.YAML(typ="safe").load(queue)
     document["expect"] = ["workloads.request_wait_s.mean < 1us"]
     queue.write_text(json.dumps(document), encoding="utf-8")
     arguments = ["sweep", str(queue), "--set", "cluster.machine.cores=1,64", "-o", str(tmp_path), "-q"]
     assert invoke(arguments) == ExitCode.FAILED
-    said = capsys.readouterr().err
-    assert "cluster.machine.cores=1 run 0" in said
-    assert "cluster.machine.cores=64" not in said
+    reported = capsys.readouterr().err
+    assert "cluster.machine.cores=1 run 0" in reported
+    assert "cluster.machine.cores=64" not in reported
 
 
 def test_the_tidy_table_has_numbers_in_the_unit_of_its_columns(queue: Path, tmp_path: Path):
@@ -187,7 +187,7 @@ def test_a_run_that_fails_does_not_take_the_others_along(queue: Path, tmp_path: 
     assert document["failed"][0]["reason"] == "RuntimeError: meant"
 
 
-def test_what_cannot_be_swept_is_refused_before_anything_runs(queue: Path, tmp_path: Path):
+def test_what_cannot_be_swept_is_rejected_before_anything_runs(queue: Path, tmp_path: Path):
     with pytest.raises(ScenarioError, match="nothing to vary"):
         sweep(queue, SweepOptions(output=tmp_path / "none"))
     for axis in ("cluster.machine.cores=1,zero", "cluster.machine.coers=1,2"):

@@ -96,7 +96,7 @@ def test_an_interval_needs_runs(queue: Path) -> None:
     assert (row.tolerance, row.ok) == (None, False)
 
 
-def test_a_published_number_that_cannot_be_read_is_refused(queue: Path) -> None:
+def test_a_published_number_that_cannot_be_read_is_rejected(queue: Path) -> None:
     with pytest.raises(ScenarioError, match="crashes is a plain number"):
         _validated(queue, "3m", "10%")
 
@@ -105,7 +105,7 @@ def test_what_is_not_quick_is_left_out_of_quick(queue: Path) -> None:
     assert _validated(queue, "0", "10%", quick="false") == []
 
 
-def test_a_scenario_without_the_section_is_refused(queue: Path) -> None:
+def test_a_scenario_without_the_section_is_rejected(queue: Path) -> None:
     with pytest.raises(ScenarioError, match="validation"):
         validate(queue, quick=False, data=(), listener=None)
 
@@ -216,9 +216,9 @@ def test_a_missing_trace_leaves_out_its_own_validation_and_no_other(
     assert (missing["name"], missing["ok"], missing["simulated"], missing["published"]) == ("missing", False, None, 0)
     assert "published/flows.csv was not found" in missing["left_out"]
     assert invoke(["validate", "-q"]) == ExitCode.DONE
-    said = capsys.readouterr().out
-    assert "left out: missing: data file published/flows.csv was not found" in said
-    assert "2 quantities, 0 not as expected, 1 left out" in said
+    reported = capsys.readouterr().out
+    assert "left out: missing: data file published/flows.csv was not found" in reported
+    assert "2 quantities, 0 not as expected, 1 left out" in reported
 
 
 def test_what_was_named_or_all_there_is_cannot_be_left_out_with_success(shelf: Path) -> None:
@@ -240,7 +240,7 @@ def test_a_missing_solution_is_said_before_the_simulation(queue: Path) -> None:
             "    - {quantity: finish, table: {fact: hardware.flow, column: finish_s, file: finish.csv},\n"
             "       tolerance: {absolute: 1us}, source: by hand}\n"
         )
-    told: list[object] = []
-    (row,) = validate(queue, quick=False, data=(), listener=told.append)
+    reported: list[object] = []
+    (row,) = validate(queue, quick=False, data=(), listener=reported.append)
     assert "finish.csv was not found" in str(row.left_out)
-    assert not told
+    assert not reported

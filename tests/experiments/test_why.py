@@ -121,7 +121,7 @@ def test_each_run_of_a_sweep_can_be_asked(queue: Path, tmp_path: Path) -> None:
         ("fact", "faults.started", "faults.started names no fact; there are faults.started:0 to"),
     ],
 )
-def test_what_did_not_happen_is_refused_with_what_did(
+def test_what_did_not_happen_is_rejected_with_what_did(
     writes: Path, asked: str, name: str, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(ScenarioError, match=message):
@@ -130,12 +130,12 @@ def test_what_did_not_happen_is_refused_with_what_did(
     assert capsys.readouterr().out == ""
 
 
-def test_a_folder_without_results_and_two_questions_at_once_are_refused(writes: Path, tmp_path: Path) -> None:
+def test_a_folder_without_results_and_two_questions_at_once_are_rejected(writes: Path, tmp_path: Path) -> None:
     assert invoke(["why", str(tmp_path), "--request", "1"]) == ExitCode.REFUSED
     assert invoke(["why", str(writes), "--request", "1", "--chunk", "2"]) == ExitCode.REFUSED
 
 
-def test_results_of_other_code_are_refused_with_both_digests(writes: Path, tmp_path: Path) -> None:
+def test_results_of_other_code_are_rejected_with_both_digests(writes: Path, tmp_path: Path) -> None:
     shutil.copytree(writes, tmp_path / "other")
     manifest = tmp_path / "other" / "manifest.json"
     document = json.loads(manifest.read_text())

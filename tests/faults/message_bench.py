@@ -17,7 +17,7 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Kuafu, Need
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
 NEED = Need("call", "test://echo")
-CARD = {"machine": "r0/m0"}
+NIC = {"machine": "r0/m0"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,10 +69,10 @@ class MessageBench:
         self.deviations = deviations(self.sim)
         self.seen: list[tuple[int, str, tuple[Any, ...]]] = []
         self.dropped: list[str] = []
-        self.struck: list[tuple[int, str]] = []
+        self.affected: list[tuple[int, str]] = []
         self.sim.facts.subscribe("*", self._note)
         self.sim.facts.subscribe("hardware.frame_dropped", lambda _, what: self.dropped.append(what.why))
-        self.sim.facts.subscribe("faults.started", lambda at, what: self.struck.append((at, what.target)))
+        self.sim.facts.subscribe("faults.started", lambda at, what: self.affected.append((at, what.target)))
         self.ends: list[tuple[int, Any]] = []
         self.servers = [self._server("r1/m0"), self._server("r0/m1")]
         self.caller = self.process("r0/m0", 9000)
@@ -94,7 +94,7 @@ class MessageBench:
             call.reply(call.message)
 
         server.serve(Ask, serve, NEED)
-        server.hear(Note, lambda _, message: self.sim.emit(Heard(machine, repr(message))), NEED)
+        server.subscribe(Note, lambda _, message: self.sim.emit(Heard(machine, repr(message))), NEED)
         return server
 
     def call(self, number: int, server: int = 0, caller: Endpoint | None = None) -> None:
@@ -109,7 +109,7 @@ class MessageBench:
         """How calls ended, in order."""
         return [end for _, end in self.ends]
 
-    def heard(self, what: type) -> list[int]:
+    def record_contact(self, what: type) -> list[int]:
         """The numbers of the requests or notes that servers took in, in order."""
         texts = [values[1] for _, kind, values in self.seen if kind == "test.heard"]
         return [int(text.split("=")[1].split(",")[0]) for text in texts if text.startswith(what.__name__)]
@@ -118,10 +118,10 @@ class MessageBench:
         """Calls and notes to both servers, one after the other."""
         for number in range(count):
             self.sim.call_later(number * every_ns, self.call, number, number % 2)
-            self.sim.call_later(number * every_ns, self.tell, number, number % 2)
+            self.sim.call_later(number * every_ns, self.notify, number, number % 2)
 
-    def tell(self, number: int, server: int = 0) -> None:
-        self.caller.tell(self.servers[server].address, Note(number))
+    def notify(self, number: int, server: int = 0) -> None:
+        self.caller.notify(self.servers[server].address, Note(number))
 
     def run(self, seconds: float) -> None:
         self.sim.run_until(self.sim.now + int(seconds * SECOND))

@@ -35,13 +35,13 @@ class Bench:
         install(self.sim, self.datacenter, self.daemons, [FAULT.validate_python(fault) for fault in faults])
 
     def _daemon(self, machine: str, role: str, boot: Boot | None) -> Daemon:
-        def begin(owner: Owner) -> None:
+        def start(owner: Owner) -> None:
             self.born.append((self.sim.now / SECOND, daemon.name))
             owner.on_death(lambda: self.died.append((self.sim.now / SECOND, daemon.name)))
             if boot is not None:
                 boot(daemon, owner)
 
-        daemon = Daemon(self.datacenter.machine(machine), f"{role}@{machine}", role, begin)
+        daemon = Daemon(self.datacenter.machine(machine), f"{role}@{machine}", role, start)
         return daemon
 
     @property

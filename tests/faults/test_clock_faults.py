@@ -62,7 +62,7 @@ def test_drift_grows_while_it_lasts_in_the_readings_that_it_is_said_of() -> None
     assert clocks.errors_ns(11 * SECOND) == (-10 * MILLISECOND, 0)
 
 
-def test_of_two_drifts_the_one_that_began_last_counts() -> None:
+def test_of_two_drifts_the_one_that_started_last_counts() -> None:
     clocks = Clocks(
         {"kind": "clock-drift", "ppm": 1000},
         {"kind": "clock-drift", "ppm": -1000, "at": "3s", "duration": "1s"},
@@ -76,7 +76,7 @@ def test_a_strobe_jumps_to_and_fro_and_is_right_at_the_end() -> None:
     assert [clocks.errors_ns(at * MILLISECOND)[0] // SECOND for at in at_ms] == [2, 0, 2, 0, 0, 0]
 
 
-def test_a_frozen_clock_jumps_or_goes_on_when_the_last_freeze_ends() -> None:
+def test_a_frozen_clock_jumps_or_continues_when_the_last_freeze_ends() -> None:
     clocks = Clocks({"kind": "clock-freeze", "duration": "2s"}, {"kind": "clock-freeze", "at": "2s", "duration": "3s"})
     assert clocks.errors_ns(4 * SECOND) == (-3 * SECOND, -3 * SECOND)
     assert clocks.errors_ns(6 * SECOND) == (0, 0)
@@ -100,7 +100,7 @@ def test_a_frozen_clock_jumps_or_goes_on_when_the_last_freeze_ends() -> None:
         ({"kind": "clock-freeze", "every": "1s"}, "exactly one of"),
     ],
 )
-def test_bad_lines_are_told(line: dict[str, Any], what: str) -> None:
-    with pytest.raises(ValidationError) as told:
+def test_bad_lines_are_reported(line: dict[str, Any], what: str) -> None:
+    with pytest.raises(ValidationError) as reported:
         FAULT.validate_python({"at": "1s", "target": ONE, **line})
-    assert what in str(told.value)
+    assert what in str(reported.value)

@@ -96,9 +96,9 @@ def test_a_lost_last_record_is_missed_too_and_one_that_was_cut_is_not() -> None:
     assert not writer.journal.is_damaged
 
 
-def test_a_damaged_journal_that_begins_anew_counts_as_damaged_until_something_is_durable() -> None:
+def test_a_damaged_journal_that_restarts_counts_as_damaged_until_something_is_durable() -> None:
     writer = Writer(fault("lost-write"), synced=5).run(3)
-    writer.journal.begin_anew()
+    writer.journal.restart()
     writer.append(1)
     writer.journal.crash()
     assert writer.journal.is_damaged
@@ -109,7 +109,7 @@ def test_a_damaged_journal_that_begins_anew_counts_as_damaged_until_something_is
     assert writer.journal.durable_count == 1
 
 
-def test_after_a_failed_sync_the_process_begins_again_without_the_tail() -> None:
+def test_after_a_failed_sync_the_process_starts_again_without_the_tail() -> None:
     writer = Writer(fault("fsync-fail"), unsynced=2)
     before = writer.run(4.5).owner
     writer.sync()
@@ -179,7 +179,7 @@ def test_a_process_that_stops_again_and_again_is_started_later_and_later() -> No
     assert lives == [1, 2, 4, 8]
 
 
-def test_a_full_disk_refuses_writes_harms_nothing_and_goes_on() -> None:
+def test_a_full_disk_rejects_writes_harms_nothing_and_continues() -> None:
     writer = Writer(fault("full", free="1kB", duration="5s"))
     writer.disk.allocate(10**9)
     writer.run(2)
@@ -201,7 +201,7 @@ def test_a_disk_that_is_full_already_absorbs() -> None:
     assert bench.tables.columns("faults.absorbed")["why"].tolist() == ["the disk had less left already"]
 
 
-def test_io_on_a_hung_disk_ends_when_it_goes_on() -> None:
+def test_io_on_a_hung_disk_ends_when_it_continues() -> None:
     writer = Writer(fault("hang", duration="5s"), fault("hang", at="3s", duration="5s"), unsynced=1)
     ended: list[float] = []
     writer.run(4.5)

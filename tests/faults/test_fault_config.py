@@ -16,7 +16,7 @@ FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
 RACK = {"rack": "r1"}
 
 
-def refused(**fields: Any) -> str:
+def rejected(**fields: Any) -> str:
     with pytest.raises(ValidationError) as caught:
         FAULT.validate_python(fields)
     return str(caught.value)
@@ -47,14 +47,14 @@ def test_each_trigger_alone_is_enough(timing: dict[str, Any]) -> None:
     assert fault.trigger == next(iter(timing))
 
 
-def test_two_triggers_are_refused_by_name() -> None:
-    message = refused(kind="machine-crash", target=RACK, at="1s", rate="1/day")
+def test_two_triggers_are_rejected_by_name() -> None:
+    message = rejected(kind="machine-crash", target=RACK, at="1s", rate="1/day")
     assert "exactly one of at, every, rate, distribution, trace says when" in message
     assert "at and rate are given" in message
 
 
-def test_no_trigger_is_refused() -> None:
-    assert "none is given" in refused(kind="rack-power-loss", target=RACK)
+def test_no_trigger_is_rejected() -> None:
+    assert "none is given" in rejected(kind="rack-power-loss", target=RACK)
 
 
 @pytest.mark.parametrize(
@@ -67,8 +67,8 @@ def test_no_trigger_is_refused() -> None:
         ({"at": 30}, "needs a unit"),
     ],
 )
-def test_timing_that_makes_no_sense_is_refused(fields: dict[str, Any], says: str) -> None:
-    assert says in refused(kind="machine-crash", target=RACK, **fields)
+def test_timing_that_makes_no_sense_is_rejected(fields: dict[str, Any], says: str) -> None:
+    assert says in rejected(kind="machine-crash", target=RACK, **fields)
 
 
 @pytest.mark.parametrize(
@@ -81,20 +81,20 @@ def test_timing_that_makes_no_sense_is_refused(fields: dict[str, Any], says: str
         ({"rack": "r1", "labels": "x"}, "Extra inputs"),
     ],
 )
-def test_targets_that_make_no_sense_are_refused(target: dict[str, Any], says: str) -> None:
-    assert says in refused(kind="machine-crash", at="1s", target=target)
+def test_targets_that_make_no_sense_are_rejected(target: dict[str, Any], says: str) -> None:
+    assert says in rejected(kind="machine-crash", at="1s", target=target)
 
 
 def test_a_trace_names_its_own_targets() -> None:
     trace = {"format": "lanl"}
-    assert "leave target out" in refused(kind="machine-crash", trace=trace, target=RACK)
-    assert "target is missing" in refused(kind="machine-crash", at="1s")
+    assert "leave target out" in rejected(kind="machine-crash", trace=trace, target=RACK)
+    assert "target is missing" in rejected(kind="machine-crash", at="1s")
     assert FAULT.validate_python({"kind": "machine-crash", "trace": trace}).trigger == "trace"
 
 
 def test_a_partition_needs_split_or_groups() -> None:
-    assert "say who is cut off: split: one" in refused(kind="network-partition", at="1s", target=RACK)
-    assert "leave one of them out" in refused(kind="network-partition", at="1s", split="one", groups=[["r0"]])
+    assert "say who is cut off: split: one" in rejected(kind="network-partition", at="1s", target=RACK)
+    assert "leave one of them out" in rejected(kind="network-partition", at="1s", split="one", groups=[["r0"]])
 
 
 @pytest.mark.parametrize(

@@ -25,7 +25,7 @@ class RackOverheat(Fault):
     factor: float = Field(default=4.0, gt=1, description="How many times slower; default 4. Source: this test.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
-    def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Slow all machines of the rack down."""
         machines = context.datacenter.rack(target).machines
         ends = [context.slow_down(machine, machine.name, self.factor) for machine in machines]

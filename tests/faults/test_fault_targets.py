@@ -88,7 +88,7 @@ def test_the_leader_is_who_leads_now() -> None:
         ({"kind": "process-kill", "target": {"leader": "nuwa.server"}}, "there is no role 'nuwa.server'"),
     ],
 )
-def test_what_matches_nothing_is_refused_with_the_candidates(fields: dict[str, Any], says: str) -> None:
+def test_what_matches_nothing_is_rejected_with_the_candidates(fields: dict[str, Any], says: str) -> None:
     assert any(says in problem for problem in problems(**fields)), problems(**fields)
 
 

@@ -9,7 +9,7 @@ import pytest
 from pydantic import TypeAdapter
 
 from feitian_sim.faults.config import FaultConfig
-from feitian_sim.faults.timing import fixed_strike_ns, lasting_ns, time_in_service_ns
+from feitian_sim.faults.timing import fixed_injection_ns, lasting_ns, time_in_service_ns
 from feitian_sim.kernel import DAY, SECOND, YEAR, Simulation
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
@@ -24,18 +24,18 @@ def streams(sim: Simulation) -> Any:
 
 
 def test_at_strikes_once(sim: Simulation) -> None:
-    assert fixed_strike_ns(fault(at="5s"), 0, streams(sim)) == 5 * SECOND
-    assert fixed_strike_ns(fault(at="5s"), 1, streams(sim)) is None
+    assert fixed_injection_ns(fault(at="5s"), 0, streams(sim)) == 5 * SECOND
+    assert fixed_injection_ns(fault(at="5s"), 1, streams(sim)) is None
 
 
 def test_every_strikes_from_the_first_period_after_start_until_until(sim: Simulation) -> None:
     found = fault(every="10s", start="3s", until="23s")
-    assert [fixed_strike_ns(found, n, streams(sim)) for n in range(3)] == [13 * SECOND, 23 * SECOND, None]
+    assert [fixed_injection_ns(found, n, streams(sim)) for n in range(3)] == [13 * SECOND, 23 * SECOND, None]
 
 
 def test_jitter_delays_by_less_than_itself(sim: Simulation) -> None:
     found = fault(every="10s", jitter="4s")
-    times = [fixed_strike_ns(found, n, streams(sim)) for n in range(200)]
+    times = [fixed_injection_ns(found, n, streams(sim)) for n in range(200)]
     late = [time - (n + 1) * 10 * SECOND for n, time in enumerate(times) if time is not None]
     assert 0 <= min(late) < SECOND
     assert 3 * SECOND < max(late) < 4 * SECOND

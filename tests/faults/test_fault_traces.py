@@ -45,7 +45,7 @@ def test_kept_and_dropped_add_up_to_the_published_count(
     assert read.rows == row_count
     assert len(read.strikes) + sum(read.dropped.values()) == row_count
     assert read.strikes
-    assert [strike.time_ns for strike in read.strikes] == sorted(strike.time_ns for strike in read.strikes)
+    assert [injection.time_ns for injection in read.strikes] == sorted(injection.time_ns for injection in read.strikes)
 
 
 @pytest.mark.data
@@ -56,7 +56,7 @@ def test_a_cluster_with_room_gives_each_published_rack_its_own(
     wide = ClusterConfig(racks=4000, machines_per_rack=1)
     read = published(data_dir, wide, format=trace_format, start=None, length="20years", where={})
     assert len(read.strikes) == row_count
-    assert len({strike.target.split("/")[0] for strike in read.strikes}) == rack_count
+    assert len({injection.target.split("/")[0] for injection in read.strikes}) == rack_count
 
 
 @pytest.mark.data
@@ -77,7 +77,7 @@ def test_cut_keeps_the_rate_of_a_disk(data_dir: Path) -> None:
 
 
 @pytest.mark.data
-def test_cut_of_serial_numbers_is_refused(data_dir: Path) -> None:
+def test_cut_of_serial_numbers_is_rejected(data_dir: Path) -> None:
     with pytest.raises(ScenarioError, match="write fit: fold"):
         published(data_dir, format="alibaba-ssd", fit="cut")
 
@@ -85,14 +85,14 @@ def test_cut_of_serial_numbers_is_refused(data_dir: Path) -> None:
 def test_fold_numbers_by_first_appearance_and_moves_on_each_time_round(tmp_path: Path) -> None:
     cluster = ClusterConfig.model_validate({"racks": 2, "machines_per_rack": 2, "machine": {"disks": 2}})
     text = "when,rack,box,slot\n1,z,9,5\n2,a,9,5\n3,q,9,5\n4,z,8,7\n5,z,8,6\n6,z,8,5\n"
-    targets = [strike.target for strike in reading(tmp_path, text, cluster=cluster).strikes]
+    targets = [injection.target for injection in reading(tmp_path, text, cluster=cluster).strikes]
     assert targets == ["r0/m0/d0", "r1/m0/d0", "r0/m1/d0", "r0/m1/d0", "r0/m1/d1", "r0/m1/d0"]
 
 
 def test_the_window_moves_no_failure(tmp_path: Path) -> None:
     text = "when,rack,box,slot\n1,z,9,5\n2,a,9,5\n"
     late = reading(tmp_path, text, start="2")
-    assert [(strike.time_ns, strike.target) for strike in late.strikes] == [(0, "r1/m0/d0")]
+    assert [(injection.time_ns, injection.target) for injection in late.strikes] == [(0, "r1/m0/d0")]
     assert late.dropped == {"before the window": 1}
 
 
@@ -100,7 +100,7 @@ def test_cut_keeps_the_lowest_numbers(tmp_path: Path) -> None:
     cluster = ClusterConfig.model_validate({"racks": 1, "machines_per_rack": 9, "machine": {"disks": 2}})
     text = "when,rack,box,slot\n1,2,1,3\n2,10,1,3\n3,2,1,20\n4,2,1,100\n"
     read = reading(tmp_path, text, cluster=cluster, fit="cut")
-    assert [strike.target for strike in read.strikes] == ["r0/m0/d0", "r0/m0/d1"]
+    assert [injection.target for injection in read.strikes] == ["r0/m0/d0", "r0/m0/d1"]
     assert read.dropped == {"beyond the cluster": 2}
 
 
@@ -122,7 +122,7 @@ def test_where_drops_with_the_reason(tmp_path: Path) -> None:
     text = "when,rack,box,slot,act\n1,a,1,1,cycle\n2,a,1,2,replacement\n"
     read = reading(tmp_path, text, where={"act": ["replacement"]})
     assert read.dropped == {"act is cycle": 1}
-    assert [strike.target for strike in read.strikes] == ["r0/m0/d1"]
+    assert [injection.target for injection in read.strikes] == ["r0/m0/d1"]
 
 
 def test_a_row_that_is_left_out_need_not_say_what_failed(tmp_path: Path) -> None:
@@ -159,14 +159,14 @@ def test_a_row_that_does_not_parse_is_named_by_line(tmp_path: Path, row: str, sa
         (b"when,rack,box,slot\n1,\xff,1,1\n", "not UTF-8"),
     ],
 )
-def test_a_file_that_is_no_trace_is_refused(tmp_path: Path, content: bytes, says: str) -> None:
+def test_a_file_that_is_no_trace_is_rejected(tmp_path: Path, content: bytes, says: str) -> None:
     (tmp_path / "t.csv").write_bytes(content)
     config = TraceConfig.model_validate({"file": "t.csv", "columns": COLUMNS, "time_format": "seconds"})
     with pytest.raises(ScenarioError, match=says):
         read_trace(config, "disk", CLUSTER, tmp_path)
 
 
-def test_a_cut_off_gz_is_refused(tmp_path: Path) -> None:
+def test_a_cut_off_gz_is_rejected(tmp_path: Path) -> None:
     whole = gzip.compress(b"when,rack,box,slot\n" + b"1,a,1,1\n" * 5000)
     (tmp_path / "t.csv.gz").write_bytes(whole[: len(whole) // 2])
     config = TraceConfig.model_validate({"file": "t.csv.gz", "columns": COLUMNS, "time_format": "seconds"})
@@ -206,18 +206,18 @@ LATER = "2005-05-12T00:00:00"
         ("us", "5/11/2005 13:36:43", "5/12/2005"),
     ],
 )
-def test_a_trace_begins_at_midnight_before_its_first_row(
+def test_a_trace_starts_at_midnight_before_its_first_row(
     tmp_path: Path, time_format: str, first: str, later: str
 ) -> None:
     text = f"when,rack,box,slot\n{later},a,1,1\n{first},a,1,2\n"
     read = reading(tmp_path, text, time_format=time_format)
-    assert [strike.time_ns for strike in read.strikes] == [13 * HOUR + 36 * MINUTE + 43 * SECOND, 24 * HOUR]
+    assert [injection.time_ns for injection in read.strikes] == [13 * HOUR + 36 * MINUTE + 43 * SECOND, 24 * HOUR]
 
 
 @pytest.mark.parametrize("start", ["1115856000", "2005-05-12"])
 def test_a_start_is_written_as_in_the_trace_or_as_a_date(tmp_path: Path, start: str) -> None:
     read = reading(tmp_path, "when,rack,box,slot\n1115856060,a,1,1\n", start=start)
-    assert [strike.time_ns for strike in read.strikes] == [MINUTE]
+    assert [injection.time_ns for injection in read.strikes] == [MINUTE]
 
 
 @pytest.mark.parametrize(
@@ -235,17 +235,17 @@ def test_a_number_of_another_unit_is_not_taken_for_a_time(tmp_path: Path, time_f
 def _nothing(tmp_path: Path, **fields: Any) -> str:
     (tmp_path / "t.csv").write_text("when,rack,box,slot\n1115818603,a,1,1\n1115856000,a,1,2\n")
     config = TraceConfig.model_validate({"file": "t.csv", "columns": COLUMNS, "time_format": "seconds", **fields})
-    with pytest.raises(ScenarioError) as refused:
+    with pytest.raises(ScenarioError) as rejected:
         read_trace(config, "disk", CLUSTER, tmp_path, end_ns=HOUR)
-    return str(refused.value)
+    return str(rejected.value)
 
 
-def test_a_trace_of_which_nothing_strikes_in_the_run_is_refused(tmp_path: Path) -> None:
+def test_a_trace_of_which_nothing_strikes_in_the_run_is_rejected(tmp_path: Path) -> None:
     """With the rows, their span, the length of the run, and remedies that are right."""
-    said = _nothing(tmp_path)
+    reported = _nothing(tmp_path)
     for part in ("t.csv: none of its 2 rows", "from 1115818603 to 1115856000", "lasts 1h", "duration: 14h"):
-        assert part in said
-    assert 'trace.start: "1115818603"' in said
+        assert part in reported
+    assert 'trace.start: "1115818603"' in reported
     assert 'trace.start: "1115856000"' in _nothing(tmp_path, start="1115820000")
     for remedy in ({"start": "1115818603"}, {"start": "1115856000"}):
         config = TraceConfig.model_validate({"file": "t.csv", "columns": COLUMNS, "time_format": "seconds", **remedy})
@@ -254,7 +254,7 @@ def test_a_trace_of_which_nothing_strikes_in_the_run_is_refused(tmp_path: Path) 
     assert read_trace(config, "disk", CLUSTER, tmp_path, end_ns=14 * HOUR).strikes
 
 
-def test_a_trace_without_rows_or_without_wanted_ones_is_refused(tmp_path: Path) -> None:
+def test_a_trace_without_rows_or_without_wanted_ones_is_rejected(tmp_path: Path) -> None:
     assert "2 rack is a" in _nothing(tmp_path, where={"rack": ["b"]})
     with pytest.raises(ScenarioError, match="there are no rows"):
         reading(tmp_path, "when,rack,box,slot\n")
@@ -270,8 +270,8 @@ def test_a_column_that_the_fault_does_not_read_is_not_demanded(tmp_path: Path) -
 
 
 def test_missing_columns_are_named_at_once_with_the_nearest(tmp_path: Path) -> None:
-    said = r"no column 'when', 'slot' .*did you mean 'When' for 'when', 'slots' for 'slot'"
-    with pytest.raises(ScenarioError, match=said):
+    text = r"no column 'when', 'slot' .*did you mean 'When' for 'when', 'slots' for 'slot'"
+    with pytest.raises(ScenarioError, match=text):
         reading(tmp_path, "When,rack,box,slots\n1,a,1,1\n")
 
 

@@ -48,7 +48,7 @@ class Bench:
     def metrics(self) -> dict[str, float]:
         return measure(METRICS, Tables(self.tables.columns, duration_s=float(self.end_s)))
 
-    def struck(self) -> list[tuple[float, str]]:
+    def affected(self) -> list[tuple[float, str]]:
         columns = self.tables.columns("faults.started")
         return list(zip(columns["time_s"].tolist(), columns["target"].tolist(), strict=True)) if columns else []
 
@@ -102,7 +102,7 @@ def test_a_killed_process_is_started_again_and_its_machine_stays_up() -> None:
     assert (daemon.alive, daemon.machine.up) == (False, True)
     bench.sim.run_until(9 * SECOND)
     assert (daemon.alive, daemon.incarnation) == (True, 2)
-    assert bench.struck() == [(5.0, "pangu.chunkserver@r1/m0")]
+    assert bench.affected() == [(5.0, "pangu.chunkserver@r1/m0")]
 
 
 def test_slow_factors_multiply_and_return_to_one() -> None:
@@ -156,7 +156,7 @@ def test_rot_strikes_what_is_stored_and_nothing_else() -> None:
     full.contents = Contents()
     full.allocate(1000)
     bench.run()
-    assert bench.struck() == [(10.0, "r0/m0/d0"), (20.0, "r0/m0/d0")]
+    assert bench.affected() == [(10.0, "r0/m0/d0"), (20.0, "r0/m0/d0")]
     assert bench.metrics()["faults.no_effect_count"] == 2
     assert bench.tables.columns("hardware.disk_damaged")["what"].tolist() == ["replica at True"] * 2
 
@@ -194,11 +194,11 @@ def test_other_faults_and_components_move_no_strike() -> None:
     crowded.sim.stream("pangu.placement").uniforms(99)
     crowded.run()
     machines = {f"r{rack}/m{machine}" for rack in range(3) for machine in range(2)}
-    assert alone.struck()
-    assert [strike for strike in crowded.struck() if strike[1] in machines] == alone.struck()
+    assert alone.affected()
+    assert [injection for injection in crowded.affected() if injection[1] in machines] == alone.affected()
 
 
-def test_mode_one_draws_anew_at_each_strike() -> None:
+def test_mode_one_draws_again_at_each_injection() -> None:
     bench = Bench(
         {
             "kind": "machine-crash",
@@ -207,8 +207,8 @@ def test_mode_one_draws_anew_at_each_strike() -> None:
             "target": {"role": "pangu.chunkserver", "mode": "one"},
         }
     ).run()
-    assert len(bench.struck()) == 99
-    assert len({target for _, target in bench.struck()}) == 6
+    assert len(bench.affected()) == 99
+    assert len({target for _, target in bench.affected()}) == 6
 
 
 def test_every_row_of_a_trace_is_accounted_for(tmp_path: Path) -> None:
@@ -280,7 +280,7 @@ def test_split_racks_leaves_each_rack_alone() -> None:
 def test_a_drawn_split_cuts_so_many_off(split: str, apart: int) -> None:
     bench = Bench({"kind": "network-partition", "at": "1s", "split": split})
     bench.sim.run_until(2 * SECOND)
-    ((_, target),) = bench.struck()
+    ((_, target),) = bench.affected()
     assert len(target.split(",")) == apart
     cut = target.split(",")[0]
     other = next(m.name for m in bench.datacenter.machines if m.name not in target.split(","))
@@ -337,7 +337,7 @@ def test_losses_compound_delays_add_and_factors_multiply() -> None:
         {"kind": "network-bandwidth", "at": "1s", "factor": "20%", "target": target},
     ).run()
     links = bench.datacenter.network.links
-    card = links.by_name["r0/m0/nic/up"]
-    assert links.loss[card] == 0.75
-    assert links.delay_ns[card] == 15_000_000
-    assert links.capacity[card] == pytest.approx(1.25e8)
+    nic = links.by_name["r0/m0/nic/up"]
+    assert links.loss[nic] == 0.75
+    assert links.delay_ns[nic] == 15_000_000
+    assert links.capacity[nic] == pytest.approx(1.25e8)

@@ -76,8 +76,8 @@ def test_bursts_come_at_their_rate_and_each_strikes_others_at_once():
 def test_a_power_domain_fails_whole():
     target = {"power_domain": "*", "mode": "one"}
     fault = {"kind": "rack-power-loss", "rate": "1/day", "together": True, "by": "power-domain", "duration": "1s"}
-    struck = simulated({**fault, "target": target}, 40 * DAY)[1].columns("faults.started")["target"].tolist()
-    assert set(zip(struck[::2], struck[1::2], strict=True)) == {("r0", "r1"), ("r2", "r3"), ("r4", "r5")}
+    affected = simulated({**fault, "target": target}, 40 * DAY)[1].columns("faults.started")["target"].tolist()
+    assert set(zip(affected[::2], affected[1::2], strict=True)) == {("r0", "r1"), ("r2", "r3"), ("r4", "r5")}
 
 
 def test_a_share_of_the_machines_does_not_return_with_the_power_and_is_replaced():
@@ -108,17 +108,17 @@ def test_a_lost_machine_is_replaced_after_its_time_and_can_be_lost_again():
         ({"distribution": {"kind": "histogram", "edges": ["2s", "1s"], "weights": [1]}}, "edges must ascend"),
     ],
 )
-def test_what_does_not_fit_is_refused(fields, words):
+def test_what_does_not_fit_is_rejected(fields, words):
     with pytest.raises(ValidationError, match=words):
         FAULT.validate_python({"kind": "rack-power-loss", "target": RACKS, **fields})
 
 
-def test_a_trace_of_the_clusters_own_names_strikes_those_and_others_are_refused(tmp_path):
+def test_a_trace_of_the_clusters_own_names_strikes_those_and_others_are_rejected(tmp_path):
     (tmp_path / "t.csv").write_text("when,box\n10,r2/m1\n20,r1/m12\n30,r0/m1\n")
     cluster = ClusterConfig(racks=3, machines_per_rack=2)
     fields = {"file": "t.csv", "columns": {"time": "when", "machine": "box"}, "time_format": "seconds"}
     with pytest.raises(ScenarioError, match=r"t.csv:3: there is no machine 'r1/m12'; did you mean r1/m1\?"):
         read_trace(TraceConfig.model_validate(fields), "machine", cluster, tmp_path)
     reading = read_trace(TraceConfig.model_validate({**fields, "on_bad_row": "drop"}), "machine", cluster, tmp_path)
-    assert [strike.target for strike in reading.strikes] == ["r2/m1", "r0/m1"]
+    assert [injection.target for injection in reading.strikes] == ["r2/m1", "r0/m1"]
     assert reading.dropped == {"not in the cluster": 1}

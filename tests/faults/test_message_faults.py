@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from message_bench import CARD, FAULT, Ask, MessageBench, Note, as_scenario, deviations
+from message_bench import FAULT, NIC, Ask, MessageBench, Note, as_scenario, deviations
 from pydantic import ValidationError
 
 from feitian_sim.faults.facts import Deviation
@@ -19,8 +19,8 @@ THERE = {"kind": "network-message", "source": "r0/m0", "target": "r1/m0"}
 FIRST = 1
 
 
-def strike(kind: str, **fields: Any) -> dict[str, Any]:
-    return {"kind": f"network-{kind}", "at": "0s", "target": CARD, **fields}
+def inject(kind: str, **fields: Any) -> dict[str, Any]:
+    return {"kind": f"network-{kind}", "at": "0s", "target": NIC, **fields}
 
 
 def effects(bench: MessageBench) -> dict[str, int]:
@@ -40,15 +40,15 @@ def test_a_lost_request_is_sent_again_and_the_stream_waits_for_it() -> None:
     bench.run(1)
     assert bench.results == [0, 1, 2]
     assert all(at > 200 * MILLISECOND for at, _ in bench.ends)
-    assert [target for _, target in bench.struck] == ["r0/m0>r1/m0#1"]
+    assert [target for _, target in bench.affected] == ["r0/m0>r1/m0#1"]
 
 
 def test_a_lost_note_is_overtaken() -> None:
     bench = MessageBench({**THERE, "number": FIRST, "effect": "lose"})
     for number in range(3):
-        bench.tell(number)
+        bench.notify(number)
     bench.run(1)
-    assert bench.heard(Note) == [1, 2, 0]
+    assert bench.record_contact(Note) == [1, 2, 0]
 
 
 def test_a_late_request_holds_up_those_behind_it_and_a_late_note_does_not() -> None:
@@ -56,23 +56,23 @@ def test_a_late_request_holds_up_those_behind_it_and_a_late_note_does_not() -> N
     calls, notes = MessageBench(late), MessageBench(late)
     for number in range(3):
         calls.call(number)
-        notes.tell(number)
+        notes.notify(number)
     calls.run(1)
     notes.run(1)
     assert calls.results == [0, 1, 2]
     assert calls.ends[0][0] > 50 * MILLISECOND
-    assert notes.heard(Note) == [1, 2, 0]
+    assert notes.record_contact(Note) == [1, 2, 0]
 
 
 def test_a_doubled_request_is_dropped_by_its_sequence_and_a_doubled_note_is_heard_twice() -> None:
     doubled = {**THERE, "number": FIRST, "effect": "duplicate", "delay": "5ms"}
     calls, notes = MessageBench(doubled), MessageBench(doubled)
     calls.call(0)
-    notes.tell(0)
+    notes.notify(0)
     calls.run(1)
     notes.run(1)
-    assert (calls.heard(Ask), calls.dropped) == ([0], ["sequence"])
-    assert (notes.heard(Note), notes.dropped) == ([0, 0], [])
+    assert (calls.record_contact(Ask), calls.dropped) == ([0], ["sequence"])
+    assert (notes.record_contact(Note), notes.dropped) == ([0, 0], [])
 
 
 def test_a_damaged_message_is_caught_by_its_checksum_and_sent_again() -> None:
@@ -83,12 +83,12 @@ def test_a_damaged_message_is_caught_by_its_checksum_and_sent_again() -> None:
     assert bench.ends[0][0] > 200 * MILLISECOND
 
 
-def test_a_message_that_is_never_sent_is_not_struck() -> None:
+def test_a_message_that_is_never_sent_is_not_affected() -> None:
     bench = MessageBench({**THERE, "number": 1000, "effect": "lose"})
     bench.call(0)
     bench.run(1)
     assert bench.results == [0]
-    assert not bench.struck
+    assert not bench.affected
 
 
 # --- by chance ------------------------------------------------------------------------------------
@@ -97,15 +97,15 @@ def test_a_message_that_is_never_sent_is_not_struck() -> None:
 @pytest.mark.parametrize(
     ("fault", "effect"),
     [
-        (strike("loss", loss="10%", named=True), "lose"),
-        (strike("loss", loss="10%", burst=3), "lose"),
-        (strike("delay", delay="1ms", share="10%"), "delay"),
-        (strike("duplicate", share="10%"), "duplicate"),
-        (strike("reorder", share="10%"), "delay"),
-        (strike("corrupt", share="10%"), "corrupt"),
+        (inject("loss", loss="10%", named=True), "lose"),
+        (inject("loss", loss="10%", burst=3), "lose"),
+        (inject("delay", delay="1ms", share="10%"), "delay"),
+        (inject("duplicate", share="10%"), "duplicate"),
+        (inject("reorder", share="10%"), "delay"),
+        (inject("corrupt", share="10%"), "corrupt"),
     ],
 )
-def test_about_its_share_of_messages_is_struck_and_every_call_ends_well(fault: dict[str, Any], effect: str) -> None:
+def test_about_its_share_of_messages_is_affected_and_every_call_ends_well(fault: dict[str, Any], effect: str) -> None:
     bench = MessageBench(fault)
     bench.talk(1000, MILLISECOND)
     bench.run(60)
@@ -116,18 +116,18 @@ def test_about_its_share_of_messages_is_struck_and_every_call_ends_well(fault: d
 
 
 def test_the_stream_keeps_its_order_and_notes_do_not() -> None:
-    bench = MessageBench(strike("reorder", share="20%", gap="20ms"))
+    bench = MessageBench(inject("reorder", share="20%", gap="20ms"))
     for number in range(200):
         bench.sim.call_later(number * MILLISECOND, bench.call, number)
-        bench.sim.call_later(number * MILLISECOND, bench.tell, number)
+        bench.sim.call_later(number * MILLISECOND, bench.notify, number)
     bench.run(10)
-    assert bench.heard(Ask) == list(range(200))
-    assert bench.heard(Note) != list(range(200))
-    assert sorted(bench.heard(Note)) == list(range(200))
+    assert bench.record_contact(Ask) == list(range(200))
+    assert bench.record_contact(Note) != list(range(200))
+    assert sorted(bench.record_contact(Note)) == list(range(200))
 
 
 def test_jitter_is_added_up_to_its_bound() -> None:
-    bench = MessageBench(strike("delay", delay="1ms", delay_jitter="4ms"))
+    bench = MessageBench(inject("delay", delay="1ms", delay_jitter="4ms"))
     bench.talk(300)
     bench.run(10)
     delays = sorted(deviation.delay_ns for deviation in bench.deviations)
@@ -137,7 +137,7 @@ def test_jitter_is_added_up_to_its_bound() -> None:
 
 @pytest.mark.parametrize("burst", [1, 4])
 def test_losses_come_in_bursts_of_the_mean_length(burst: int) -> None:
-    bench = MessageBench(strike("loss", loss="20%", burst=burst, named=True))
+    bench = MessageBench(inject("loss", loss="20%", burst=burst, named=True))
     network, (one, other) = bench.network, (bench.datacenter.machine("r0/m0"), bench.datacenter.machine("r1/m0"))
     got: list[int] = []
     for number in range(20_000):
@@ -152,8 +152,8 @@ def test_losses_come_in_bursts_of_the_mean_length(burst: int) -> None:
 
 
 def test_a_fault_that_strikes_twice_at_once_strikes_a_message_once() -> None:
-    once = MessageBench(strike("duplicate", share="30%", duration="10s"))
-    twice = MessageBench({**strike("duplicate", share="30%", duration="10s"), "at": None, "every": "1ns", "until": "2ns"})
+    once = MessageBench(inject("duplicate", share="30%", duration="10s"))
+    twice = MessageBench({**inject("duplicate", share="30%", duration="10s"), "at": None, "every": "1ns", "until": "2ns"})
     for bench in (once, twice):
         bench.talk(50)
         bench.run(20)
@@ -161,8 +161,8 @@ def test_a_fault_that_strikes_twice_at_once_strikes_a_message_once() -> None:
 
 
 def test_other_faults_move_no_draw() -> None:
-    alone = MessageBench(strike("duplicate", share="10%"))
-    crowded = MessageBench(strike("delay", delay="1us", share="10%"), strike("duplicate", share="10%"))
+    alone = MessageBench(inject("duplicate", share="10%"))
+    crowded = MessageBench(inject("delay", delay="1us", share="10%"), inject("duplicate", share="10%"))
     for bench in (alone, crowded):
         bench.talk(100)
         bench.run(10)
@@ -176,7 +176,7 @@ def test_other_faults_move_no_draw() -> None:
 
 
 def test_what_ends_strikes_no_more() -> None:
-    bench = MessageBench(strike("corrupt", share="50%", duration="1s"))
+    bench = MessageBench(inject("corrupt", share="50%", duration="1s"))
     bench.talk(300)
     bench.run(1)
     before = len(bench.deviations)
@@ -185,7 +185,7 @@ def test_what_ends_strikes_no_more() -> None:
 
 
 def test_without_names_a_plain_loss_leaves_the_run_as_it_was() -> None:
-    bench = MessageBench(strike("loss", loss="10%"), strike("delay", delay="1ms"))
+    bench = MessageBench(inject("loss", loss="10%"), inject("delay", delay="1ms"))
     bench.talk()
     bench.run(30)
     assert sorted(bench.results) == list(range(200))
@@ -196,13 +196,13 @@ def test_without_names_a_plain_loss_leaves_the_run_as_it_was() -> None:
 # --- from chance to names -------------------------------------------------------------------------
 
 MIXED = (
-    strike("loss", loss="5%", burst=2),
-    strike("loss", loss="5%", duration="1s", target={"rack": "r1"}),
-    strike("delay", delay="1ms", delay_jitter={"kind": "exponential", "mean": "3ms"}, share="20%"),
-    strike("delay", delay="100us", target={"machine": "r1/m0"}),
-    strike("duplicate", share="10%", target={"machine": "r*/m0", "mode": "all"}),
-    strike("reorder", share="10%"),
-    strike("corrupt", share="5%"),
+    inject("loss", loss="5%", burst=2),
+    inject("loss", loss="5%", duration="1s", target={"rack": "r1"}),
+    inject("delay", delay="1ms", delay_jitter={"kind": "exponential", "mean": "3ms"}, share="20%"),
+    inject("delay", delay="100us", target={"machine": "r1/m0"}),
+    inject("duplicate", share="10%", target={"machine": "r*/m0", "mode": "all"}),
+    inject("reorder", share="10%"),
+    inject("corrupt", share="5%"),
 )
 
 
@@ -243,7 +243,7 @@ CUT = "  - {kind: network-partition, at: 8s, duration: 3s, groups: [[r0]]}\n"
 def test_a_coordination_service_runs_the_same_under_named_deviations() -> None:
     def run(faults: str) -> tuple[list[Any], list[Deviation]]:
         platform = build(load_text(NUWA + faults + CUT))
-        struck, seen = deviations(platform.sim), []
+        affected, seen = deviations(platform.sim), []
         platform.sim.facts.subscribe(
             "*",
             lambda at, what: (
@@ -253,7 +253,7 @@ def test_a_coordination_service_runs_the_same_under_named_deviations() -> None:
             ),
         )
         platform.run()
-        return seen, struck
+        return seen, affected
 
     drawn, struck = run(RANDOM)
     assert struck
@@ -273,34 +273,34 @@ def test_a_coordination_service_runs_the_same_under_named_deviations() -> None:
         ({**THERE, "number": 1, "effect": "lose", "delay": "1ms"}, "delay goes with effect"),
         ({**THERE, "number": 1, "effect": "lose", "at": "1s"}, "leave at out"),
         ({**THERE, "target": "r0/m0", "number": 1, "effect": "lose"}, "must be two machines"),
-        (strike("loss", loss="80%", burst=2), "at most 0.667"),
-        (strike("swizzle"), "duration"),
+        (inject("loss", loss="80%", burst=2), "at most 0.667"),
+        (inject("swizzle"), "duration"),
     ],
 )
-def test_what_makes_no_sense_is_refused(fields: dict[str, Any], says: str) -> None:
+def test_what_makes_no_sense_is_rejected(fields: dict[str, Any], says: str) -> None:
     with pytest.raises(ValidationError) as caught:
         FAULT.validate_python(fields)
     assert says in str(caught.value)
 
 
-def test_a_machine_that_is_not_there_is_refused_with_the_nearest() -> None:
+def test_a_machine_that_is_not_there_is_rejected_with_the_nearest() -> None:
     fault = FAULT.validate_python({**THERE, "target": "r1/m9", "number": 1, "effect": "lose"})
     (problem,) = check_target(fault, ClusterConfig(racks=2, machines_per_rack=3), {})
     assert "no machine 'r1/m9'" in problem
 
 
 def test_a_jitter_of_a_time_is_written_out_and_read_again() -> None:
-    fault = FAULT.validate_python(strike("delay", delay="1ms", delay_jitter="4ms"))
+    fault = FAULT.validate_python(inject("delay", delay="1ms", delay_jitter="4ms"))
     assert FAULT.validate_python(fault.model_dump(mode="json", exclude_none=True)) == fault
 
 
 def test_a_named_message_that_leaves_after_until_is_spared() -> None:
-    for until, struck in (("1ms", 0), ("1s", 1)):
+    for until, affected in (("1ms", 0), ("1s", 1)):
         bench = MessageBench({"kind": "network-message", "source": "r0/m0", "target": "r1/m0", "number": 9,
                               "effect": "lose", "until": until})  # fmt: skip
         bench.talk(50)
         bench.run(2)
-        assert len(bench.deviations) == struck
+        assert len(bench.deviations) == affected
 
 
 @pytest.mark.parametrize("card", ["r0/m0", "r1/m0"])

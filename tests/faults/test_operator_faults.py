@@ -22,14 +22,14 @@ class Computing:
     def __call__(self, daemon: Daemon, owner: Owner) -> None:
         sim = daemon.machine.sim
 
-        def begin() -> None:
+        def start() -> None:
             daemon.machine.cpu.submit(100 * MILLISECOND, owner, ended, sim.now)
 
         def ended(since_ns: int) -> None:
             self.lengths.setdefault(daemon.name, []).append((sim.now - since_ns) / MILLISECOND)
-            begin()
+            start()
 
-        begin()
+        start()
 
 
 def slow(at: str, duration: str | None, factor: float) -> dict[str, Any]:

@@ -29,7 +29,7 @@ def pause(at: str, duration: str | None) -> dict[str, Any]:
     return {"kind": "process-pause", "at": at, "duration": duration, "target": one()}
 
 
-def test_nothing_of_a_paused_process_runs_and_its_overdue_timer_fires_when_it_goes_on() -> None:
+def test_nothing_of_a_paused_process_runs_and_its_overdue_timer_fires_when_it_continues() -> None:
     ticking = Ticking()
     bench = Bench(pause("2500ms", "4s"), boot=ticking).until(8.2)
     # Set anew from when it fired late, as a real process does: 6.5 s, then a second later.

@@ -89,7 +89,7 @@ def test_a_leak_needs_a_process_and_a_speed() -> None:
         FAULT.validate_python(leak("0MB/s"))
 
 
-def test_both_are_told_when_they_begin_and_end() -> None:
+def test_both_are_reported_when_they_start_and_end() -> None:
     bench = Bench(leak(duration="5s"), runaway(duration="5s")).until(30)
     assert bench.column("faults.started", "fault") == ["f1-process-runaway", "f0-memory-leak"]
     assert bench.column("faults.ended", "time_s") == [6, 15]

@@ -20,7 +20,7 @@ CLUSTER = ClusterConfig.model_validate({"racks": 2, "machines_per_rack": 2, "mac
 SLOW = {"kind": "disk-slow", "every": "10s", "duration": "5s", "target": {"rack": "r0", "mode": "all"}}
 
 
-def strikes(*faults: dict[str, Any], until_s: int = 42) -> tuple[list[float], dict[str, list[Any]]]:
+def injections(*faults: dict[str, Any], until_s: int = 42) -> tuple[list[float], dict[str, list[Any]]]:
     """The factors by which the first disk is slower in the middle of each strike, and the facts of what was drawn."""
     sim = Simulation(seed=1)
     tables = FactTables(sim.facts)
@@ -33,8 +33,8 @@ def strikes(*faults: dict[str, Any], until_s: int = 42) -> tuple[list[float], di
     return seen, {name: column.tolist() for name, column in tables.columns("faults.severity_drawn").items()}
 
 
-def test_each_strike_on_each_target_has_a_severity_of_its_own() -> None:
-    seen, drawn = strikes({**SLOW, "factor": {"between": [2, 20]}})
+def test_each_injection_on_each_target_has_a_severity_of_its_own() -> None:
+    seen, drawn = injections({**SLOW, "factor": {"between": [2, 20]}})
     assert len(set(seen)) == 4
     assert all(2 <= factor <= 20 for factor in seen)
     # The facts say what was drawn: for each of the rack's four disks, four times.
@@ -46,8 +46,8 @@ def test_each_strike_on_each_target_has_a_severity_of_its_own() -> None:
 def test_a_severity_does_not_depend_on_other_faults_and_a_fixed_one_is_no_fact() -> None:
     one = {**SLOW, "factor": {"between": [2, 20]}, "name": "one"}
     other = {**SLOW, "kind": "machine-slow", "factor": {"between": [2, 20]}}
-    assert strikes(one)[0] == strikes(other, one)[0]
-    assert strikes({**SLOW, "factor": 3}) == ([3.0] * 4, {})
+    assert injections(one)[0] == injections(other, one)[0]
+    assert injections({**SLOW, "factor": 3}) == ([3.0] * 4, {})
 
 
 def test_the_draws_are_log_uniform() -> None:
@@ -76,7 +76,7 @@ def test_bounds_have_the_unit_of_the_option_and_are_written_as_they_are_read() -
         (0.5, "greater than 1"),
     ],
 )
-def test_a_severity_that_makes_no_sense_is_refused(factor: Any, says: str) -> None:
+def test_a_severity_that_makes_no_sense_is_rejected(factor: Any, says: str) -> None:
     with pytest.raises(ValidationError, match=says):
         FAULT.validate_python({**SLOW, "factor": factor})
 

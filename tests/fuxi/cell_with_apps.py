@@ -14,7 +14,7 @@ from feitian_sim.fuxi import facts as fuxi_facts
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.messages import Heard
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_APPLICATION
+from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.ports import tubo_at, workers_at
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.fuxi.wiring import FuxiCell
@@ -87,9 +87,9 @@ class SweepMaster:
         self.log: list[tuple[int, str, str, int]] = []
         self.asking = 0
         serve = host.endpoint.serve
-        serve(WorkersReady, self._ready, BE_HEARD_BY_APPLICATION)
-        serve(WorkersGone, self._gone, BE_HEARD_BY_APPLICATION)
-        serve(Results, self._results, BE_HEARD_BY_APPLICATION)
+        serve(WorkersReady, self._ready, NOTIFY_APPLICATION)
+        serve(WorkersGone, self._gone, NOTIFY_APPLICATION)
+        serve(Results, self._results, NOTIFY_APPLICATION)
         times = {"call_ns": host.config.call, "retry_ns": host.config.retry}
         self.link = ResourceClient(host.sim, host.endpoint, host.directory, self.app, self.attempt, self, **times)
         self.ended = False
@@ -104,13 +104,13 @@ class SweepMaster:
         self.note("restored", ",".join(machines), sum(holdings.values()))
         self.asking = len(machines)
         for machine in machines:
-            self._ask(machine)
+            self._request(machine)
         if not machines:
             self._want()
 
-    def _ask(self, machine: str) -> None:
+    def _request(self, machine: str) -> None:
         def again(_: Any) -> None:
-            self.host.owner.call_later(SECOND, self._ask, machine)
+            self.host.owner.call_later(SECOND, self._request, machine)
 
         message = AskWorkers(self.app, self.attempt, self.host.endpoint.address)
         self.host.endpoint.call(workers_at(machine), message, CALL_NS, self._are, again)
@@ -220,11 +220,11 @@ class SweepMaster:
             self.todo[piece] = None
         if counts:
             self.link.given_back(1, machine, 1)
-        self._tell(tubo_at(machine), StopWorkers(self.app, self.attempt, (worker,)))
+        self._emit(tubo_at(machine), StopWorkers(self.app, self.attempt, (worker,)))
 
-    def _tell(self, address: str, message: Any) -> None:
+    def _emit(self, address: str, message: Any) -> None:
         def again(_: Any) -> None:
-            self.host.owner.call_later(SECOND, self._tell, address, message)
+            self.host.owner.call_later(SECOND, self._emit, address, message)
 
         self.host.endpoint.call(address, message, CALL_NS, _nothing, again)
 
@@ -252,7 +252,7 @@ class SweepMaster:
                     self._next(result.worker)
         if self.kind.forgets:
             pieces = tuple(result.piece for result in message.results)
-            self._tell(workers_at(message.machine), Forget(self.app, self.attempt, pieces))
+            self._emit(workers_at(message.machine), Forget(self.app, self.attempt, pieces))
 
     def _finished(self, piece: int) -> None:
         self.todo.pop(piece, None)
@@ -277,10 +277,10 @@ class SweepKind:
     masters: list[SweepMaster] = field(default_factory=list)
     commits: list[tuple[str, int, int]] = field(default_factory=list)
 
-    def begin(self, host: ApplicationHost) -> None:
+    def start(self, host: ApplicationHost) -> None:
         self.masters.append(SweepMaster(host, self))
 
-    def refusal(self, description: Any, config: Any) -> str:
+    def rejection_reason(self, description: Any, config: Any) -> str:
         return "" if isinstance(description, Sweep) else "not a sweep"
 
     def of(self, app: str) -> list[SweepMaster]:

@@ -40,7 +40,7 @@ def test_an_application_is_started_runs_and_ends():
     cell.assert_books_agree()
 
 
-def test_workers_begin_with_the_work_that_they_are_started_with():
+def test_workers_start_with_the_work_that_they_are_started_with():
     cell = Cell(first=True, forgets=True)
     cell.submit("a", Sweep(pieces=10, workers=10))
     cell.run(20)
@@ -54,20 +54,20 @@ def test_workers_begin_with_the_work_that_they_are_started_with():
     cell.assert_books_agree()
 
 
-def test_two_of_a_name_are_one_and_another_users_name_is_refused():
+def test_two_of_a_name_are_one_and_another_users_name_is_rejected():
     cell = Cell()
     cell.submit("a", Sweep(10, 5), 0.1)
     cell.submit("a", Sweep(99, 5), 0.11)
     cell.submit("a", Sweep(99, 5), 20.0)
     mallory = cell.fuxi.client(cell.platform.datacenter.client_machines[1], "mallory")
     mallory.user = "ann"
-    refused = []
-    cell.at(1, mallory.submit, "b", "job", Sweep(1, 1), refused.append)
+    rejected = []
+    cell.at(1, mallory.submit, "b", "job", Sweep(1, 1), rejected.append)
     cell.submit("c", "something else", 1.0)
     cell.run(60)
     assert cell.all_committed("a", 10)
     assert len(cell.of(AppStarted)) == 1
-    assert [str(answer) for answer in refused] == ["user:mallory cannot submit in the name of ann"]
+    assert [str(answer) for answer in rejected] == ["user:mallory cannot submit in the name of ann"]
     assert cell.ends["c:submitted"] == Refused("not a sweep")
 
 
@@ -77,13 +77,13 @@ def test_nothing_starts_before_its_resources_are_free():
     for name in "abcd":
         cell.submit(name, Sweep(pieces=30, workers=12, piece_ns=3 * 10**9))
     used: dict[str, int] = {}
-    most = [0]
+    maximum = [0]
 
     def count(_: int, item) -> None:
         cores = int(item.vector.split(",")[0])
         used[item.machine] = used.get(item.machine, 0) + cores
         sizes[item.machine, item.app, item.unit, item.worker] = cores
-        most[0] = max(most[0], used[item.machine])
+        maximum[0] = max(maximum[0], used[item.machine])
 
     def uncount(_: int, item) -> None:
         used[item.machine] -= sizes.pop((item.machine, item.app, item.unit, item.worker))
@@ -94,7 +94,7 @@ def test_nothing_starts_before_its_resources_are_free():
     cell.run(200)
     for name in "abcd":
         assert cell.all_committed(name, 30)
-    assert most[0] == 4000
+    assert maximum[0] == 4000
     assert not sizes
     cell.assert_books_agree()
 
@@ -156,7 +156,7 @@ def test_a_worker_waits_for_its_package_which_its_machine_downloads_once():
     assert max(cached) == 0
 
 
-def test_a_package_that_nobody_has_put_is_told_in_the_time_of_a_launch_and_is_no_machines_fault():
+def test_a_package_that_nobody_has_put_is_reported_in_the_time_of_a_launch_and_is_no_machines_fault():
     cell = Cell(fuxi="{schedule: {adjust_every: 5s}, disable: {share: 0.2}}", extra="pangu: {}\n", racks=3, machines=5)
     cell.submit("a", Sweep(pieces=60, workers=60, piece_ns=10**9, package="/apps/w"), 30.0)
     cell.run(60)
@@ -179,19 +179,23 @@ def test_a_client_stops_an_application():
     cell.assert_books_agree()
 
 
-def test_who_waits_for_an_end_asks_again_whenever_it_is_answered_without_one():
+def test_who_waits_for_an_end_retries_whenever_it_is_answered_without_one():
     """Answered in time, by so much as the scenario says; and not at all before that."""
     cell = Cell(fuxi="{watch: 10s, watch_margin: 3s}")
-    asked = []
-    cell.sim.facts.subscribe(Decided, lambda now, item: asked.append(now / SECOND) if item.request == "AskStatus" else 0)
+    requested = []
+    cell.sim.facts.subscribe(
+        Decided, lambda now, item: requested.append(now / SECOND) if item.request == "AskStatus" else 0
+    )
     cell.submit("a", LONG)
     cell.run(100)
     assert cell.ends["a"].state == "finished"
-    assert len(asked) == 1 + int(cell.times_of(AppEnded)[0] - asked[0]) // 7
-    assert [after - before for before, after in pairwise(asked)] == pytest.approx([7] * (len(asked) - 1), abs=0.01)
+    assert len(requested) == 1 + int(cell.times_of(AppEnded)[0] - requested[0]) // 7
+    assert [after - before for before, after in pairwise(requested)] == pytest.approx(
+        [7] * (len(requested) - 1), abs=0.01
+    )
 
 
-def test_a_watch_within_its_margin_is_refused():
+def test_a_watch_within_its_margin_is_rejected():
     with pytest.raises(ScenarioError, match="watch must be longer than watch_margin"):
         Cell(fuxi="{watch: 1s}")
 

@@ -61,23 +61,23 @@ def test_a_fuxi_master_that_dies_costs_no_worker_anything():
     cell.assert_books_agree()
 
 
-def test_who_waits_for_an_end_at_a_fuxi_master_that_dies_is_told_at_once():
+def test_who_waits_for_an_end_at_a_fuxi_master_that_dies_is_reported_at_once():
     """Not after the five minutes that it would wait, also if the dead one is elected again before anybody looks."""
     cell = Cell()
     cell.submit("a", LONG)
     ends: list[tuple[float, str]] = []
 
-    def ask() -> None:
+    def request() -> None:
         address = cell.fuxi.active_master.serving.process.address
         failed = lambda error: ends.append((cell.sim.now / 10**9, error.kind))  # noqa: E731
         cell.client._endpoint.call(address, AskStatus("a", until_ended=True), 300 * 10**9, ends.append, failed)
 
-    cell.at(10, ask)
+    cell.at(10, request)
     cell.at(20, cell.fuxi.masters[0].daemon.kill)
     cell.run(21)
-    ((told_s, kind),) = ends
+    ((reported_s, kind),) = ends
     assert kind == "reset"
-    assert 20 < told_s < 20.1
+    assert 20 < reported_s < 20.1
 
 
 def test_a_fuxi_master_that_dies_while_many_start_leaves_the_books_equal():
@@ -94,7 +94,7 @@ def test_a_fuxi_master_that_dies_while_many_start_leaves_the_books_equal():
         assert cell.core.context.scheduler.used() == (0, 0, 0)
 
 
-def test_a_tubo_that_is_started_anew_adopts_its_workers():
+def test_a_tubo_that_is_started_again_adopts_its_workers():
     cell, machine = at_work()
     tubo = cell.host(machine).tubo.daemon
     cell.at(20.5, tubo.kill)
@@ -135,7 +135,7 @@ def test_what_is_ordered_while_a_tubos_hello_is_on_its_way_is_not_undone_by_it(m
     cell.assert_books_agree()
 
 
-def test_workers_that_die_while_no_tubo_watches_are_told_by_the_next():
+def test_workers_that_die_while_no_tubo_watches_are_reported_by_the_next():
     cell, machine = at_work()
     host = cell.host(machine)
     cell.at(20.5, host.tubo.daemon.kill)
@@ -213,7 +213,7 @@ def test_an_applications_master_dies_with_its_machine():
 
 def test_an_application_whose_masters_always_die_fails():
     cell = Cell(fuxi="{application_master: {attempts: 3}}")
-    cell.kind.begin = lambda host: host.owner.call_later(10**9, host.owner.kill)
+    cell.kind.start = lambda host: host.owner.call_later(10**9, host.owner.kill)
     cell.submit("a", LONG)
     cell.run(60)
     assert cell.ends["a"].state == "failed"
@@ -257,7 +257,7 @@ def test_lost_and_doubled_messages_leave_the_books_equal(kind: str, share: str):
     assert cell.core.context.scheduler.used() == (0, 0, 0)
 
 
-def test_launches_that_fail_are_told_and_cost_the_machine_its_health():
+def test_launches_that_fail_are_reported_and_cost_the_machine_its_health():
     cell = Cell(
         fuxi="{schedule: {adjust_every: 20s}, disable: {share: 0.2}}",
         extra="faults:\n- {kind: process-launch-fail, at: 0s, target: {machine: r1/m2}}\n",

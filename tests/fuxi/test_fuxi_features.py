@@ -134,14 +134,14 @@ class Families(SweepKind):
 
     parents: list[FamilyMaster] = field(default_factory=list)
 
-    def begin(self, host: ApplicationHost) -> None:
+    def start(self, host: ApplicationHost) -> None:
         if isinstance(host.start.description, Family):
             self.parents.append(FamilyMaster(host))
         else:
-            super().begin(host)
+            super().start(host)
 
-    def refusal(self, description: Any, config: Any) -> str:
-        return "" if isinstance(description, Family) else super().refusal(description, config)
+    def rejection_reason(self, description: Any, config: Any) -> str:
+        return "" if isinstance(description, Family) else super().rejection_reason(description, config)
 
 
 def test_f11_a_master_may_be_started_under_any_other_and_survives_it():

@@ -123,7 +123,7 @@ def test_a_job_of_a_load_is_a_description_a_file_or_a_shape() -> None:
         ({"file": []}, "at least 1 item"),
     ],
 )
-def test_replays_that_make_no_sense_are_refused(fields: dict[str, Any], says: str) -> None:
+def test_replays_that_make_no_sense_are_rejected(fields: dict[str, Any], says: str) -> None:
     """The message says what would be right."""
     with pytest.raises(ValidationError, match=says):
         trace_load(**fields)

@@ -79,12 +79,12 @@ def test_a_closed_load_keeps_so_many_jobs_running(tmp_path: Path) -> None:
     assert bench.load.check() == []
 
 
-def test_the_jobs_of_a_closed_load_begin_evenly_over_the_ramp(tmp_path: Path) -> None:
+def test_the_jobs_of_a_closed_load_start_evenly_over_the_ramp(tmp_path: Path) -> None:
     """Five in ten seconds; one that begins after ``stop`` does not."""
     seconds = (0.5, 2.5, 4.5, 6.5, 20)
     benches = [Bench(tmp_path, jobs(clients=5, ramp="10s", stop="7s"), takes_s=None) for _ in seconds]
-    begun = [bench.run(end)["fuxi.jobs_offered_count"] for bench, end in zip(benches, seconds, strict=True)]
-    assert begun == [1, 2, 3, 4, 4]
+    started = [bench.run(end)["fuxi.jobs_offered_count"] for bench, end in zip(benches, seconds, strict=True)]
+    assert started == [1, 2, 3, 4, 4]
 
 
 def test_an_open_load_submits_at_its_rate_whatever_runs(tmp_path: Path) -> None:
@@ -128,7 +128,7 @@ def test_a_job_does_not_change_with_those_before_it(tmp_path: Path) -> None:
     assert times[0][0] != times[0][1]
 
 
-def test_refused_and_failed_jobs_are_accounted_for(tmp_path: Path) -> None:
+def test_rejected_and_failed_jobs_are_accounted_for(tmp_path: Path) -> None:
     """A refused job makes room for another; the account adds up."""
     bench = Bench(
         tmp_path,
@@ -138,8 +138,8 @@ def test_refused_and_failed_jobs_are_accounted_for(tmp_path: Path) -> None:
     )
     measured = bench.run(200)
     accounts = bench.tables.columns("fuxi.load_account")
-    told = {name: int(accounts[name][0]) for name in ("begun", "refused", "finished", "failed", "running", "lost")}
-    assert told == {"begun": 9, "refused": 4, "finished": 4, "failed": 1, "running": 0, "lost": 0}
+    reported = {name: int(accounts[name][0]) for name in ("begun", "refused", "finished", "failed", "running", "lost")}
+    assert reported == {"begun": 9, "refused": 4, "finished": 4, "failed": 1, "running": 0, "lost": 0}
     assert measured["fuxi.jobs_unaccounted_count"] == 0
 
 
@@ -152,7 +152,7 @@ def test_a_job_that_the_master_forgets_is_noticed(tmp_path: Path) -> None:
     assert "has lost 1 jobs that it kept" in bench.load.check()[0]
 
 
-def test_a_job_that_cannot_run_here_is_refused_before_anything_runs(tmp_path: Path) -> None:
+def test_a_job_that_cannot_run_here_is_rejected_before_anything_runs(tmp_path: Path) -> None:
     """The message names the job and the task."""
     with pytest.raises(ScenarioError, match="task map: a worker needs 99000"):
         Bench(tmp_path, jobs(clients=1, jobs=[{**SHAPES[0], "cpu": 99}]))
@@ -218,7 +218,7 @@ def test_a_bad_trace_stops_the_run_or_is_dropped_and_counted(tmp_path: Path) -> 
     assert (measured["fuxi.trace_dropped_count"], measured["fuxi.jobs_offered_count"]) == (2, 1)
 
 
-def test_a_trace_without_any_job_for_these_machines_is_refused(tmp_path: Path) -> None:
+def test_a_trace_without_any_job_for_these_machines_is_rejected(tmp_path: Path) -> None:
     """Nothing would run."""
     with pytest.raises(ScenarioError, match="no machine has what any job"):
         Bench(tmp_path, trace(tmp_path, "0,j_1,M1,10,9900,1.0,2\n"))
@@ -239,12 +239,12 @@ def test_the_double_keeps_time() -> None:
     """The plain cell ends jobs when it should, lest the tests above say nothing."""
     sim = Simulation(seed=1)
     cell = PlainJobCell(sim, lambda plan: 2 * SECOND)
-    client, told = cell.client(None, "u"), list[Any]()  # type: ignore[arg-type]
-    client.submit("a", "job", JobPlan("a", ()), told.append)
+    client, reported = cell.client(None, "u"), list[Any]()  # type: ignore[arg-type]
+    client.submit("a", "job", JobPlan("a", ()), reported.append)
     sim.run_until(2 * MILLISECOND)
-    client.end_of("a", told.append)
+    client.end_of("a", reported.append)
     sim.run_until(3 * SECOND)
-    assert [getattr(answer, "state", "") for answer in told] == ["", "finished"]
+    assert [getattr(answer, "state", "") for answer in reported] == ["", "finished"]
 
 
 def test_running_loads_have_the_three_methods(tmp_path: Path) -> None:
@@ -260,13 +260,13 @@ def test_jobs_that_arrive_after_the_end_are_counted_as_dropped(tmp_path: Path) -
     assert measured["fuxi.trace_jobs_count"] == measured["fuxi.jobs_offered_count"] == 1
 
 
-def test_a_trace_whose_jobs_all_arrive_after_the_end_is_refused(tmp_path: Path) -> None:
+def test_a_trace_whose_jobs_all_arrive_after_the_end_is_rejected(tmp_path: Path) -> None:
     """With the rows, their span, the length of the run, and remedies that are right."""
     later = "90000,j_1,M1,10,100,1.0,2\n90020,j_2,M1,3,50,0.5,1\n"
     whole = trace(tmp_path, later, window={"start": "0s"})
-    with pytest.raises(ScenarioError) as refused:
+    with pytest.raises(ScenarioError) as rejected:
         Bench(tmp_path, whole, duration_ns=60 * SECOND)
     for part in ("2 rows of hour.csv", "from 25h to 90020s", "of a run of 1m", "window.start: 25h, or duration: 2d"):
-        assert part in str(refused.value)
+        assert part in str(rejected.value)
     assert Bench(tmp_path, {**whole, "window": {"start": "25h"}}, duration_ns=60 * SECOND).run(60)
     assert Bench(tmp_path, whole, duration_ns=172800 * SECOND).run(0)

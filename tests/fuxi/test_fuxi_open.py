@@ -44,7 +44,7 @@ def test_a_job_that_never_ended_makes_completion_a_lower_bound() -> None:
     assert (found["fuxi.job_completion_s.count"], found["fuxi.job_completion_s.open"]) == (1, 1)
 
 
-def test_of_a_load_that_goes_on_some_jobs_are_always_open() -> None:
+def test_of_a_load_that_continues_some_jobs_are_always_open() -> None:
     """They are taken to end soon, once others have ended; where none ever has, nothing says so."""
     found = measured(app_submitted=SUBMITTED, app_ended=ENDED, unfinished=WAITED_FOR)
     assert most(found["fuxi.job_completion_s.max"]) == found["fuxi.job_completion_s.max"] == 50
@@ -53,7 +53,7 @@ def test_of_a_load_that_goes_on_some_jobs_are_always_open() -> None:
     assert most(stuck["fuxi.job_slowdown_ratio.mean"]) == math.inf
 
 
-def test_a_job_that_no_fuxi_master_answers_is_open_since_it_was_asked_for() -> None:
+def test_a_job_that_no_fuxi_master_answers_is_open_since_it_was_requested() -> None:
     """There is no fuxi.app_submitted of it."""
     account = ("time_s begun asking refused finished failed running lost", [(100.0, 1, 1, 0, 0, 0, 0, 0)])
     found = measured(unfinished=WAITED_FOR, load_account=account)
@@ -72,7 +72,7 @@ def test_a_job_without_a_master_counts_in_how_long_masters_take_to_start() -> No
     assert found["fuxi.job_master_start_s.max"] == 2
 
 
-def test_a_fuxi_master_without_a_successor_is_a_fail_over_that_lasts() -> None:
+def test_a_fuxi_master_without_a_successor_is_a_failover_that_lasts() -> None:
     """One that notices late that it has a successor is none."""
     ready = ("time_s machine epoch", [(0.0, "m1", 1), (30.0, "m2", 2)])
     late = ("time_s machine epoch", [(40.0, "m1", 1)])
@@ -150,8 +150,8 @@ def test_the_halves_of_a_split_partition_are_its_keys() -> None:
     tables = {"service_started": started, "partition_loaded": loaded, "partition_unloaded": unloaded}
     found = measured(app_submitted=SERVICE, **tables)
     assert (found["fuxi.partitions_unowned_count"], found["fuxi.partition_pause_s.max"]) == (1, 70)
-    asked = (WAITED_FOR[0], [(100.0, "fuxi.app_submitted", "kv", "l", 50.0, 1)])
-    for alone in (measured(app_submitted=SERVICE), measured(unfinished=asked)):
+    requested = (WAITED_FOR[0], [(100.0, "fuxi.app_submitted", "kv", "l", 50.0, 1)])
+    for alone in (measured(app_submitted=SERVICE), measured(unfinished=requested)):
         unowned = alone["fuxi.partitions_unowned_count"]
         assert (unowned, most(unowned)) == (1, math.inf)
 
@@ -164,7 +164,7 @@ def test_requests_and_packages_that_never_came_count() -> None:
     assert found["fuxi.package_fetch_s.max"] == 90
 
 
-def test_a_job_under_way_tells_what_it_has_come_to() -> None:
+def test_a_job_in_flight_reports_what_it_has_come_to() -> None:
     """One machine runs four instances of a minute at a time, and the run is over in the second minute."""
     loaded = load_text(
         """\
@@ -188,16 +188,16 @@ load:
     assert metrics["fuxi.instances_scheduled_count"] == 8
     assert most(metrics["fuxi.job_completion_s.mean"]) == math.inf
     assert 95 < metrics["fuxi.job_completion_s.mean"] < 100
-    under_way = ran.tables.columns("fuxi.instance_open")
-    assert len(under_way["instance"]) == 4
-    assert under_way["began_s"].min() > 60
+    in_flight = ran.tables.columns("fuxi.instance_open")
+    assert len(in_flight["instance"]) == 4
+    assert in_flight["began_s"].min() > 60
 
 
-def test_a_job_under_way_counts_also_if_no_fuxi_master_saw_its_job_master_start() -> None:
+def test_a_job_in_flight_counts_also_if_no_fuxi_master_saw_its_job_master_start() -> None:
     """The start fell into a fail-over of the FuxiMaster. A job that was stopped meanwhile is not under way."""
-    sim, told = Simulation(seed=1), list[str]()
+    sim, reported = Simulation(seed=1), list[str]()
     jobs = ("a", "b")
-    servers = {job: SimpleNamespace(core=object(), emit_open=partial(told.append, job)) for job in jobs}
+    servers = {job: SimpleNamespace(core=object(), emit_open=partial(reported.append, job)) for job in jobs}
     QueueSampling(sim, cast(Any, servers))
     for job in jobs:
         sim.emit(AppSubmitted(job, "job", "u"))
@@ -205,4 +205,4 @@ def test_a_job_under_way_counts_also_if_no_fuxi_master_saw_its_job_master_start(
     sim.emit(AppEnded("b", False, "stopped", 1))
     for probe in sim.final_probes:
         probe()
-    assert told == ["a"]
+    assert reported == ["a"]

@@ -73,7 +73,7 @@ def test_a_group_that_may_have_nothing_is_stalled_while_others_work() -> None:
     assert ran.metrics["fuxi.jobs_finished_count"] > 10
 
 
-def told(**tables: tuple[str, list[tuple[Any, ...]]]) -> list[tuple[str, int, float, str]]:
+def reported(**tables: tuple[str, list[tuple[Any, ...]]]) -> list[tuple[str, int, float, str]]:
     """What is stalled in a run of 1000 s with these facts of Fuxi."""
 
     def columns(kind: str) -> dict[str, Any]:
@@ -91,21 +91,21 @@ READY = ("time_s machine epoch", [(0.0, "m", 1)])
 def test_without_a_fuxi_master_jobs_are_stalled_until_there_is_one() -> None:
     """An instance that runs, or one that has just ended, is a job that moves."""
     stopped = ("time_s machine epoch", [(300.0, "m", 1)])
-    (found,) = told(app_submitted=JOB, master_ready=READY, master_stopped=stopped)
+    (found,) = reported(app_submitted=JOB, master_ready=READY, master_stopped=stopped)
     assert found == ("job", 1, 0.0, "no FuxiMaster serves: the last one has stopped, and no other was elected")
     runs = ("time_s job", [(1000.0, "a")])
-    assert told(app_submitted=JOB, master_ready=READY, master_stopped=stopped, instance_open=runs) == []
+    assert reported(app_submitted=JOB, master_ready=READY, master_stopped=stopped, instance_open=runs) == []
     ended = ("time_s job", [(950.0, "a")])
-    assert told(app_submitted=JOB, master_ready=READY, master_stopped=stopped, instance_ended=ended) == []
+    assert reported(app_submitted=JOB, master_ready=READY, master_stopped=stopped, instance_ended=ended) == []
 
 
-def test_jobs_that_no_fuxi_master_has_heard_of_are_told_with_the_stalled_ones() -> None:
+def test_jobs_that_no_fuxi_master_has_known_are_reported_with_the_stalled_ones() -> None:
     """One has waited for long enough to be stalled, and two came later."""
     stopped = ("time_s machine epoch", [(300.0, "m", 1)])
     since = {"a": 400.0, "b": 950.0, "c": 990.0}
-    asked = [(1000.0, "fuxi.app_ended", job, "l", since_s, 1) for job, since_s in since.items()]
-    waits = ("time_s ends_as what load start_s count", asked)
-    (found,) = told(unfinished=waits, master_ready=READY, master_stopped=stopped)
+    requested = [(1000.0, "fuxi.app_ended", job, "l", since_s, 1) for job, since_s in since.items()]
+    waits = ("time_s ends_as what load start_s count", requested)
+    (found,) = reported(unfinished=waits, master_ready=READY, master_stopped=stopped)
     assert found[:3] == ("job", 1, 400.0)
     assert found[3].endswith("no other was elected; jobs that were submitted later and wait for one too: 2")
 
@@ -116,15 +116,17 @@ def test_a_service_whose_keys_nobody_serves_is_stalled() -> None:
     started = ("time_s app attempt partitions", [(1.0, "kv", 1, 1)])
     loaded = ("time_s app partition token low high", [(5.0, "kv", 1, 1, 0, 10)])
     tables = {"app_submitted": service, "master_ready": READY, "service_started": started, "partition_loaded": loaded}
-    assert told(**tables) == []
+    assert reported(**tables) == []
     late, early = (("time_s app partition token why", [(at_s, "kv", 1, 1, "died")]) for at_s in (950.0, 400.0))
-    assert told(**tables, partition_unloaded=late) == []
-    assert told(**tables, partition_unloaded=early) == [("service", 1, 400.0, "partitions that no worker serves: 1")]
-    assert told(app_submitted=service, master_ready=READY) == [("service", 1, 0.0, "waiting for its master to come up")]
+    assert reported(**tables, partition_unloaded=late) == []
+    assert reported(**tables, partition_unloaded=early) == [("service", 1, 400.0, "partitions that no worker serves: 1")]
+    assert reported(app_submitted=service, master_ready=READY) == [
+        ("service", 1, 0.0, "waiting for its master to come up")
+    ]
 
 
-def test_a_drain_that_began_long_ago_is_stalled_and_says_what_it_waits_for() -> None:
+def test_a_drain_that_started_long_ago_is_stalled_and_says_what_it_waits_for() -> None:
     """One that has just begun is not."""
     drains = [(1000.0, "fuxi.machine_drained", "service kv", "", since_s, 1) for since_s in (400.0, 950.0)]
     waits = ("time_s ends_as what load start_s count", drains)
-    assert told(unfinished=waits) == [("drain of a machine", 1, 400.0, "waiting for service kv")]
+    assert reported(unfinished=waits) == [("drain of a machine", 1, 400.0, "waiting for service kv")]

@@ -85,8 +85,8 @@ def test_whoever_dies_all_others_get_it(role: str):
     machines = cell.platform.datacenter.machines
     tracker = machines[google_crc32c.value(b"w") % len(machines)]
     cell.run(33)
-    under_way = len(took_s(cell))
-    assert under_way == 0, "it has come before anybody could die"
+    in_flight = len(took_s(cell))
+    assert in_flight == 0, "it has come before anybody could die"
     needed = {one.machine.name for one in cell.fuxi.machines if workers_on(one)}
     source = next(one.machine for one in cell.fuxi.machines if one.machine is not tracker and one.machine.name in needed
                   and one.tubo._packages._store.pieces_of("w"))  # fmt: skip
@@ -99,7 +99,7 @@ def test_whoever_dies_all_others_get_it(role: str):
     assert max(took_s(cell)) < 25
 
 
-def test_a_tubo_that_is_started_anew_fetches_only_what_is_missing():
+def test_a_tubo_that_is_started_again_fetches_only_what_is_missing():
     cell = spreading(12)
     cell.run(34)
     host = next(one for one in cell.fuxi.machines if one.tubo._packages._store.pieces_of("w").bit_count() > 10)
@@ -123,7 +123,7 @@ def test_a_disk_that_fails_meanwhile_is_no_launch():
     assert gone
 
 
-def test_a_file_that_was_put_anew_is_another_package():
+def test_a_file_that_was_put_again_is_another_package():
     """As many pieces make a package as it has now, whatever its tracker has seen."""
     cell = spreading(12)
     client = cell.platform.cell(PanguCell).client(cell.platform.datacenter.machines[0], "an operator")
@@ -144,7 +144,7 @@ def test_a_file_that_was_put_anew_is_another_package():
 
 
 @pytest.mark.parametrize("lost", ["and is replaced", "by a wipe"])
-def test_what_a_disk_has_lost_is_fetched_anew(lost: str):
+def test_what_a_disk_has_lost_is_fetched_again(lost: str):
     """The machine knows nothing of it, but for what it finds on the disk when the next worker needs it."""
     cell = spreading(12)
     cell.run(60)

@@ -16,26 +16,26 @@ class _Story:
 
     def __init__(self, **changes: Any) -> None:
         self.invariant = BorrowedIsGivenBack()
-        self._hears = self.invariant.hears()
+        self._receives = self.invariant.subscriptions()
         self._now_ns = 0
         self.changes = changes
 
-    def _tell(self, fact: Any) -> None:
-        self._hears[fact.kind](self._now_ns, fact)
+    def _emit(self, fact: Any) -> None:
+        self._receives[fact.kind](self._now_ns, fact)
 
     def moment(self, **changes: Any) -> None:
         """One adjustment, after which green waits for a unit of two."""
         what = self.changes | changes
         self._now_ns += 1
-        self._tell(Adjusted(what.get("epoch", 1), what.get("preempts", True)))
+        self._emit(Adjusted(what.get("epoch", 1), what.get("preempts", True)))
         claimed, minimum = what.get("claimed", "0"), what.get("minimum", "10")
-        self._tell(GroupStands("blue", what.get("blue", "16"), "0", minimum))
-        self._tell(GroupStands("green", what.get("green", "4"), claimed, minimum))
+        self._emit(GroupStands("blue", what.get("blue", "16"), "0", minimum))
+        self._emit(GroupStands("green", what.get("green", "4"), claimed, minimum))
         for machine in ("m0", "m1"):
-            self._tell(MachineFree(machine, "0", what.get("coming", "0")))
-            self._tell(GroupHolds(machine, "blue", what.get("held", "3")))
+            self._emit(MachineFree(machine, "0", what.get("coming", "0")))
+            self._emit(GroupHolds(machine, "blue", what.get("held", "3")))
         room, avoid, unclaimed = what.get("room", -1), what.get("avoid", ""), what.get("unclaimed", 1)
-        self._tell(UnitWaits("job", 1, what.get("vector", "2"), room, avoid, "green", unclaimed))
+        self._emit(UnitWaits("job", 1, what.get("vector", "2"), room, avoid, "green", unclaimed))
 
 
 def test_who_waits_beside_what_could_be_given_back_may_do_so_until_the_next_adjustment():
@@ -69,7 +69,7 @@ def test_who_has_room_made_or_cannot_be_helped_may_wait(right: dict[str, Any]):
     [{"green": "9"}, {"claimed": "5"}, {"blue": "10"}, {"preempts": False}],
     ids=["it asks for more than it is sure of", "with what is kept for it", "nobody borrows", "nothing is taken back"],
 )
-def test_who_has_no_right_to_it_is_not_judged(right: dict[str, Any]):
+def test_who_has_no_right_to_it_is_not_evaluated(right: dict[str, Any]):
     story = _Story(**right)
     for _ in range(3):
         story.moment()
@@ -83,7 +83,7 @@ def test_what_is_returning_and_what_is_borrowed_count_together():
         story.moment()
 
 
-def test_it_counts_anew_for_another_fuxi_master_and_after_a_moment_without_waiting():
+def test_it_counts_again_for_another_fuxi_master_and_after_a_moment_without_waiting():
     story = _Story()
     story.moment()
     story.moment(epoch=2)
@@ -93,7 +93,7 @@ def test_it_counts_anew_for_another_fuxi_master_and_after_a_moment_without_waiti
         story.moment(epoch=2)
 
 
-def test_what_a_group_is_short_of_matters_only_if_it_is_asked_for():
+def test_what_a_group_is_short_of_matters_only_if_it_is_requested():
     two = {"minimum": "10,10", "claimed": "0,0", "blue": "16,0", "held": "3,0", "coming": "0,0"}
     story = _Story(**two, green="4,99", vector="2,0")
     story.moment()

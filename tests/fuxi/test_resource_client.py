@@ -10,7 +10,7 @@ from fake_guard import PlainGuard
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.master.outbox import GrantBox
 from feitian_sim.fuxi.messages import Demand, Ended, Granted, Heard, Holding, Preference, Register, Registered
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_MASTER
+from feitian_sim.fuxi.permissions import NOTIFY_MASTER
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import CallError, Kuafu
@@ -33,8 +33,8 @@ class Directory:
         pass
 
     def move(self, address: str) -> None:
-        for told in self.told:
-            told(address)
+        for reported in self.told:
+            reported(address)
 
 
 class Bench:
@@ -65,7 +65,7 @@ class Bench:
         owner = self.sim.owner(f"master@{machine}")
         endpoint = self.kuafu.endpoint(owner, self.hardware.machine(machine), 7100, self._name("master"))
         for kind in (Register, Demand, Ended):
-            endpoint.serve(kind, self._serve, BE_HEARD_BY_MASTER)
+            endpoint.serve(kind, self._serve, NOTIFY_MASTER)
         return endpoint
 
     def _serve(self, call: Any) -> None:
@@ -81,9 +81,9 @@ class Bench:
         self.sim.run_until(self.sim.now + int(seconds * SECOND))
 
     def grant(self, seq: int, *grants: tuple[int, str, int], epoch: int = 1, **more: Any) -> Heard:
-        return self.tell(Granted("a", epoch, seq, tuple(Holding(*one) for one in grants), **more))
+        return self.notify(Granted("a", epoch, seq, tuple(Holding(*one) for one in grants), **more))
 
-    def tell(self, message: Granted) -> Heard:
+    def notify(self, message: Granted) -> Heard:
         answers: list[Any] = []
         self.master.call(self.endpoint.address, message, SECOND, answers.append, answers.append)
         self.run()
@@ -169,8 +169,8 @@ def test_a_grant_of_before_a_master_registered_is_void_and_does_not_swallow_the_
     assert old is not None
     assert new is not None
     for message in (old, new) if late == "before the next" else (new, old):
-        assert bench.tell(message) == Heard(1)
-    assert box.heard(new)
+        assert bench.notify(message) == Heard(1)
+    assert box.record_contact(new)
     assert bench.link.holdings == {(1, "r0/m1"): 2, (1, "r0/m0"): 1}
 
 
@@ -185,7 +185,7 @@ def test_a_wish_taken_back_that_crossed_its_grant_is_levelled_at_both_ends(bench
     assert [one.changes[0].wanted for one in bench.said if isinstance(one, Demand)] == [3, -3, 3]
 
 
-def test_what_is_taken_back_and_lost_is_told(bench: Bench):
+def test_what_is_taken_back_and_lost_is_reported(bench: Bench):
     bench.link.want(1, 4, vector=CORE)
     bench.run()
     bench.grant(1, (1, "r0/m1", 2), (1, "r0/m0", 2))
@@ -194,18 +194,18 @@ def test_what_is_taken_back_and_lost_is_told(bench: Bench):
     assert bench.link.holdings == {(1, "r0/m1"): 1}
 
 
-def test_a_machine_that_may_be_used_again_is_told_once(bench: Bench):
+def test_a_machine_that_may_be_used_again_is_reported_once(bench: Bench):
     bench.link.want(1, 4, vector=CORE)
     bench.run()
     bench.grant(1, disabled=("r1/m0",))
     bench.grant(2, (1, "r1/m0", 1), enabled=("r1/m0", "r0/m0"))
     bench.grant(3, enabled=("r1/m0",))
-    said = [one for one in bench.heard if one[0] in ("disabled", "enabled", "granted")]
+    reported = [one for one in bench.heard if one[0] in ("disabled", "enabled", "granted")]
     # Before what is granted there; and nothing of one that it was never told of.
-    assert said == [("disabled", "r1/m0"), ("enabled", "r1/m0"), ("granted", 1, "r1/m0", 1)]
+    assert reported == [("disabled", "r1/m0"), ("enabled", "r1/m0"), ("granted", 1, "r1/m0", 1)]
 
 
-def test_a_new_fuxi_master_is_told_everything_and_an_old_one_is_refused(bench: Bench):
+def test_a_new_fuxi_master_is_reported_everything_and_an_old_one_is_rejected(bench: Bench):
     bench.link.want(1, 4, vector=CORE)
     bench.run()
     bench.grant(1, (1, "r0/m1", 3))
@@ -227,7 +227,7 @@ def test_a_new_fuxi_master_is_told_everything_and_an_old_one_is_refused(bench: B
     assert bench.link.holdings == {(1, "r0/m1"): 3, (1, "r0/m0"): 1}
 
 
-def test_a_new_fuxi_master_where_the_old_one_was_is_told_everything_when_it_greets(bench: Bench):
+def test_a_new_fuxi_master_where_the_old_one_was_is_reported_everything_when_it_greets(bench: Bench):
     bench.link.want(1, 4, vector=CORE)
     bench.run()
     bench.grant(1, (1, "r0/m1", 3))
@@ -240,9 +240,9 @@ def test_a_new_fuxi_master_where_the_old_one_was_is_told_everything_when_it_gree
     assert isinstance(register, Register)
     assert register.holdings == (Holding(1, "r0/m1", 3),)
     assert bench.link.epoch == 2
-    said = len(bench.said)
+    reported = len(bench.said)
     assert bench.grant(0, epoch=2) == Heard(2)
-    assert len(bench.said) == said
+    assert len(bench.said) == reported
 
 
 def test_the_end_is_said_until_it_is_answered(bench: Bench):

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.experiments.check.run_trial import judge
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.run_trial import evaluate_trial
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.fuxi.facts import AppEnded
 from feitian_sim.fuxi.invariants.schedule_bounds import NoFasterThanItsChain, NoFasterThanTheMachines
 from feitian_sim.fuxi.job.facts import InstanceCommitted, InstanceDrawn, JobEnded, TaskPlanned
@@ -25,27 +25,27 @@ class _Story:
     def __init__(self) -> None:
         self.chain = NoFasterThanItsChain()
         self.machines = NoFasterThanTheMachines(self.chain)
-        self.tell(0, MachineOffered("r0/m0", "4,8"))
+        self.notify(0, MachineOffered("r0/m0", "4,8"))
 
-    def tell(self, now_ns: int, fact: Any) -> None:
+    def notify(self, now_ns: int, fact: Any) -> None:
         for one in (self.chain, self.machines):
-            if fact.kind in one.hears():
-                one.hears()[fact.kind](now_ns, fact)
+            if fact.kind in one.subscriptions():
+                one.subscriptions()[fact.kind](now_ns, fact)
 
     def plan(
         self, now_ns: int, number: int, task: str, times: list[int], after: str = "", along: str = "", **what: Any
     ) -> None:
-        app, life, vector = what.get("app", "j"), what.get("life", 1), what.get("vector", "1,0")
-        self.tell(now_ns, TaskPlanned(app, life, number, task, len(times), after, bool(along), along, vector))
+        app, incarnation, vector = what.get("app", "j"), what.get("life", 1), what.get("vector", "1,0")
+        self.notify(now_ns, TaskPlanned(app, incarnation, number, task, len(times), after, bool(along), along, vector))
         for instance, compute_ns in enumerate(times):
-            self.tell(now_ns, InstanceDrawn(app, life, number, instance, compute_ns))
+            self.notify(now_ns, InstanceDrawn(app, incarnation, number, instance, compute_ns))
 
     def done(self, now_ns: int, task: str, instance: int) -> None:
-        self.tell(now_ns, InstanceCommitted("j", task, instance, 0, 1))
+        self.notify(now_ns, InstanceCommitted("j", task, instance, 0, 1))
 
     def over(self, now_ns: int, app: str = "j", ok: bool = True) -> None:
         zeros = dict.fromkeys(JobEnded.field_names, 0)
-        self.tell(now_ns, JobEnded(**(zeros | {"job": app, "attempt": 1, "ok": ok, "why": ""})))  # type: ignore[arg-type]
+        self.notify(now_ns, JobEnded(**(zeros | {"job": app, "attempt": 1, "ok": ok, "why": ""})))  # type: ignore[arg-type]
 
 
 def _diamond() -> _Story:
@@ -79,7 +79,7 @@ def test_a_job_that_is_done_too_soon_is_seen():
     _diamond().over(120, ok=False)
 
 
-def test_who_reads_a_stream_begins_with_it_and_is_over_after_it():
+def test_who_reads_a_stream_starts_with_it_and_is_over_after_it():
     story = _Story()
     story.plan(0, 0, "make", [40])
     story.plan(0, 1, "take", [10], along="0")
@@ -90,7 +90,7 @@ def test_who_reads_a_stream_begins_with_it_and_is_over_after_it():
         story.done(44, "end", 0)
 
 
-def test_a_later_life_of_a_master_begins_no_second_time_and_sees_the_same_times():
+def test_a_later_life_of_a_master_starts_no_second_time_and_sees_the_same_times():
     story = _diamond()
     story.plan(170, 0, "a", [10, 30], life=2)
     story.over(187)
@@ -108,7 +108,7 @@ def test_a_set_of_jobs_may_take_exactly_what_the_machines_can():
     assert story.machines.evaluated == 3
 
 
-def test_a_set_of_jobs_that_is_done_too_soon_is_seen_whatever_began_before_it():
+def test_a_set_of_jobs_that_is_done_too_soon_is_seen_whatever_started_before_it():
     story = _Story()
     story.plan(0, 0, "t", [1], app="early")
     story.plan(100, 0, "t", [10] * 4, app="x")
@@ -141,7 +141,7 @@ def test_a_job_that_is_said_to_be_over_twice_counts_once():
 def test_jobs_are_forgotten_when_they_are_over():
     story = _diamond()
     story.over(187)
-    story.tell(188, AppEnded("j", True, "", 88))
+    story.notify(188, AppEnded("j", True, "", 88))
     assert not story.chain.jobs
     # And what a life of its master says that has not heard of it is judged by nobody.
     story.done(189, "d", 0)
@@ -150,8 +150,8 @@ def test_jobs_are_forgotten_when_they_are_over():
 
 
 def test_both_judge_in_a_check_of_jobs():
-    arena = Arena(load(_SCENARIOS / "check" / "fuxi.yaml"), "none")
-    found = judge(arena, arena.trial(1))
+    generator = TrialGenerator(load(_SCENARIOS / "check" / "fuxi.yaml"), "none")
+    found = evaluate_trial(generator, generator.trial(1))
     assert not found.failed
     assert found.evaluated["FX13"] > 100
     assert found.evaluated["FX14"] == 9

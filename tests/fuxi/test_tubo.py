@@ -19,7 +19,7 @@ from feitian_sim.kernel import SECOND, Simulation
 
 UNIT = (1000, 1 << 30, 0)
 GRACE = 10 * SECOND
-PATIENCE = 30 * SECOND
+TIMEOUT = 30 * SECOND
 
 
 class Machine:
@@ -45,11 +45,11 @@ class Machine:
                 self.starting.append(effect.process)
             elif isinstance(effect, Kill):
                 self.killing.append(effect.process)
-        news = self.tubo.news.next()
-        if news is not None:
-            self.tubo.news.heard(news)
-            self.news += news.freed
-            for one in news.freed:
+        updates = self.tubo.news.next()
+        if updates is not None:
+            self.tubo.news.record_contact(updates)
+            self.news += updates.freed
+            for one in updates.freed:
                 self.counted[one.app, one.unit] -= one.count
 
     def allow(self, delta: int, app: str = "a", unit: int = 1) -> Heard:
@@ -57,9 +57,9 @@ class Machine:
         if delta > 0:
             self.counted[app, unit] = self.counted.get((app, unit), 0) + delta
         message = Allow(1, self.seq, (Allowance(app, unit, UNIT, delta),), GRACE)
-        heard, effects = self.tubo.allow(message, self.now_ns)
+        received, effects = self.tubo.allow(message, self.now_ns)
         self.do(effects)
-        return heard
+        return received
 
     def start(self, *workers: int, attempt: int = 1, memory: int = 0) -> Any:
         spec = WorkerSpec(1, UNIT, "", memory)
@@ -228,7 +228,7 @@ def test_unused_allowances_are_given_back_when_the_application_says_so(machine: 
     machine.check()
 
 
-def test_a_new_fuxi_master_never_hears_of_what_the_old_one_allowed(machine: Machine):
+def test_a_new_fuxi_master_never_learns_of_what_the_old_one_allowed(machine: Machine):
     machine.start(1)
     machine.do(machine.tubo.welcome(Welcome(2, ("a",)), 0))
     assert machine.table.apps["a"].gone == [(1, 1, "not-allowed", 0)]
@@ -272,7 +272,7 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
         answer, effects = machine.tubo.allow(message, 0)
         assert answer == Heard(1)
         machine.do(effects)
-    assert box.heard(new)
+    assert box.record_contact(new)
     assert {name: app.units[1].allowed for name, app in machine.table.apps.items()} == {"b": 2}
     box.add("b", 1, UNIT, 1)
     last = box.next(1, GRACE)
@@ -281,7 +281,7 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
     assert machine.tubo.table.apps["b"].units[1].allowed == 3
 
 
-def test_a_welcome_leaves_what_is_under_way_to_be_taken(machine: Machine):
+def test_a_welcome_leaves_what_is_in_flight_to_be_taken(machine: Machine):
     box = AllowBox()
     box.add("a", 1, UNIT, 1)
     message = box.next(1, GRACE)
@@ -294,7 +294,7 @@ def test_a_welcome_leaves_what_is_under_way_to_be_taken(machine: Machine):
     assert machine.table.apps["a"].units[1].allowed == 1
 
 
-def test_an_earlier_attempt_is_refused(machine: Machine):
+def test_an_earlier_attempt_is_rejected(machine: Machine):
     machine.allow(2)
     machine.start(1, attempt=2)
     assert machine.start(2, attempt=1) == "attempt 2 of a has spoken here"
@@ -328,7 +328,7 @@ def test_a_master_whose_successor_runs_elsewhere_ends_and_its_workers_stay(machi
     machine.check()
 
 
-def test_who_overuses_its_memory_is_killed_at_the_next_look(machine: Machine):
+def test_who_overuses_its_memory_is_killed_at_the_next_check(machine: Machine):
     machine.allow(2)
     machine.start(1, memory=(1 << 30) + 1)
     machine.start(2, memory=1 << 30)

@@ -24,7 +24,7 @@ from feitian_sim.scenario import load_text
 from feitian_sim.scenario.invariants import known_ids
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.shennong.figures import FIGURES
+from feitian_sim.shennong.metric_catalogue import METRICS
 from tests.fuzz.values import KeyPath, Node, Values, kinds, schema
 
 #: Small traces and tables that scenarios refer to.
@@ -332,7 +332,7 @@ def _add_references(values: Values, scenario: Node) -> None:
     values.references = {
         **dict.fromkeys(("machine", "machines", "peer", "by", "sample_machines", "groups", "source", "target"), machines),
         **dict.fromkeys(("role", "among"), ["pangu.chunkserver"] if is_batched else [*roles, "kuafu.proxy"]),
-        **dict.fromkeys(("metric", "metrics"), tuple(FIGURES)),
+        **dict.fromkeys(("metric", "metrics"), tuple(METRICS)),
         **dict.fromkeys(("flavour", "flavours.*"), ("small", "large")),
         **dict.fromkeys(("version", "compatible_with"), ("1.0", "1.1")),
         "leader": [] if is_batched else leaders,

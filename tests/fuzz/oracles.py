@@ -26,7 +26,7 @@ from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.lint.batched_limits import chunk_count
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.platform.wiring import Platform, Ran
+from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.fuzz.cases import DATA, Case
 
 #: A run ends after this many events and is evaluated as far as it came.
@@ -126,7 +126,7 @@ class _Monitor:
                 if at_instant >= STALL_EVENTS:
                     raise _Finding(f"time stands still in {_next_callback(sim)}", f"{at_instant} events at {now} ns")
 
-        def checked_run(platform: Platform) -> Ran:
+        def checked_run(platform: Platform) -> RunResult:
             result = run(platform)
             self._digests.append(result.digest)
             scenario = platform._loaded.scenario

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.scenario.platform.wiring import Platform, Ran
+from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.fuzz import oracles
 from tests.fuzz.campaign import read_finding, write_finding
 from tests.fuzz.cases import Case, case_of, settled
@@ -75,7 +75,7 @@ def test_a_run_that_advances_at_the_cap_is_no_hang(monkeypatch: pytest.MonkeyPat
 
 
 def test_an_impossible_metric_is_found(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(Ran, "metrics", {"hardware.machine_crashes_count": -1.0})
+    monkeypatch.setattr(RunResult, "metrics", {"hardware.machine_crashes_count": -1.0})
     assert evaluate(_SMALL).cause == "metric hardware.machine_crashes_count"
 
 

@@ -11,30 +11,30 @@ from feitian_sim.kernel import SECOND, Simulation
 
 
 def clock_of(sim: Simulation) -> tuple[MachineClock, list[int]]:
-    said: list[int] = []
-    clock = MachineClock(sim, "r0/m0", lambda: said.append(clock.monotonic_ns))
-    return clock, said
+    reported: list[int] = []
+    clock = MachineClock(sim, "r0/m0", lambda: reported.append(clock.monotonic_ns))
+    return clock, reported
 
 
 def test_a_clock_that_nothing_has_happened_to_is_that_of_the_simulation() -> None:
     sim = Simulation(seed=1)
-    clock, said = clock_of(sim)
+    clock, reported = clock_of(sim)
     for time_ns in (0, 1, 17, SECOND):
         sim.run_until(time_ns)
         assert (clock.monotonic_ns, clock.wall_ns) == (time_ns, time_ns)
         assert clock.until(time_ns + 5) == time_ns + 5
     assert clock.is_true
     assert clock.wall_is_true
-    assert not said
+    assert not reported
 
 
 def test_a_drift_grows_with_time_and_stays_when_the_rate_is_right_again() -> None:
     sim = Simulation(seed=1)
-    clock, said = clock_of(sim)
+    clock, reported = clock_of(sim)
     sim.run_until(2 * SECOND)
     clock.set_rate(TRUE_RATE_PPB + 500_000)
     # Whoever left events out hears of it while the clock still shows what it always did.
-    assert said == [2 * SECOND]
+    assert reported == [2 * SECOND]
     sim.run_until(12 * SECOND)
     assert clock.monotonic_ns == 12 * SECOND + 5_000_000
     assert clock.wall_ns == 12 * SECOND
@@ -66,7 +66,7 @@ def test_a_frozen_clock_never_gets_there_and_a_jump_passes_over_what_it_missed()
 
 def test_the_wall_reading_jumps_both_ways_and_leaves_the_monotonic_alone() -> None:
     sim = Simulation(seed=1)
-    clock, said = clock_of(sim)
+    clock, reported = clock_of(sim)
     sim.run_until(10 * SECOND)
     clock.step_wall(-3 * SECOND)
     sim.run_until(11 * SECOND)
@@ -78,7 +78,7 @@ def test_the_wall_reading_jumps_both_ways_and_leaves_the_monotonic_alone() -> No
     assert clock.wall_ns == 10 * SECOND
     assert clock.monotonic_ns == 14 * SECOND
     assert clock.is_true
-    assert not said
+    assert not reported
 
 
 def test_the_inverse_is_the_first_time_at_which_it_shows_so_much() -> None:
@@ -89,7 +89,7 @@ def test_the_inverse_is_the_first_time_at_which_it_shows_so_much() -> None:
             time_ns += draws.randrange(0, 60)
             rate = draws.choice((0, 1, 300_000_000, TRUE_RATE_PPB, 1_000_000_007, 2_500_000_000))
             shown = reading.at(time_ns) + draws.choice((0, 0, 13))
-            reading.go_on(time_ns, shown, rate)
+            reading.advance(time_ns, shown, rate)
             exact.append((time_ns, shown, rate))
         end_ns = time_ns + 100
         since, shown, rate = exact[-1]
@@ -99,13 +99,13 @@ def test_the_inverse_is_the_first_time_at_which_it_shows_so_much() -> None:
             assert reading.when(wanted) == first
 
 
-def test_whoever_holds_timers_hears_of_each_change_while_it_lives() -> None:
+def test_whoever_holds_timers_learns_of_each_change_while_it_lives() -> None:
     sim = Simulation(seed=1)
     clock, _ = clock_of(sim)
-    owner, heard = sim.owner("p"), []
-    clock.on_change(owner, lambda: heard.append(clock.rates_ppb[0]))
+    owner, received = sim.owner("p"), []
+    clock.on_change(owner, lambda: received.append(clock.rates_ppb[0]))
     clock.set_rate(1_000_000)
     clock.set_rate(TRUE_RATE_PPB)
     owner.kill()
     clock.set_rate(0)
-    assert heard == [1_000_000, TRUE_RATE_PPB]
+    assert received == [1_000_000, TRUE_RATE_PPB]

@@ -23,7 +23,7 @@ def test_a_preset_names_a_disk_and_figures_make_one() -> None:
     assert cluster(machine={"disks": 3}).capacity_bytes == 6 * 3 * 2 * TB
 
 
-def test_an_unknown_disk_is_refused_with_the_candidates() -> None:
+def test_an_unknown_disk_is_rejected_with_the_candidates() -> None:
     with pytest.raises(ValidationError, match=r"there is no disk model 'hdd-2pb' \(models: hdd-2tb, "):
         cluster(machine={"disk": "hdd-2pb"})
 
@@ -41,7 +41,7 @@ def test_an_unknown_disk_is_refused_with_the_candidates() -> None:
         {"rakcs": 3},
     ],
 )
-def test_what_cannot_be_is_refused(keys: dict[str, Any]) -> None:
+def test_what_cannot_be_is_rejected(keys: dict[str, Any]) -> None:
     with pytest.raises(ValidationError):
         cluster(**keys)
 

@@ -88,7 +88,7 @@ def test_a_dead_owner_submits_nothing(sim: Simulation) -> None:
     assert sim.now == 0
 
 
-def test_slowness_stretches_the_jobs_that_begin_under_it(sim: Simulation) -> None:
+def test_slowness_stretches_the_jobs_that_start_under_it(sim: Simulation) -> None:
     cpu, owner, log = Cpu(sim, 1), sim.owner("p"), []
     cpu.submit(10 * MILLISECOND, owner, lambda: log.append(sim.now // MILLISECOND))
     cpu.slow_factor = 2.5

@@ -41,18 +41,18 @@ def test_everything_is_found_by_its_name(datacenter: DataCenter) -> None:
 
 
 @pytest.mark.parametrize("what", ["machine", "disk", "rack", "power_domain"])
-def test_an_unknown_name_is_refused_with_the_kind_of_thing(datacenter: DataCenter, what: str) -> None:
+def test_an_unknown_name_is_rejected_with_the_kind_of_thing(datacenter: DataCenter, what: str) -> None:
     with pytest.raises(NoSuchHardware, match=f"no {what.replace('_', ' ')} is called 'x9'"):
         getattr(datacenter, what)("x9")
 
 
-def test_listeners_hear_of_machines_going_down_and_up(datacenter: DataCenter) -> None:
-    heard: list[bool] = []
+def test_listeners_learn_of_machines_going_down_and_up(datacenter: DataCenter) -> None:
+    received: list[bool] = []
     machine = datacenter.machines[0]
-    datacenter.on_change(lambda _: heard.append(machine.up))
+    datacenter.on_change(lambda _: received.append(machine.up))
     machine.crash("test")
     machine.restart()
-    assert heard == [False, True]
+    assert received == [False, True]
 
 
 def test_disk_use_is_sampled_per_machine_without_failed_disks(sim: Simulation, datacenter: DataCenter) -> None:

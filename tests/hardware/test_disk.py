@@ -172,7 +172,7 @@ def test_space_is_taken_and_given_back(disk: Disk) -> None:
     assert disk.free_bytes == 1000 * MB - 201 * MB
 
 
-def test_a_failed_disk_loses_all_tells_its_contents_and_carries_nothing(
+def test_a_failed_disk_loses_all_reports_its_contents_and_carries_nothing(
     sim: Simulation, disk: Disk, owner: Owner, log: Log, facts: list[Fact]
 ) -> None:
     disk.contents = shelf = Shelf()

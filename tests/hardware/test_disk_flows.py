@@ -67,13 +67,15 @@ def test_moves_of_the_head_take_time_from_bulk_transfers(sim: Simulation, config
     disk = datacenter.disk("r0/m0/d0")
     transfers = Transfers(sim, datacenter)
     transfers.start("read", read=disk)
-    disk.position(50, transfers.owner, lambda: transfers.note("moves", "done"), lambda why: transfers.note("moves", why))
+    disk.position(
+        50, transfers.owner, lambda: transfers.note("moves", "done"), lambda reason: transfers.note("moves", reason)
+    )
     sim.run()
     assert transfers.ends["read"] == (pytest.approx(seconds, abs=0.011), "done")
     assert transfers.ends["moves"] == (pytest.approx(1.0 if config.half_duplex else 0.0, abs=0.011), "done")
 
 
-def test_a_disk_that_slows_down_slows_what_is_under_way(sim: Simulation) -> None:
+def test_a_disk_that_slows_down_slows_what_is_in_flight(sim: Simulation) -> None:
     datacenter = datacenter_of(sim, HARD)
     disk = datacenter.disk("r0/m0/d0")
     transfers = Transfers(sim, datacenter)
@@ -83,7 +85,7 @@ def test_a_disk_that_slows_down_slows_what_is_under_way(sim: Simulation) -> None
     assert transfers.ends["read"] == (pytest.approx(0.5 + 4 * 0.5), "done")
 
 
-def test_what_a_failed_disk_was_doing_fails_and_the_rest_goes_on(sim: Simulation) -> None:
+def test_what_a_failed_disk_was_doing_fails_and_the_rest_continues(sim: Simulation) -> None:
     datacenter = datacenter_of(sim, HARD)
     transfers = Transfers(sim, datacenter)
     transfers.start("doomed", read=datacenter.disk("r0/m0/d0"))
@@ -94,7 +96,7 @@ def test_what_a_failed_disk_was_doing_fails_and_the_rest_goes_on(sim: Simulation
     assert transfers.ends["doomed"] == (pytest.approx(6.5), "stalled")
 
 
-def test_a_machine_that_comes_back_in_time_lets_the_transfer_go_on(sim: Simulation) -> None:
+def test_a_machine_that_comes_back_in_time_lets_the_transfer_continue(sim: Simulation) -> None:
     datacenter = datacenter_of(sim, HARD)
     machine = datacenter.machine("r0/m0")
     transfers = Transfers(sim, datacenter)
@@ -105,11 +107,11 @@ def test_a_machine_that_comes_back_in_time_lets_the_transfer_go_on(sim: Simulati
     assert transfers.ends["read"] == (pytest.approx(3.5), "done")
 
 
-def test_listeners_hear_of_switches_after_the_network_knows(sim: Simulation) -> None:
+def test_listeners_learn_of_switches_after_the_network_knows(sim: Simulation) -> None:
     datacenter = datacenter_of(sim, HARD)
     one, other = datacenter.machines[:2]
-    heard: list[bool] = []
-    datacenter.on_change(lambda _: heard.append(datacenter.network.reachable(one, other)))
+    received: list[bool] = []
+    datacenter.on_change(lambda _: received.append(datacenter.network.reachable(one, other)))
     datacenter.network.set_switch("r0/switch", False)
     datacenter.network.set_switch("r0/switch", True)
-    assert heard == [False, True]
+    assert received == [False, True]

@@ -139,6 +139,6 @@ def test_measured_points_are_met_and_lines_lie_between_them() -> None:
         ("hp-ml110", "there is no measured machine 'hp-ml110'.*hp-ml110-g4"),
     ],
 )
-def test_watts_that_cannot_be_are_refused_with_the_remedy(watts: Any, message: str) -> None:
+def test_watts_that_cannot_be_are_rejected_with_the_remedy(watts: Any, message: str) -> None:
     with pytest.raises(ValidationError, match=message):
         MachineConfig.model_validate({"power": {"watts": watts}})

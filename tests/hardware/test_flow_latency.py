@@ -60,15 +60,15 @@ def test_links_without_machines_have_their_latency_too(sim, transfers):
     ended: list[int] = []
     network = transfers.center.network
     way = network.topology.between_racks(0, 1)
-    cards = [network.add_link(f"cards{end}", 10.0 * RATE, "nic") for end in range(2)]
+    nics = [network.add_link(f"cards{end}", 10.0 * RATE, "nic") for end in range(2)]
     network.transfer_over(
-        (cards[0], *way, cards[1]), 2 * RATE, on_done=lambda _: ended.append(sim.now), on_fail=lambda _, why: None
+        (nics[0], *way, nics[1]), 2 * RATE, on_done=lambda _: ended.append(sim.now), on_fail=lambda _, reason: None
     )
     sim.run()
     assert ended == [FAR + SECOND]
 
 
-def test_a_delay_that_a_fault_adds_holds_for_flows_that_begin_under_it(sim, transfers):
+def test_a_delay_that_a_fault_adds_holds_for_flows_that_start_under_it(sim, transfers):
     network = transfers.center.network
     transfers.start("before", 0, 2, RATE)
     network.set_link("r1/uplink", delay_ns=1_000_000)

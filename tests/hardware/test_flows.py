@@ -55,9 +55,9 @@ def test_a_delay_of_rates_moves_no_end_by_more_than_two_hundredths():
         sim, rng = Simulation(seed=1), np.random.default_rng(4)
         transfers = Transfers(fat_tree(sim, latency=AT_ONCE, rate_delay=delay))
         count = len(transfers.center.machines)
-        for number, begin_s in enumerate(np.sort(rng.uniform(0, 4, 400)).tolist()):
+        for number, start_s in enumerate(np.sort(rng.uniform(0, 4, 400)).tolist()):
             source, target = rng.choice(count, 2, replace=False).tolist()
-            sim.call_at(round(begin_s * SECOND), transfers.start, str(number), source, target, RATE)
+            sim.call_at(round(start_s * SECOND), transfers.start, str(number), source, target, RATE)
         sim.run()
         ended.append(np.array([transfers.ended[str(number)][0] for number in range(400)]))
         solves.append(transfers.center.network._flows.solves)
@@ -219,7 +219,7 @@ def test_the_stall_timeout_is_the_scenarios(sim):
     assert transfers.ended == {"cut": (3.0, "stalled")}
 
 
-def test_a_flow_goes_on_when_the_way_comes_back(sim, transfers):
+def test_a_flow_continues_when_the_way_comes_back(sim, transfers):
     network = transfers.center.network
     transfers.start("paused", 0, 2, RATE)
     sim.call_later(SECOND // 2, lambda: network.set_link("r1/uplink", up=False))
@@ -231,8 +231,8 @@ def test_a_flow_goes_on_when_the_way_comes_back(sim, transfers):
 def test_each_stall_has_the_whole_timeout(sim, transfers):
     network = transfers.center.network
     transfers.start("paused", 0, 2, RATE)
-    for begin, end in ((0.25, 5.25), (5.5, 10.5)):
-        sim.call_later(int(begin * SECOND), lambda: network.set_link("r1/uplink", up=False))
+    for start, end in ((0.25, 5.25), (5.5, 10.5)):
+        sim.call_later(int(start * SECOND), lambda: network.set_link("r1/uplink", up=False))
         sim.call_later(int(end * SECOND), network.set_link, "r1/uplink")
     sim.run()
     assert transfers.ended == {"paused": (11.0, "done")}
@@ -284,14 +284,16 @@ def eventful(seed: int, *, watched: bool = False) -> tuple[Transfers, list[Flow]
     transfers = Transfers(fat_tree(sim))
     center, flows = transfers.center, []
 
-    def begin(number: int, source: int, target: int, size_bytes: int, **more: Any) -> None:
+    def launch(number: int, source: int, target: int, size_bytes: int, **more: Any) -> None:
         flows.append(transfers.start(str(number), source, target, size_bytes, **more))
 
     for number in range(30):
         source, target = draws.integers(0, 16, 2).tolist()
         more = {"cap_bps": int(draws.choice([2 * 10**8, 10**9])), "weight": float(draws.choice([0.5, 1.0, 3.0]))}
         size_bytes = int(draws.integers(1, 2 * RATE))
-        sim.call_at(int(draws.integers(0, SECOND)), lambda a=(number, source, target, size_bytes), m=more: begin(*a, **m))
+        sim.call_at(
+            int(draws.integers(0, SECOND)), lambda a=(number, source, target, size_bytes), m=more: launch(*a, **m)
+        )
     switches = tuple(center.network.topology.switches)
     for _ in range(6):
         name, start = switches[int(draws.integers(0, len(switches)))], int(draws.integers(0, 2 * SECOND))

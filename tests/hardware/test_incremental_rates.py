@@ -10,8 +10,8 @@ from feitian_sim.hardware.flow_slots import Slots
 from tests.hardware.test_max_min import brute_force
 
 RACKS, MACHINES = 6, 8
-CARDS = RACKS * MACHINES
-LINKS = 2 * CARDS + 2 * RACKS
+NICS = RACKS * MACHINES
+LINKS = 2 * NICS + 2 * RACKS
 
 
 class Book:
@@ -23,24 +23,24 @@ class Book:
         self.capacity = capacity
         self.order: list[int] = []
 
-    def begin(self, path: tuple[int, ...], weight: float, cap: float) -> int:
+    def start(self, path: tuple[int, ...], weight: float, cap: float) -> int:
         slot = self.slots.take(path, 1e12, weight, cap, 0)
         self.order.append(slot)
         return slot
 
-    def update(self, begun: list[int], ended: list[int], *, whole: bool) -> None:
+    def update(self, started: list[int], ended: list[int], *, whole: bool) -> None:
         self.order = [slot for slot in self.order if slot not in ended]
-        self.solve(self.slots.net(self.capacity), self.order, begun, ended, whole, self.slots.must_relist, 0)
+        self.solve(self.slots.net(self.capacity), self.order, started, ended, whole, self.slots.must_relist, 0)
         self.slots.must_relist = False
         for slot in ended:
-            self.slots.give_back(slot)
+            self.slots.release(slot)
 
 
 def path(draws: np.random.Generator) -> tuple[int, ...]:
-    source, target = draws.choice(CARDS, 2, replace=False).tolist()
+    source, target = draws.choice(NICS, 2, replace=False).tolist()
     racks = (source // MACHINES, target // MACHINES)
-    between = () if racks[0] == racks[1] else (2 * CARDS + racks[0], 2 * CARDS + RACKS + racks[1])
-    return (source, *between, CARDS + target)
+    between = () if racks[0] == racks[1] else (2 * NICS + racks[0], 2 * NICS + RACKS + racks[1])
+    return (source, *between, NICS + target)
 
 
 @pytest.mark.slow
@@ -48,13 +48,13 @@ def path(draws: np.random.Generator) -> tuple[int, ...]:
 @pytest.mark.parametrize("alike", [True, False])
 def test_the_region_of_an_event_gives_the_rates_of_a_whole_solve(crowd: int, alike: bool):
     draws = np.random.default_rng(crowd)
-    capacity = np.concatenate([np.full(2 * CARDS, 1.25e9), np.full(2 * RACKS, 3e9)])
+    capacity = np.concatenate([np.full(2 * NICS, 1.25e9), np.full(2 * RACKS, 3e9)])
     if not alike:
         capacity *= draws.choice([1.0, 0.5, 0.1], LINKS)
     book = Book(capacity, compiled=crowd > 25)
     flows: dict[int, tuple[tuple[int, ...], float, float]] = {}
     for event in range(400):
-        begun, ended = [], []
+        started, ended = [], []
         for slot in list(flows):
             if draws.random() < 0.5 / crowd:
                 ended.append(slot)
@@ -63,11 +63,11 @@ def test_the_region_of_an_event_gives_the_rates_of_a_whole_solve(crowd: int, ali
             weight = 1.0 if alike else float(draws.choice([1.0, 2.0, 0.5]))
             cap = float("inf") if alike else float(draws.choice([np.inf, 2e8, 1e9]))
             what = (path(draws), weight, cap)
-            begun.append(book.begin(*what))
-            flows[begun[-1]] = what
-        book.update(begun, ended, whole=False)
+            started.append(book.start(*what))
+            flows[started[-1]] = what
+        book.update(started, ended, whole=False)
         fresh = Book(capacity, compiled=crowd > 25)
-        again = [fresh.begin(*flows[slot]) for slot in book.order]
+        again = [fresh.start(*flows[slot]) for slot in book.order]
         fresh.update(again, [], whole=True)
         ours = [book.slots.rate(slot) for slot in book.order]
         assert ours == pytest.approx([fresh.slots.rate(slot) for slot in again], rel=1e-7)
@@ -81,11 +81,11 @@ def test_the_region_of_an_event_gives_the_rates_of_a_whole_solve(crowd: int, ali
 
 def test_longer_paths_and_more_flows_than_there_was_room_for():
     book = Book(np.full(64, 1e9))
-    begun = [book.begin(tuple(range(1 + number % 40)), 1.0, float("inf")) for number in range(300)]
-    book.update(begun, [], whole=False)
-    assert book.slots.rate(begun[0]) == pytest.approx(1e9 / 300)
-    book.update([], begun[:299], whole=False)
-    assert book.slots.rate(begun[299]) == 1e9
+    started = [book.start(tuple(range(1 + number % 40)), 1.0, float("inf")) for number in range(300)]
+    book.update(started, [], whole=False)
+    assert book.slots.rate(started[0]) == pytest.approx(1e9 / 300)
+    book.update([], started[:299], whole=False)
+    assert book.slots.rate(started[299]) == 1e9
 
 
 def test_the_compiled_form_gives_the_same_bits():
@@ -94,13 +94,13 @@ def test_the_compiled_form_gives_the_same_bits():
     plain, compiled = Book(capacity), Book(capacity, compiled=True)
     for event in range(600):
         ended = [slot for slot in plain.order if draws.random() < 0.02]
-        begun = []
+        started = []
         for _ in range(draws.integers(0, 3 if event < 500 else 1)):
             what = (path(draws), float(draws.choice([1.0, 3.0])), float(draws.choice([np.inf, 2e8 / 7])))
-            begun.append(plain.begin(*what))
-            assert compiled.begin(*what) == begun[-1]
-        plain.update(begun, ended, whole=False)
-        compiled.update(begun, ended, whole=False)
+            started.append(plain.start(*what))
+            assert compiled.start(*what) == started[-1]
+        plain.update(started, ended, whole=False)
+        compiled.update(started, ended, whole=False)
         for ours, theirs in zip(plain.slots.net(capacity), compiled.slots.net(capacity), strict=True):
             assert ours.tobytes() == theirs.tobytes()
 
@@ -114,12 +114,12 @@ def test_flows_that_are_alone_get_the_bits_of_a_whole_solve(monkeypatch: pytest.
     quick, whole = Book(capacity), Book(capacity)
     for _ in range(600):
         ended = [slot for slot in quick.order if draws.random() < 0.2]
-        begun = []
+        started = []
         for _ in range(draws.integers(0, 3)):
             what = (path(draws), float(draws.choice([1.0, 3.0, 0.7])), float(draws.choice([np.inf, 2e8 / 7, 1e8 / 3])))
-            begun.append(quick.begin(*what))
-            whole.begin(*what)
-        quick.update(begun, ended, whole=False)
-        whole.update(begun, ended, whole=True)
+            started.append(quick.start(*what))
+            whole.start(*what)
+        quick.update(started, ended, whole=False)
+        whole.update(started, ended, whole=True)
         assert [quick.slots.rate(slot) for slot in quick.order] == [whole.slots.rate(slot) for slot in whole.order]
     assert 100 < len(alone) < 550

@@ -82,7 +82,7 @@ def test_a_mixed_cluster_dumps_to_the_same() -> None:
         ([{"name": "a", "racks": 2}, {"name": "a", "racks": 2}], "two kinds are called 'a'"),
     ],
 )
-def test_kinds_that_do_not_fill_the_racks_are_refused_with_the_remedy(kinds: list[dict[str, Any]], words: str) -> None:
+def test_kinds_that_do_not_fill_the_racks_are_rejected_with_the_remedy(kinds: list[dict[str, Any]], words: str) -> None:
     with pytest.raises(ValidationError, match=words):
         cluster(machines=kinds)
 
@@ -128,7 +128,7 @@ def test_a_list_that_does_not_fit_the_racks_says_how_many_it_needs(tmp_path: Pat
         (OPENB.replace("n1,96000", "n1,many"), r"nodes.csv:3: column cpu_milli: must be a whole number; found 'many'"),
     ],
 )
-def test_a_wrong_row_is_refused_at_its_line(tmp_path: Path, text: str, words: str) -> None:
+def test_a_wrong_row_is_rejected_at_its_line(tmp_path: Path, text: str, words: str) -> None:
     (tmp_path / "nodes.csv").write_text(text)
     with pytest.raises(ScenarioError, match=words):
         read_machines(tmp_path / "nodes.csv", cluster().machine)

@@ -109,7 +109,7 @@ def test_records_are_a_copy(sim: Simulation, journal: Journal, owner: Owner) -> 
     assert journal.count == 1
 
 
-def test_the_head_is_cut_and_a_sync_under_way_covers_what_it_did(sim: Simulation, journal: Journal, owner: Owner) -> None:
+def test_the_head_is_cut_and_a_sync_in_flight_covers_what_it_did(sim: Simulation, journal: Journal, owner: Owner) -> None:
     append(journal, owner, "a", "b")
     journal.sync(owner, nothing)
     sim.run()
@@ -130,7 +130,7 @@ def test_what_is_not_durable_cannot_be_cut(journal: Journal, owner: Owner) -> No
         journal.cut(1)
 
 
-def test_what_was_there_from_the_beginning_is_durable(journal: Journal) -> None:
+def test_what_was_there_from_the_start_is_durable(journal: Journal) -> None:
     journal.found(["a", "b"])
     journal.crash()
     assert journal.records() == ["a", "b"]

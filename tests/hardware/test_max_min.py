@@ -16,7 +16,9 @@ from feitian_sim.hardware.flow_slots import Slots
 
 def solved(paths: list[list[int]], capacity: list[float], weight: list[float], cap: list[float]) -> list[float]:
     slots = Slots()
-    order = [slots.take(tuple(path), 1.0, share, most, 0) for path, share, most in zip(paths, weight, cap, strict=True)]
+    order = [
+        slots.take(tuple(path), 1.0, share, maximum, 0) for path, share, maximum in zip(paths, weight, cap, strict=True)
+    ]
     net = slots.net(np.array(capacity))
     rates.plain(net, order, order, [], True, False, 0)
     assert (net.link_ints[LOCAL] == NONE).all()

@@ -146,7 +146,7 @@ def test_messages_are_lost_to_the_dead_and_the_cut_off(sim, center):
     assert log == []
 
 
-def test_a_message_under_way_is_lost_when_the_way_is_cut(sim, center):
+def test_a_message_in_flight_is_lost_when_the_way_is_cut(sim, center):
     log: list[int] = []
     send(center, 0, 2, 100, log)
     sim.call_later(1000, center.network.partition, [center.machines[:2], center.machines[2:]])
@@ -154,7 +154,7 @@ def test_a_message_under_way_is_lost_when_the_way_is_cut(sim, center):
     assert log == []
 
 
-def test_a_message_under_way_outlives_its_sender(sim, center):
+def test_a_message_in_flight_outlives_its_sender(sim, center):
     log: list[int] = []
     owner = sim.owner("sender")
     center.network.send(*center.machines[:2], PACKET, owner, lambda: log.append(sim.now))

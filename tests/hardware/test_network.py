@@ -55,10 +55,10 @@ def test_an_impaired_way_is_one_with_any_fault_in_either_direction(center, state
     assert not center.network.impaired(one, other)
 
 
-def test_every_change_is_told_after_it_holds(center):
+def test_every_change_is_reported_after_it_holds(center):
     one, _, other, _ = center.machines
-    heard: list[bool] = []
-    center.on_change(lambda _: heard.append(center.network.reachable(one, other)))
+    received: list[bool] = []
+    center.on_change(lambda _: received.append(center.network.reachable(one, other)))
     center.network.set_link("r0/uplink", up=False)
     center.network.set_link("r0/uplink")
     center.network.heal(center.network.partition([[one]]))
@@ -66,10 +66,10 @@ def test_every_change_is_told_after_it_holds(center):
     center.network.set_switch("core/switch", False)
     center.network.set_switch("core/switch", True)
     other.crash("test")
-    assert heard == [False, True, False, True, False, True, False]
+    assert received == [False, True, False, True, False, True, False]
 
 
-def test_unknown_links_and_switches_are_refused(center):
+def test_unknown_links_and_switches_are_rejected(center):
     with pytest.raises(NoSuchLink, match="r9/uplink"):
         center.network.set_link("r9/uplink")
     with pytest.raises(NoSuchLink, match="r9/switch"):

@@ -44,7 +44,7 @@ def stream_from(disk: Disk, size_bytes: int = 1000 * GB, **more: Any) -> list[in
         size_bytes,
         disks_read=disk.read_links,
         on_done=lambda _: ended.append(disk.machine.sim.now),
-        on_fail=lambda _, why: pytest.fail(why),
+        on_fail=lambda _, reason: pytest.fail(reason),
         **more,
     )
     return ended

@@ -18,7 +18,7 @@ def test_a_tree_has_one_way(sim):
     assert not topology.has_choice
 
 
-def test_the_graph_tells_what_the_links_carry(sim):
+def test_the_graph_reports_what_the_links_carry(sim):
     topology = tree(sim, oversubscription=4).network.topology
     way = nx.shortest_path(topology.graph(), "r0/m0", "r1/m1")
     assert way == ["r0/m0", "r0/switch", "core/switch", "r1/switch", "r1/m1"]
@@ -101,7 +101,7 @@ def test_an_uplink_of_a_fat_tree_is_all_links_of_its_rack(sim):
     assert center.network.reachable(center.machines[0], center.machines[1])
 
 
-def test_a_fat_tree_that_is_too_small_is_refused_with_the_right_size(sim):
+def test_a_fat_tree_that_is_too_small_is_rejected_with_the_right_size(sim):
     with pytest.raises(ScenarioError, match=r"k: 2 holds 2 racks of 1 machines, but there are 8 of 2: write k: 4"):
         fat_tree(sim, k=2)
 

@@ -63,7 +63,7 @@ def test_what_is_scheduled_in_an_event_has_it_as_its_cause(story: Story) -> None
     assert story.chain("x") == ["x", "a", "start"]
 
 
-def test_a_process_goes_on_because_of_the_event_for_which_it_waits(story: Story) -> None:
+def test_a_process_continues_because_of_the_event_for_which_it_waits(story: Story) -> None:
     sim, bell = story.sim, story.sim.event()
 
     def waits() -> Any:
@@ -103,7 +103,7 @@ def _served_after(story: Story, waits_s: int) -> None:
     """Work is asked for at 10 s and waits for other work, which was begun long before and ends ``waits_s`` later."""
     sim, waiting = story.sim, []
 
-    def ask() -> None:
+    def request() -> None:
         story.mark("asked")
         waiting.append(sim.queued(story.step("served", (2, story.step("answered")))))
 
@@ -112,7 +112,7 @@ def _served_after(story: Story, waits_s: int) -> None:
         waiting.pop()()
 
     sim.call_later(SECOND, story.step("other work", (9 + waits_s, free)))
-    sim.call_later(10 * SECOND, ask)
+    sim.call_later(10 * SECOND, request)
     sim.run()
 
 
@@ -128,15 +128,15 @@ def test_a_long_wait_is_due_to_the_work_before(story: Story) -> None:
     assert story.chain("answered") == ["answered", "served", "asked", "start"]
 
 
-def test_a_queue_that_own_work_lets_go_on_hides_no_step(story: Story) -> None:
+def test_a_queue_that_own_work_lets_continue_hides_no_step(story: Story) -> None:
     sim, waiting = story.sim, []
 
-    def ask() -> None:
+    def request() -> None:
         story.mark("asked")
         waiting.append(sim.queued(story.step("served")))
         sim.call_later(SECOND, story.step("looked up", (1, lambda: waiting.pop()())))
 
-    sim.call_later(SECOND, ask)
+    sim.call_later(SECOND, request)
     sim.run()
     assert story.chain("served", start_s=0) == ["served", "looked up", "asked", "start"]
 
@@ -144,11 +144,11 @@ def test_a_queue_that_own_work_lets_go_on_hides_no_step(story: Story) -> None:
 def test_a_continuation_follows_from_where_it_was_made(story: Story) -> None:
     sim, waiting = story.sim, []
 
-    def begin() -> None:
+    def start() -> None:
         story.mark("begun")
         waiting.append(sim.continuation(story.step("ended")))
 
-    sim.call_later(SECOND, begin)
+    sim.call_later(SECOND, start)
     sim.call_later(9 * SECOND, story.step("solved for others", (0, lambda: waiting.pop()())))
     sim.run()
     assert story.chain("ended", start_s=1) == ["ended", "begun", "start"]
@@ -157,25 +157,25 @@ def test_a_continuation_follows_from_where_it_was_made(story: Story) -> None:
 def test_a_failure_is_due_to_the_state_and_that_to_the_fault(story: Story) -> None:
     sim = story.sim
 
-    def strike(target: str) -> None:
+    def inject(target: str) -> None:
         sim.emit(Struck(target))
         story.mark(f"struck {target}")
-        sim.begins(f"{target} is silent")
+        sim.starts(f"{target} is silent")
 
-    def strike_both() -> None:
-        strike("m1")
-        strike("m2")
+    def inject_both() -> None:
+        inject("m1")
+        inject("m2")
 
     def give_up() -> None:
         sim.emit(GivenUp("m1"))
         sim.call_later(SECOND, story.step("moved"))
 
-    sim.call_later(SECOND, strike_both)
+    sim.call_later(SECOND, inject_both)
     sim.call_later(SECOND // 2, sim.call_later, 8 * SECOND, give_up)
     sim.run()
     assert story.chain("moved") == ["moved", "struck m1"]
-    told = [story.causes[step].label[1] for step in story.causes.told["test.given_up"]]
-    assert told == ["m1 is silent"]
+    reported = [story.causes[step].label[1] for step in story.causes.told["test.given_up"]]
+    assert reported == ["m1 is silent"]
 
 
 @pytest.mark.parametrize(("since_s", "reason"), [(8, "changed"), (2, "tried again")])
@@ -184,7 +184,7 @@ def test_what_was_possible_only_late_is_due_to_what_made_it_possible(story: Stor
 
     def change() -> None:
         story.mark("changed")
-        sim.begins("table")
+        sim.starts("table")
 
     def read() -> None:
         sim.needs("table")
@@ -200,12 +200,12 @@ def test_an_operation_of_a_load_is_a_root_and_one_of_the_platform_is_not(story: 
     sim = story.sim
 
     def arrive(load: str, then: Callable[[], object]) -> Callable[[], None]:
-        def begin() -> None:
-            sim.unfinished.begin(sim.now, "test.ended", "read", load)
+        def start() -> None:
+            sim.unfinished.start(sim.now, "test.ended", "read", load)
             story.mark(load)
             sim.call_later(SECOND, then)
 
-        return begin
+        return start
 
     sim.call_later(SECOND, story.step("arrival before", (1, arrive("pages", arrive("server", story.step("ended"))))))
     sim.run()

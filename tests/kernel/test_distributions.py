@@ -58,6 +58,6 @@ def test_empirical_draws_follow_the_weights():
 @pytest.mark.parametrize(
     "config", [5, {"kind": "normal"}, {"kind": "uniform", "low": "2s", "high": "1s"}, {"kind": "exponential"}]
 )
-def test_bad_distributions_are_refused(config):
+def test_bad_distributions_are_rejected(config):
     with pytest.raises(ValidationError):
         TIMES.validate_python(config)

@@ -43,7 +43,7 @@ def test_no_end_that_is_still_to_come_leaves_the_bounds(ended: np.ndarray, still
         assert truth <= most(found) + 1e-9
 
 
-def test_operations_of_a_load_that_goes_on_are_censored_as_kaplan_and_meier_have_it():
+def test_operations_of_a_load_that_continues_are_censored_as_kaplan_and_meier_have_it():
     chance = np.random.default_rng(3)
     lasts, seen = chance.exponential(size=400), chance.exponential(2.0, size=400)
     times, ended = np.minimum(lasts, seen), lasts <= seen
@@ -55,7 +55,7 @@ def test_operations_of_a_load_that_goes_on_are_censored_as_kaplan_and_meier_have
     assert found.quantile(0.5) == pytest.approx(math.log(2), rel=0.15)
 
 
-def test_requests_under_way_move_nothing_until_they_have_lasted_longer_than_all_others():
+def test_requests_in_flight_move_nothing_until_they_have_lasted_longer_than_all_others():
     usual = np.full(1000, 0.01)
     short = Durations(usual, recurring=np.full(4, 0.001))
     assert not any(isinstance(statistic(short), AtLeast) for statistic in STATISTICS.values())
@@ -72,8 +72,10 @@ def test_a_load_of_which_nothing_ever_ended_is_not_silent():
 
 
 def _tables(**kinds: dict[str, list[object]]) -> Tables:
-    told = {name.replace("__", "."): {key: np.array(row) for key, row in kind.items()} for name, kind in kinds.items()}
-    return Tables(lambda kind: told.get(kind, {}), duration_s=100.0)
+    reported = {
+        name.replace("__", "."): {key: np.array(row) for key, row in kind.items()} for name, kind in kinds.items()
+    }
+    return Tables(lambda kind: reported.get(kind, {}), duration_s=100.0)
 
 
 UNFINISHED = {

@@ -159,11 +159,11 @@ def test_a_long_list_is_cut_back_although_many_wait():
     for number in range(20_000):
         queue.push((key_at(2 + number * 10**4, 1), number, ()))
     assert len(queue.ready) > 20_000
-    looks = 0
+    checks = 0
     while len(queue.ready) > 4096:
-        looks += 1
+        checks += 1
         queue.relax(512, 0)
-    assert 512 * looks < 50_000 / 4
+    assert 512 * checks < 50_000 / 4
 
 
 def test_buckets_are_widened_in_a_run_that_stops_often(monkeypatch):
@@ -206,19 +206,19 @@ def test_waiting_for_what_never_comes_is_an_error():
 
 def test_cancelled_timers_are_forgotten():
     sim = Simulation(seed=1)
-    left, most = [100_000], [0]
+    left, maximum = [100_000], [0]
 
-    def ask() -> None:
+    def request() -> None:
         left[0] -= 1
         if not left[0] % 100:
-            most[0] = max(most[0], len(sim._events))
+            maximum[0] = max(maximum[0], len(sim._events))
         sim.timer(10**12, print, "a deadline that is always cancelled").cancel()
         if left[0]:
-            sim.call_later(10, ask)
+            sim.call_later(10, request)
 
-    ask()
+    request()
     sim.run(until=10**12 - 1)
-    assert most[0] < 10_000
+    assert maximum[0] < 10_000
     sim.run()
     # The event that ended the first run counts as well.
     assert sim.event_count == 100_001

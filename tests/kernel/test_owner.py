@@ -93,7 +93,7 @@ def test_a_process_that_kills_its_own_owner_goes_no_further(sim: Simulation):
     assert log == []
 
 
-def test_death_is_told_once_in_order_and_hardware_may_act(sim: Simulation):
+def test_death_is_reported_once_in_order_and_hardware_may_act(sim: Simulation):
     log: list[str] = []
     owner = sim.owner("a")
     owner.on_death(lambda: log.append("disk frees its queue"))
@@ -155,7 +155,7 @@ def test_a_part_that_is_paused_by_itself_sleeps_on_when_the_process_resumes(sim:
     assert log == [25]
 
 
-def test_a_part_that_begins_in_a_sleeping_process_sleeps(sim: Simulation):
+def test_a_part_that_starts_in_a_sleeping_process_sleeps(sim: Simulation):
     log: list[int] = []
     whole = sim.owner("whole")
     whole.pause()

@@ -60,7 +60,7 @@ def test_normal_tail_is_close_however_small_it_is():
     assert steady.normal_tail_logs(values) == pytest.approx(exact, rel=1e-15, abs=1e-8)
 
 
-def test_out_of_range_is_refused():
+def test_out_of_range_is_rejected():
     for value in (0.0, -1.0, float("inf"), float("nan")):
         with pytest.raises(ValueError, match="positive finite"):
             steady.log(value)

@@ -11,7 +11,7 @@ from feitian_sim.kernel.random_streams import Stream, philox, stream_key
 
 
 @given(st.lists(st.integers(0, 40), max_size=12))
-def test_the_nth_draw_does_not_depend_on_how_it_was_asked_for(batches: list[int]):
+def test_the_nth_draw_does_not_depend_on_how_it_was_requested(batches: list[int]):
     """One by one, in blocks or by number: the same draws."""
     mixed, reference = Stream(7), Stream(7)
     drawn: list[float] = []

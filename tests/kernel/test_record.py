@@ -45,12 +45,12 @@ def test_a_record_is_made_by_position_by_name_and_by_default():
 
 
 @pytest.mark.parametrize("wrong", [(), (1, "a", 3)])
-def test_a_wrong_number_of_fields_is_refused(wrong: tuple[Any, ...]):
+def test_a_wrong_number_of_fields_is_rejected(wrong: tuple[Any, ...]):
     with pytest.raises(TypeError):
         Point(*wrong)
 
 
-def test_an_unknown_field_is_refused():
+def test_an_unknown_field_is_rejected():
     with pytest.raises(TypeError):
         Point(1, z=2)  # type: ignore[call-arg]
 
@@ -80,7 +80,7 @@ def test_a_record_is_copied_pickled_replaced_and_matched():
             pytest.fail("not matched")
 
 
-def test_a_default_that_is_made_anew_is_refused():
+def test_a_default_that_is_made_again_is_rejected():
     from dataclasses import field
 
     with pytest.raises(AssertionError):

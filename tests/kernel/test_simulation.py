@@ -112,7 +112,7 @@ def test_run_until_sets_the_clock_when_nothing_is_left(sim: Simulation):
     assert sim.now == 100
 
 
-def test_an_error_in_a_callback_reaches_the_caller_and_the_run_can_go_on(sim: Simulation):
+def test_an_error_in_a_callback_reaches_the_caller_and_the_run_can_continue(sim: Simulation):
     log: list[int] = []
     sim.call_later(1, lambda: 1 // 0)
     sim.call_later(2, log.append, 2)

@@ -64,7 +64,7 @@ def test_a_rate_is_read_back_bit_for_bit():
         (units.parse_ratio, "many", "40%"),
     ],
 )
-def test_a_refusal_names_the_remedy(parse, text: str, remedy: str):
+def test_a_rejection_names_the_remedy(parse, text: str, remedy: str):
     with pytest.raises(ValueError, match=remedy):
         parse(text)
 

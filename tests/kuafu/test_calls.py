@@ -77,7 +77,7 @@ def test_the_answer_may_come_long_after_the_request(pair: Pair) -> None:
     assert pair.ends[0][1] == Pong(7)
 
 
-def test_nobody_at_the_port_is_refused_at_once(pair: Pair) -> None:
+def test_nobody_at_the_port_is_rejected_at_once(pair: Pair) -> None:
     pair.call(Ping(1), address="tcp://r1/m0:7999")
     pair.sim.run_until(10 * SECOND)
     ((time_ns, end),) = pair.ends
@@ -196,7 +196,7 @@ def test_a_cancelled_call_calls_nobody(pair: Pair) -> None:
     assert pair.ends == []
 
 
-def test_a_dead_caller_hears_nothing(pair: Pair) -> None:
+def test_a_dead_caller_receives_nothing(pair: Pair) -> None:
     pair.server.serve(Ping, _pong, NEED)
     pair.call(Ping(1))
     pair.caller_owner.kill()
@@ -219,10 +219,10 @@ def test_ask_waits_like_any_event_and_raises_what_went_wrong(pair: Pair) -> None
     seen: list[object] = []
 
     def client() -> Iterator[Any]:
-        reply = yield pair.caller.ask("tcp://r1/m0:7001", Ping(1), SECOND)
+        reply = yield pair.caller.query("tcp://r1/m0:7001", Ping(1), SECOND)
         seen.append(reply)
         try:
-            yield pair.caller.ask("tcp://r1/m0:7999", Ping(1), SECOND)
+            yield pair.caller.query("tcp://r1/m0:7999", Ping(1), SECOND)
         except CallFailed as error:
             seen.append(error.kind)
 
@@ -232,7 +232,7 @@ def test_ask_waits_like_any_event_and_raises_what_went_wrong(pair: Pair) -> None
 
 
 def test_an_unheard_failure_harms_nobody(pair: Pair) -> None:
-    event = pair.caller.ask("tcp://r1/m0:7999", Ping(1), SECOND)
+    event = pair.caller.query("tcp://r1/m0:7999", Ping(1), SECOND)
     # An ordinary SimPy event that fails unheard would stop the simulation here.
     pair.sim.run_until(10 * SECOND)
     assert event.processed
@@ -270,10 +270,10 @@ def test_a_short_partition_does_not_end_a_call(pair: Pair) -> None:
 
 
 def test_a_told_message_arrives_once_and_one_to_nobody_is_lost_in_silence(pair: Pair) -> None:
-    heard: list[tuple[str, Any]] = []
-    pair.server.hear(Ping, lambda sender, message: heard.append((sender, message)), NEED)
-    pair.caller.tell("tcp://r1/m0:7001", Ping(3))
-    pair.caller.tell("tcp://r1/m0:7999", Ping(4))
-    pair.caller.tell("tcp://r1/m0:7001", Pong(5))  # nobody hears these
+    received: list[tuple[str, Any]] = []
+    pair.server.subscribe(Ping, lambda sender, message: received.append((sender, message)), NEED)
+    pair.caller.notify("tcp://r1/m0:7001", Ping(3))
+    pair.caller.notify("tcp://r1/m0:7999", Ping(4))
+    pair.caller.notify("tcp://r1/m0:7001", Pong(5))  # nobody hears these
     pair.sim.run_until(SECOND)
-    assert heard == [("tcp://r0/m0:9001", Ping(3))]
+    assert received == [("tcp://r0/m0:9001", Ping(3))]

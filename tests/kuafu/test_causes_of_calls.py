@@ -41,7 +41,7 @@ class Row:
             if number == 3:
                 call.reply(Pong(1))
             else:
-                self.ask(number, call.message, 60, call.reply, lambda error: call.fail(str(error)))
+                self.query(number, call.message, 60, call.reply, lambda error: call.fail(str(error)))
 
         server.serve(Ping, handle, NEED)
         return server
@@ -49,11 +49,11 @@ class Row:
     def machine(self, number: int) -> Any:
         return self.datacenter.machine(f"r{number}/m0")
 
-    def ask(self, number: int, message: object, within_s: int, *then: Callable[[Any], object]) -> None:
+    def query(self, number: int, message: object, within_s: int, *then: Callable[[Any], object]) -> None:
         self.servers[number].call(f"tcp://r{number + 1}/m0:7000", message, within_s * SECOND, *then)
 
     def call(self) -> None:
-        self.ask(0, Ping(1), 5, self._ended, self._ended)
+        self.query(0, Ping(1), 5, self._ended, self._ended)
 
     def _ended(self, end: Any) -> None:
         self.ends.append((end.kind if isinstance(end, CallError) else end, self.sim.cause))
@@ -61,11 +61,11 @@ class Row:
     def breaks(self, at_s: float, what: str, how: Callable[[], object]) -> None:
         """Something breaks, as by a fault."""
 
-        def strike() -> None:
+        def inject() -> None:
             self.sim.emit(Broken(what))
             how()
 
-        self.sim.call_later(int(at_s * SECOND), strike)
+        self.sim.call_later(int(at_s * SECOND), inject)
 
     def chain(self, end: int = 0) -> list[Step]:
         return list(CauseChains(self.causes, ()).back_from(self.ends[end][1], 10 * SECOND))
@@ -116,7 +116,7 @@ def test_a_paused_process_is_the_reason(row: Row, number: int) -> None:
 
 
 @pytest.mark.parametrize("number", [1, 2, 3])
-def test_a_process_that_went_on_too_late_is_the_reason(row: Row, number: int) -> None:
+def test_a_process_that_continued_too_late_is_the_reason(row: Row, number: int) -> None:
     row.breaks(5, "pause", row.owners[number].pause)
     row.breaks(20, "end of the pause", row.owners[number].resume)
     assert _root(row) in (("root", "test.broken", "pause"), ("root", "test.broken", "end of the pause"))

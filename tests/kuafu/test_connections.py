@@ -167,8 +167,10 @@ def test_the_open_connections_are_those_of_all_proxies() -> None:
         bench.run(2 * stream.uniform())
         present = [end for proxy in kuafu.proxies for end in proxy.ends.values() if end is end.connection.ends[0]]
         there = [end.connection for end in present if end.connection.open and not end.is_idle]
-        most = max((sum(end.machine is one.machine for each in there for end in each.ends) for one in callers), default=0)
-        assert (len(kuafu.open_connections), kuafu.open_connections.most) == (len(there), most)
+        maximum = max(
+            (sum(end.machine is one.machine for each in there for end in each.ends) for one in callers), default=0
+        )
+        assert (len(kuafu.open_connections), kuafu.open_connections.most) == (len(there), maximum)
         seen.append(len(there))
     assert min(seen) == 0
     assert max(seen) > 3

@@ -46,13 +46,13 @@ class Process:
         machine = self.daemon.machine
         self.endpoint = self._bench.kuafu.endpoint(owner, machine, 7001, Name("server"))
         self.endpoint.serve(Ping, self.answer, NEED)
-        self.endpoint.hear(str, self.hear, NEED)
+        self.endpoint.subscribe(str, self.subscribe, NEED)
 
     def answer(self, call: IncomingCall) -> None:
         self.served += 1
         call.reply(self.served)
 
-    def hear(self, sender: str, note: str) -> None:
+    def subscribe(self, sender: str, note: str) -> None:
         self.heard.append(note)
 
 
@@ -91,7 +91,7 @@ def test_without_a_fault_the_endpoint_holds_the_very_handlers() -> None:
         endpoint = process.start(release)
         assert type(endpoint) is Endpoint
         assert endpoint._handlers == {Ping: process.answer}
-        assert endpoint._hearers == {str: process.hear}
+        assert endpoint._subscribers == {str: process.subscribe}
 
 
 def test_answers_are_later_by_the_delay() -> None:
@@ -141,7 +141,7 @@ def test_a_server_reads_only_the_older_versions_that_it_names() -> None:
     understood = {}
     for module, version in (("test", "1.8"), ("test", "1.9"), ("test", "1.10"), ("test", "2"), ("other", "1")):
         client.start(Release(module, version))
-        client.endpoint.tell(server.address, f"{module} {version}")
+        client.endpoint.notify(server.address, f"{module} {version}")
         (end,) = bench.call(client, server)
         understood[f"{module} {version}"] = end
     assert understood.pop("test 1.9") == ("remote", "messages of version 1.9 are not understood")

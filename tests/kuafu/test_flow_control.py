@@ -43,12 +43,12 @@ def test_k7_a_slow_receiver_holds_no_more_than_its_inbox_and_one_message() -> No
     bench = Bench(window="256KiB", inbox="100KiB")
     server = bench.process("r0/m0", 7000)
     queue: list[IncomingCall] = []
-    most = 0
+    maximum = 0
 
     def serve(call: IncomingCall) -> None:
-        nonlocal most
+        nonlocal maximum
         queue.append(call)
-        most = max(most, server.held_bytes)
+        maximum = max(maximum, server.held_bytes)
         bench.sim.call_later(10 * MILLISECOND * len(queue), answer)
 
     def answer() -> None:
@@ -60,7 +60,7 @@ def test_k7_a_slow_receiver_holds_no_more_than_its_inbox_and_one_message() -> No
         bench.call(callers[number % 3], server.address, Echo(number, 10 * KIB), deadline_ns=3600 * SECOND)
     bench.run(600)
     assert len(bench.ends) == 200
-    assert 50 * KIB < most <= 110 * KIB
+    assert 50 * KIB < maximum <= 110 * KIB
     for end in bench.kuafu.proxies[server.machine.index].ends.values():
         assert not end.other.account_of(server.address, bulk=False).used
 
@@ -92,12 +92,12 @@ def test_k7_callers_of_another_server_do_not_notice_a_slow_one_behind_the_same_p
             for number in range(100):
                 noisy.call(slow.address, Echo(number, 16 * KIB), 3600 * SECOND, _ignore, _ignore)
         bench.run(1)
-        began = bench.sim.now
+        started = bench.sim.now
         for number in range(50):
             bench.sim.call_later(number * 20 * MILLISECOND, bench.call, calm, quick.address, Echo(number))
         bench.run(5)
         assert len(bench.ends) == 50
-        return sum(time - began - number * 20 * MILLISECOND for number, (time, _) in enumerate(bench.ends)) / 50
+        return sum(time - started - number * 20 * MILLISECOND for number, (time, _) in enumerate(bench.ends)) / 50
 
     assert mean_ns(flood=True) == pytest.approx(mean_ns(flood=False), rel=0.05)
 

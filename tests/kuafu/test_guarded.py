@@ -21,27 +21,27 @@ def test_a_server_that_does_not_say_what_it_needs_cannot_serve() -> None:
             server.serve(Echo, lambda call: call.reply(call.message), nothing)  # type: ignore[arg-type]
         server._handlers.clear()
     with pytest.raises(AssertionError, match="without saying what it needs"):
-        server.hear(Echo, lambda sender, message: None, None)  # type: ignore[arg-type]
+        server.subscribe(Echo, lambda sender, message: None, None)  # type: ignore[arg-type]
 
 
-def test_a_handler_is_never_called_for_who_is_refused() -> None:
+def test_a_handler_is_never_called_for_who_is_rejected() -> None:
     bench = Bench()
     reached: list[Any] = []
     server = bench.process("r0/m0", 7000)
     server.serve(Echo, reached.append, NEED)
-    told = bench.process("r0/m1", 7000)
-    told.hear(Echo, lambda sender, message: reached.append(message), NEED)
+    reported = bench.process("r0/m1", 7000)
+    reported.subscribe(Echo, lambda sender, message: reached.append(message), NEED)
     bench.guard.refused["mallory"] = "not on the list"
     mallory = bench.process("r1/m0", 9000, "mallory")
     errors: list[CallError] = []
     mallory.call(server.address, Echo(1), SECOND, errors.append, errors.append)
-    mallory.tell(told.address, Echo(2))
+    mallory.notify(reported.address, Echo(2))
     bench.run(2)
     assert not reached
     assert [(error.kind, error.text) for error in errors] == [("denied", "not on the list")]
 
 
-def test_who_does_not_answer_the_challenge_is_refused_before_anything_else() -> None:
+def test_who_does_not_answer_the_challenge_is_rejected_before_anything_else() -> None:
     bench = Bench()
     server = bench.echo("r0/m0")
     bench.guard.liars["mallory"] = None

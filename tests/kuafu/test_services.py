@@ -25,17 +25,17 @@ class Book:
 
     def __init__(self) -> None:
         self.addresses: tuple[str, ...] | None = None
-        self._told: list[Callable[[tuple[str, ...]], object]] = []
+        self._reported: list[Callable[[tuple[str, ...]], object]] = []
 
-    def follow(self, service: str, told: Callable[[tuple[str, ...]], object]) -> None:
-        self._told.append(told)
+    def follow(self, service: str, reported: Callable[[tuple[str, ...]], object]) -> None:
+        self._reported.append(reported)
         if self.addresses is not None:
-            told(self.addresses)
+            reported(self.addresses)
 
     def say(self, *addresses: str) -> None:
         self.addresses = addresses
-        for told in self._told:
-            told(addresses)
+        for reported in self._reported:
+            reported(addresses)
 
 
 class Service:
@@ -65,13 +65,13 @@ def test_k1_addresses_are_read_and_written() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "r0/m0:1", "tcp://:1", "tcp://r0/m0", "tcp://r0/m0:x", "tcp://r0/m0:99999999"])
-def test_k1_what_is_no_address_is_refused(text: str) -> None:
+def test_k1_what_is_no_address_is_rejected(text: str) -> None:
     with pytest.raises(BadAddress):
         TcpAddress.parse(text)
 
 
 @pytest.mark.parametrize("text", ["", "tcp://cell/echo", "nuwa://", "nuwa://cell", "nuwa://cell/", "nuwa://cell/dir/"])
-def test_k1_what_is_no_service_is_refused(text: str) -> None:
+def test_k1_what_is_no_service_is_rejected(text: str) -> None:
     with pytest.raises(BadAddress):
         ServiceName.parse(text)
 
@@ -126,7 +126,7 @@ def test_k2_texts_and_maps_of_texts_travel_and_weigh_what_they_are() -> None:
     assert TextMap({"钟": ""}).wire_bytes == TextMap({"abc": ""}).wire_bytes
 
 
-def test_a_message_above_the_limit_is_refused_at_its_sender() -> None:
+def test_a_message_above_the_limit_is_rejected_at_its_sender() -> None:
     bench = Bench(max_message_size="1MiB", bulk_above="256KiB")
     server, caller = bench.echo("r0/m0"), bench.process("r1/m0", 9000)
     bench.call(caller, server.address, Echo(1, (1 << 20) + 1))
@@ -163,9 +163,9 @@ def test_k3_the_synchronous_call_is_the_same_at_once_and_raises_what_went_wrong(
     got: list[Any] = []
 
     def process() -> Any:
-        got.append((yield caller.ask(server.address, Echo(1), SECOND)))
+        got.append((yield caller.query(server.address, Echo(1), SECOND)))
         try:
-            yield caller.ask("tcp://r0/m0:7999", Echo(2), SECOND)
+            yield caller.query("tcp://r0/m0:7999", Echo(2), SECOND)
         except CallFailed as error:
             got.append(error.kind)
 
@@ -242,7 +242,7 @@ def test_a_repeatable_call_goes_to_another_server_when_one_is_gone() -> None:
     assert service.caller.retries == 3
 
 
-def test_words_of_the_server_and_refusals_of_the_guard_are_not_retried() -> None:
+def test_words_of_the_server_and_rejections_of_the_guard_are_not_retried() -> None:
     service = Service()
     server = service.bench.process("r0/m0", 7000)
     server.serve(Echo, lambda call: call.fail("no"), NEED)

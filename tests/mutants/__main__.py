@@ -13,9 +13,9 @@ from collections.abc import Sequence
 from concurrent.futures import ProcessPoolExecutor
 from statistics import median, quantiles
 
-from tests.mutants.first_try import first_try_words
-from tests.mutants.oracles import finder_words, idle_words, unjustified
-from tests.mutants.row import BEGINNINGS, MOST, QUICK_MOST, Plan, Row, row_of
+from tests.mutants.first_try import format_first_try
+from tests.mutants.oracles import format_finder, format_idle, unjustified
+from tests.mutants.row import BEGINNINGS, MAX_QUICK, MAXIMUM, Plan, Row, row_of
 from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE
 
 
@@ -27,8 +27,8 @@ def main() -> int:
         print(f"there is no planted bug {', '.join(strangers)}", file=sys.stderr)
         return 2
     numbers = [number for number, one in enumerate(known) if one not in EQUIVALENT and one in (given.ids or known)]
-    beginnings, most = (1, QUICK_MOST) if given.quick else (BEGINNINGS, MOST)
-    plan = Plan(given.beginnings or beginnings, given.seeds or most, given.shrink, given.replay, given.ablate)
+    beginnings, maximum = (1, MAX_QUICK) if given.quick else (BEGINNINGS, MAXIMUM)
+    plan = Plan(given.beginnings or beginnings, given.seeds or maximum, given.shrink, given.replay, given.ablate)
     _print_head()
     rows: list[Row] = []
     with ProcessPoolExecutor(given.jobs) as pool:
@@ -38,7 +38,7 @@ def main() -> int:
     _print_foot(rows)
     if not given.ids:
         _print_left_out()
-        for line in idle_words(rows, JUSTIFIED):
+        for line in format_idle(rows, JUSTIFIED):
             print(line)
     whole = not given.ids and plan.beginnings >= BEGINNINGS
     held = all(row.ok for row in rows) and not (whole and unjustified(rows, JUSTIFIED))
@@ -50,7 +50,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("ids", nargs="*")
     parser.add_argument("--quick", action="store_true", help="one beginning, few seeds")
     parser.add_argument("--beginnings", type=_positive, help=f"independent hunts of each bug (default: {BEGINNINGS})")
-    parser.add_argument("--seeds", type=_positive, help=f"most seeds from each beginning (default: {MOST})")
+    parser.add_argument("--seeds", type=_positive, help=f"most seeds from each beginning (default: {MAXIMUM})")
     parser.add_argument("--no-shrink", dest="shrink", action="store_false", help="only hunt: no shrinking, no replay")
     parser.add_argument("--ablate", action="store_true", help="hunt again without the invariant that found it")
     parser.add_argument("--no-replay", dest="replay", action="store_false", help="do not run what was shrunk")
@@ -98,7 +98,7 @@ def _print_foot(rows: Sequence[Row]) -> None:
         print(f"CPU seconds to hunt and to shrink: {spent_s:.0f} in all")
         _print_shrunk([row for row in found if row.faults >= 0])
         print()
-        for line in finder_words(rows):
+        for line in format_finder(rows):
             print(line)
     for row in rows:
         if row.innocent:
@@ -109,9 +109,9 @@ def _print_foot(rows: Sequence[Row]) -> None:
 
 def _print_left_out() -> None:
     for kind, table in (("equivalent", EQUIVALENT), ("not here", NOT_HERE)):
-        for name, why in table.items():
-            print(f"{kind}: {name}: {why}")
-    print(first_try_words())
+        for name, reason in table.items():
+            print(f"{kind}: {name}: {reason}")
+    print(format_first_try())
 
 
 def _print_shrunk(rows: Sequence[Row]) -> None:

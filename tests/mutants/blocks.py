@@ -36,10 +36,10 @@ def any_version(patch: Patch, hit: Hit) -> None:
 def _serves_after_a_restart(patch: Patch, hit: Hit) -> None:
     def served(self: BlockReplicas, call: Any) -> Any:
         chunk = call.message.chunk
-        replica = self._keeper.store.get(chunk)
+        replica = self._replicas.store.get(chunk)
         if chunk not in self._open and replica is not None and replica.version == call.message.version:
             hit()
-            disk = self._keeper.machine.disks[replica.disk]
+            disk = self._replicas.machine.disks[replica.disk]
             self._settle(disk)
             self._open[chunk] = _OpenReplica(replica.version, disk, replica.length_bytes, replica.blocks)
         return _served(self, call)
@@ -82,11 +82,11 @@ def _nothing_is_sent_again(patch: Patch, hit: Hit) -> None:
 def _not_compared(patch: Patch, hit: Hit) -> None:
     equalise = BlockChunk._equalise
 
-    def trusting(self: BlockChunk, opened: OpenChunk, told: Any) -> Any:
-        if len({reply.numbers for reply in told.values()}) > 1:
+    def trusting(self: BlockChunk, opened: OpenChunk, reported: Any) -> Any:
+        if len({reply.numbers for reply in reported.values()}) > 1:
             hit()
         # Whatever the first replica has is taken for the newest.
-        yield from equalise(self, opened, dict(list(told.items())[:1]))
+        yield from equalise(self, opened, dict(list(reported.items())[:1]))
 
     patch.setattr(BlockChunk, "_equalise", trusting)
 
@@ -103,10 +103,10 @@ def _two_of_three(patch: Patch, hit: Hit) -> None:
 
 
 def _read_before_it_is_whole(patch: Patch, hit: Hit) -> None:
-    told = BlockRequests._told
+    reported = BlockRequests._reported
 
     def early(self: BlockRequests, chunk: int) -> Any:
-        opened = told(self, chunk)
+        opened = reported(self, chunk)
         if isinstance(opened, OpenChunk) and opened.joining:
             hit()
             return replace(opened, servers=opened.joining + opened.servers, joining=())
@@ -118,11 +118,11 @@ def _read_before_it_is_whole(patch: Patch, hit: Hit) -> None:
             return replace(found, is_joining=False)
         return found
 
-    patch.setattr(BlockRequests, "_told", early)
+    patch.setattr(BlockRequests, "_reported", early)
     patch.setattr(BlockReplicas, "_served", served)
 
 
-def _anybody_goes_on(patch: Patch, hit: Hit) -> None:
+def _anybody_continues(patch: Patch, hit: Hit) -> None:
     check_holder = FileRequests.check_holder
 
     def checked(self: FileRequests, path: str, holder: str, now_ns: int) -> None:
@@ -152,5 +152,5 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-227", "a new replica is read before it is whole", "generic", ("PG14", "PG23"), _read_before_it_is_whole, _BLOCKS,
        "crash-heavy"),
     _m("OWN-228", "a client that has lost a file learns the new versions of its chunks", "generic", ("PG14", "PG23"),
-       _anybody_goes_on, _BLOCKS),
+       _anybody_continues, _BLOCKS),
 )  # fmt: skip

@@ -19,11 +19,11 @@ _ATTACKS = "scenarios/check/attacks.yaml"
 def _retried_elsewhere(patch: Patch, hit: Hit) -> None:
     failed = ServiceCaller._failed
 
-    def elsewhere(self: ServiceCaller, asked: Any, address: str, error: Any) -> None:
-        failed(self, asked, address, error)
-        if asked.address:
+    def elsewhere(self: ServiceCaller, requested: Any, address: str, error: Any) -> None:
+        failed(self, requested, address, error)
+        if requested.address:
             hit()
-            asked.address = ""
+            requested.address = ""
 
     patch.setattr(ServiceCaller, "_failed", elsewhere)
 
@@ -71,14 +71,14 @@ def _deadline_of_each_try(patch: Patch, hit: Hit) -> None:
     attempt = ServiceCaller._try
     allowed: dict[tuple[str, int], int] = {}
 
-    def tried(self: ServiceCaller, asked: Any, addresses: Any) -> None:
-        key = (self._endpoint.identity, asked.number)
-        if not asked.attempts:
-            allowed[key] = asked.until_ns - self._endpoint.now_ns
+    def tried(self: ServiceCaller, requested: Any, addresses: Any) -> None:
+        key = (self._endpoint.identity, requested.number)
+        if not requested.attempts:
+            allowed[key] = requested.until_ns - self._endpoint.now_ns
         else:
             hit()
-            asked.until_ns = self._endpoint.now_ns + allowed[key]
-        attempt(self, asked, addresses)
+            requested.until_ns = self._endpoint.now_ns + allowed[key]
+        attempt(self, requested, addresses)
 
     patch.setattr(ServiceCaller, "_try", tried)
 

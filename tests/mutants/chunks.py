@@ -134,13 +134,13 @@ def _granted_before_the_log(patch: Patch, hit: Hit) -> None:
 def _all_are_primaries(patch: Patch, hit: Hit) -> None:
     start = ChunkRequests._start
 
-    def started(self: ChunkRequests, chunk: int, why: Any, *rest: Any) -> list[Effect]:
+    def started(self: ChunkRequests, chunk: int, reason: Any, *rest: Any) -> list[Effect]:
         *others, servers, _, now_ns = rest
-        if why not in ("new", "renew"):
-            return start(self, chunk, why, *rest)
+        if reason not in ("new", "renew"):
+            return start(self, chunk, reason, *rest)
         hit()
         sent: list[Effect] = []
-        for effect in start(self, chunk, why, *others, servers, servers, now_ns):
+        for effect in start(self, chunk, reason, *others, servers, servers, now_ns):
             assert isinstance(effect, Send)
             order = replace(effect.message, lease_until_ns=now_ns + self._context.config.lease)
             sent.append(replace(effect, message=order))
@@ -162,51 +162,51 @@ def _sealed_at_the_longest(patch: Patch, hit: Hit) -> None:
 
 
 def _given_up_in_doubt(patch: Patch, hit: Hit) -> None:
-    looked, nothing = ChunkRequests._looked, ChunkRequests._may_have_nothing
+    checked, nothing = ChunkRequests._on_polled, ChunkRequests._may_have_nothing
 
     def given_up(self: ChunkRequests, chunk: int, grant: Any, took: tuple[int, ...], now_ns: int) -> list[Effect]:
         if not took and (grant.in_doubt or not nothing(self, chunk, now_ns)):
             hit()
             grant.in_doubt = False
-        return looked(self, chunk, grant, took, now_ns)
+        return checked(self, chunk, grant, took, now_ns)
 
-    patch.setattr(ChunkRequests, "_looked", given_up)
+    patch.setattr(ChunkRequests, "_on_polled", given_up)
     patch.setattr(ChunkRequests, "_may_have_nothing", lambda self, chunk, now_ns: True)
 
 
 # Writes
 
 
-def _room_not_looked_at(patch: Patch, hit: Hit) -> None:
+def _room_not_checked(patch: Patch, hit: Hit) -> None:
     allocate = Disk.allocate
 
     def taken(self: Disk, size_bytes: int) -> None:
-        lacking = max(0, size_bytes - self.free_bytes)
-        if lacking and not self.failed:
+        missing = max(0, size_bytes - self.free_bytes)
+        if missing and not self.failed:
             hit()
-        allocate(self, size_bytes - lacking)
-        self.used_bytes += lacking
-        self.machine.use(lacking)
+        allocate(self, size_bytes - missing)
+        self.used_bytes += missing
+        self.machine.use(missing)
 
     patch.setattr(Disk, "allocate", taken)
 
 
 def _own_disk_not_waited_for(patch: Patch, hit: Hit) -> None:
-    ask_all = Primary._ask_all
+    query_all = Primary._query_all
 
-    def asked(self: Primary, session: WriteSession, message: Any, then: Callable[[WriteSession], None]) -> None:
+    def requested(self: Primary, session: WriteSession, message: Any, then: Callable[[WriteSession], None]) -> None:
         if not isinstance(message, Apply):
-            ask_all(self, session, message, then)
+            query_all(self, session, message, then)
             return
         hit()
         apply = self._writes.apply
         self._writes.apply = lambda request, done: (apply(request, _nothing), done(0))[1]  # type: ignore[method-assign]
         try:
-            ask_all(self, session, message, then)
+            query_all(self, session, message, then)
         finally:
             del self._writes.apply  # type: ignore[method-assign]
 
-    patch.setattr(Primary, "_ask_all", asked)
+    patch.setattr(Primary, "_query_all", requested)
 
 
 # Reads, damage, returns
@@ -215,7 +215,7 @@ def _own_disk_not_waited_for(patch: Patch, hit: Hit) -> None:
 def _all_taken_for_damaged(patch: Patch, hit: Hit) -> None:
     bad = ReplicaTracker.bad
 
-    def told(self: ReplicaTracker, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
+    def reported(self: ReplicaTracker, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
         for server in self._context.locations.servers(message.chunk):
             if server != message.server:
@@ -223,7 +223,7 @@ def _all_taken_for_damaged(patch: Patch, hit: Hit) -> None:
                 effects += self.damaged(message.chunk, server, message.by, now_ns)
         return [*effects, *bad(self, ticket, message, now_ns)]
 
-    patch.setattr(ReplicaTracker, "bad", told)
+    patch.setattr(ReplicaTracker, "bad", reported)
 
 
 class _Unchecked:
@@ -272,7 +272,7 @@ def _sorted_extents(patch: Patch, hit: Hit) -> None:
 def _others_dropped_for_a_returning_one(patch: Patch, hit: Hit) -> None:
     holdings = ReplicaTracker.holdings
 
-    def told(self: ReplicaTracker, ticket: int, report: Any, now_ns: int) -> list[Effect]:
+    def reported(self: ReplicaTracker, ticket: int, report: Any, now_ns: int) -> list[Effect]:
         context = self._context
         effects = holdings(self, ticket, report, now_ns)
         for effect in effects:
@@ -284,7 +284,7 @@ def _others_dropped_for_a_returning_one(patch: Patch, hit: Hit) -> None:
                     return [*effects, *(context.drop(other, (chunk,)) for other in others)]
         return effects
 
-    patch.setattr(ReplicaTracker, "holdings", told)
+    patch.setattr(ReplicaTracker, "holdings", reported)
 
 
 # Repair and scrubbing
@@ -314,7 +314,7 @@ def _unreadable_skipped(patch: Patch, hit: Hit) -> None:
     check = ChunkServer._check
 
     def checked(self: ChunkServer, chunk: int) -> None:
-        replica = self.keeper.store.get(chunk)
+        replica = self.replicas.store.get(chunk)
         if replica is not None and not replica.readable:
             # A read error is taken for the disk being busy.
             hit()
@@ -357,7 +357,7 @@ MUTANTS: tuple[Mutant, ...] = (
        _first_master_for_ever, "scenarios/check/failover.yaml", "crash-heavy"),
     _m("OWN-95", "an open chunk of which nobody answers is given up", "generic", ("PG1",),
        _given_up_in_doubt, _CHUNKS, "network"),
-    _m("OWN-96", "a write is taken in though there is no room for it", "generic", ("PG11",), _room_not_looked_at,
+    _m("OWN-96", "a write is taken in though there is no room for it", "generic", ("PG11",), _room_not_checked,
        "scenarios/check/full.yaml"),
     _m("OWN-91", "a standby's replay makes chunks shorter", "generic", ("PG8T",), _lengths_rounded, _CHUNKS),
 )  # fmt: skip

@@ -15,18 +15,18 @@ _SESSIONS = "scenarios/check/sessions.yaml"
 def _ended_by_each_answer(patch: Patch, hit: Hit) -> None:
     ended = NuwaClient._ended
 
-    def again(self: NuwaClient, asked: Any, server: int, answer: Any) -> None:
-        sequence = getattr(asked.message, "sequence", 0)
+    def again(self: NuwaClient, requested: Any, server: int, answer: Any) -> None:
+        sequence = getattr(requested.message, "sequence", 0)
         if sequence and sequence not in self._unanswered and answer.ok and not self.is_over:
             hit()
-            self._unanswered[sequence] = asked
-        ended(self, asked, server, answer)
+            self._unanswered[sequence] = requested
+        ended(self, requested, server, answer)
 
     patch.setattr(NuwaClient, "_ended", again)
 
 
-def _never_asked_again(patch: Patch, hit: Hit) -> None:
-    def again(self: NuwaClient, asked: Any) -> None:
+def _never_requested_again(patch: Patch, hit: Hit) -> None:
+    def again(self: NuwaClient, requested: Any) -> None:
         hit()
 
     patch.setattr(NuwaClient, "_send_again", again)
@@ -47,7 +47,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "what found no leader is never asked again",
         "generic",
         ("NW15",),
-        _never_asked_again,
+        _never_requested_again,
         _THREE,
     ),
 )

@@ -41,7 +41,7 @@ def _lease_by_the_time_of_day(patch: Patch, hit: Hit) -> None:
     clock = property(lambda self: _TimeOfDay(self.machine.clock, hit), lambda self, value: None)
     patch.setattr(ReplicatedLog, "_clock", clock)
     # Nothing may be left out that such a clock would count otherwise.
-    patch.setattr(HeartbeatElision, "begin", lambda self, leader: False)
+    patch.setattr(HeartbeatElision, "start", lambda self, leader: False)
 
 
 def _silence_by_the_time_of_day(patch: Patch, hit: Hit) -> None:

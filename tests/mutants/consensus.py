@@ -133,11 +133,11 @@ def _freed_by_anybody(patch: Patch, hit: Hit) -> None:
 
 
 def _no_pre_vote(patch: Patch, hit: Hit) -> None:
-    def begin(self: Campaign) -> None:
+    def start(self: Campaign) -> None:
         hit()
         self._prepare()
 
-    patch.setattr(Campaign, "begin", begin)
+    patch.setattr(Campaign, "start", start)
     patch.setattr(Role, "is_bound", lambda self, sender, chosen, now_ns: False)
 
 
@@ -203,7 +203,7 @@ def _older_ballots_by_count(patch: Patch, hit: Hit) -> None:
     _seen: dict[int, dict[int, list[Any]]] = {}
     init = Campaign.__init__
 
-    def begun(self: Campaign, context: ReplicaContext) -> None:
+    def started(self: Campaign, context: ReplicaContext) -> None:
         # Identities come again.
         _seen.pop(id(self), None)
         init(self, context)
@@ -213,7 +213,7 @@ def _older_ballots_by_count(patch: Patch, hit: Hit) -> None:
         for slot, entry in entries:
             _seen.setdefault(id(self), {}).setdefault(slot, []).append(entry)
 
-    patch.setattr(Campaign, "__init__", begun)
+    patch.setattr(Campaign, "__init__", started)
     patch.setattr(Campaign, "promise_from", only_count)
     patch.setattr(Campaign, "must_propose", must_propose)
 

@@ -36,14 +36,14 @@ def _retry_as_new(patch: Patch, hit: Hit) -> None:
     elsewhere = NuwaClient._attached
 
     def attached(self: NuwaClient, server: int, sent_ns: int, answer: Answer) -> None:
-        for asked in list(self._unanswered.values()):
+        for requested in list(self._unanswered.values()):
             # A retry is a new request with a number of its own.
             hit()
-            del self._unanswered[asked.message.sequence]
+            del self._unanswered[requested.message.sequence]
             self._sequence += 1
-            old = asked.message
-            asked.message = type(old)(old.session, self._sequence, old.answered, old.change)
-            self._unanswered[self._sequence] = asked
+            old = requested.message
+            requested.message = type(old)(old.session, self._sequence, old.answered, old.change)
+            self._unanswered[self._sequence] = requested
         elsewhere(self, server, sent_ns, answer)
 
     patch.setattr(NuwaClient, "_attached", attached)
@@ -60,23 +60,23 @@ def _no_fencing(patch: Patch, hit: Hit) -> None:
 
 
 def _watch_resent(patch: Patch, hit: Hit) -> None:
-    tell = NuwaClient._deliver
+    notify = NuwaClient._deliver
 
-    def told(self: NuwaClient, fired: Any) -> None:
+    def reported(self: NuwaClient, fired: Any) -> None:
         entry = self._watches.get(fired.number)
-        tell(self, fired)
+        notify(self, fired)
         if entry is not None:
             hit()
             # What was told is not forgotten, and is told again at the next chance.
             self._watches[fired.number] = entry
 
-    patch.setattr(NuwaClient, "_deliver", told)
+    patch.setattr(NuwaClient, "_deliver", reported)
 
 
 def _answers_overtake_notices(patch: Patch, hit: Hit) -> None:
     def call(self: NuwaClient, message: object, done: Any, failed_: Any, dropped: Any = None) -> None:
         def arrived(reply: Any) -> None:
-            if reply.events > self.notices_heard:
+            if reply.events > self.notices_received:
                 hit()
             done(reply.answer)
 
@@ -85,16 +85,16 @@ def _answers_overtake_notices(patch: Patch, hit: Hit) -> None:
     patch.setattr(NuwaClient, "_call", call)
 
 
-def _change_told_again(patch: Patch, hit: Hit) -> None:
+def _change_reported_again(patch: Patch, hit: Hit) -> None:
     command = NuwaState._command
 
-    def applied(self: NuwaState, asked: Any) -> Answer:
-        session = self.sessions.get(asked.session)
-        known = session.known(asked.sequence) if session is not None else None
-        answer = command(self, asked)
-        if known is not None and known.ok and isinstance(asked.change, Put):
+    def applied(self: NuwaState, requested: Any) -> Answer:
+        session = self.sessions.get(requested.session)
+        known = session.known(requested.sequence) if session is not None else None
+        answer = command(self, requested)
+        if known is not None and known.ok and isinstance(requested.change, Put):
             hit()
-            self.tree.changes.append(Change(asked.change.path, "changed", self.zxid))
+            self.tree.changes.append(Change(requested.change.path, "changed", self.zxid))
         return answer
 
     patch.setattr(NuwaState, "_command", applied)
@@ -141,22 +141,22 @@ def _ephemerals_stay(patch: Patch, hit: Hit) -> None:
 def _expired_at_takeover(patch: Patch, hit: Hit) -> None:
     init = SessionExpiry.__init__
 
-    def begun(self: SessionExpiry, sessions: Any, now_ns: int) -> None:
+    def started(self: SessionExpiry, sessions: Any, now_ns: int) -> None:
         hit()
         init(self, sessions, 0)
 
-    patch.setattr(SessionExpiry, "__init__", begun)
+    patch.setattr(SessionExpiry, "__init__", started)
 
 
 def _half_the_time(patch: Patch, hit: Hit) -> None:
     def overdue(self: SessionExpiry, now_ns: int) -> list[int]:
-        found = [one for one in self._unconfirmed if now_ns - self._heard_ns[one] >= self._timeouts[one] // 2]
+        found = [one for one in self._unconfirmed if now_ns - self._last_seen_ns[one] >= self._timeouts[one] // 2]
         if found:
             hit()
         return found
 
     def due(self: SessionExpiry) -> int | None:
-        return min((self._heard_ns[one] + self._timeouts[one] // 2 for one in self._unconfirmed), default=None)
+        return min((self._last_seen_ns[one] + self._timeouts[one] // 2 for one in self._unconfirmed), default=None)
 
     patch.setattr(SessionExpiry, "overdue", overdue)
     patch.setattr(SessionExpiry, "next_due_ns", due)
@@ -176,7 +176,7 @@ def _never_expired(patch: Patch, hit: Hit) -> None:
     patch.setattr(SessionExpiry, "next_due_ns", never_due)
 
 
-def _version_not_looked_at(patch: Patch, hit: Hit) -> None:
+def _version_not_checked(patch: Patch, hit: Hit) -> None:
     put = Tree.put
 
     def blind(self: Tree, change: Put, zxid: int, at_ns: int) -> Answer:
@@ -273,14 +273,14 @@ def _deleted_version_lives_on(patch: Patch, hit: Hit) -> None:
 def _attached_by_word_alone(patch: Patch, hit: Hit) -> None:
     touch = NuwaServer._touch
 
-    def told(self: NuwaServer, session: int, call: Any) -> None:
+    def reported(self: NuwaServer, session: int, call: Any) -> None:
         if isinstance(call.message, Attach):
             hit()
             self._reply(call, Answer(self.state.zxid))
         else:
             touch(self, session, call)
 
-    patch.setattr(NuwaServer, "_touch", told)
+    patch.setattr(NuwaServer, "_touch", reported)
 
 
 def _watch_of_the_wrong_kind(patch: Patch, hit: Hit) -> None:
@@ -313,7 +313,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a change is told again for a command that came twice",
         "etcd #17247",
         ("NW10a", "NW10", "NW10L"),
-        _change_told_again,
+        _change_reported_again,
         "scenarios/check/watches.yaml",
     ),
     _m(
@@ -346,7 +346,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a conditional write does not look at the version",
         "Jepsen, compare and set",
         ("NW8", "NW6"),
-        _version_not_looked_at,
+        _version_not_checked,
     ),
     _m("OWN-19", "a sequential name is given twice", "CURATOR-79", ("NW8",), _number_given_twice, _LOCKS),
     _m("OWN-20", "answers are not in snapshots", "etcd #11651", ("NW12", "NW8"), _answers_not_in_snapshots),

@@ -52,7 +52,7 @@ def _laggard_takes_over(patch: Patch, hit: Hit) -> None:
     patch.setattr(PrimaryLease, "read_members", all_of_them)
 
 
-def _primary_goes_on(patch: Patch, hit: Hit) -> None:
+def _primary_continues(patch: Patch, hit: Hit) -> None:
     def certain(self: PrimaryLease) -> bool:
         if not self._candidate.holds:
             hit()
@@ -162,7 +162,7 @@ MUTANTS: tuple[Mutant, ...] = (
         _laggard_takes_over,
         _DATABASES,
     ),
-    _m("RD-04", "a primary goes on without its lease", "generic", ("RD1", "RD4", "RD5"), _primary_goes_on, _DATABASES),
+    _m("RD-04", "a primary goes on without its lease", "generic", ("RD1", "RD4", "RD5"), _primary_continues, _DATABASES),
     _m("RD-05", "reads take no locks", "lost update", ("RD1", "RD2"), _reads_without_locks, _DATABASES),
     _m(
         "RD-06",

@@ -5,13 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from feitian_sim.dayu import node, plan, turns
+from feitian_sim.dayu import disruption_budget as turns
+from feitian_sim.dayu import node, plan
 from feitian_sim.dayu.controller import Controller
 from feitian_sim.dayu.database import Database
+from feitian_sim.dayu.disruption_budget import DisruptionBudget
 from feitian_sim.dayu.master import DayuMaster
 from feitian_sim.dayu.messages import ProcessState
 from feitian_sim.dayu.node import NodeDaemon
-from feitian_sim.dayu.turns import Turns
 from feitian_sim.pangu.operator import Operator
 from tests.mutants.mutant import Hit, Mutant, Patch
 
@@ -20,17 +21,17 @@ _m = Mutant
 
 
 def _not_in_the_log(patch: Patch, hit: Hit) -> None:
-    def carried_out(self: DayuMaster, command: Any, then: Any) -> None:
+    def execute(self: DayuMaster, command: Any, then: Any) -> None:
         hit()
         then(self.apply(self.database.revision + 1, command))
 
-    patch.setattr(DayuMaster, "propose", carried_out)
+    patch.setattr(DayuMaster, "propose", execute)
 
 
 def _gates_do_not_wait(patch: Patch, hit: Hit) -> None:
     def passed(self: Controller, rollout: Any) -> None:
         hit()
-        self._pass(rollout, rollout.place, asked=False)
+        self._pass(rollout, rollout.place, requested=False)
 
     patch.setattr(Controller, "_soak", passed)
 
@@ -45,34 +46,34 @@ def _racks_do_not_count(patch: Patch, hit: Hit) -> None:
 
 
 def _everybody_has_a_turn(patch: Patch, hit: Hit) -> None:
-    def taken(self: Turns, role: str, machine: str, begin: Any) -> None:
+    def taken(self: DisruptionBudget, role: str, machine: str, start: Any) -> None:
         hit()
         self._having.setdefault(role, {})[machine] = None
-        begin()
+        start()
 
-    patch.setattr(Turns, "take", taken)
+    patch.setattr(DisruptionBudget, "take", taken)
 
 
 def _the_dead_count(patch: Patch, hit: Hit) -> None:
-    ask_all = Controller._ask_all
+    query_all = Controller._query_all
 
-    def asked(self: Controller, role: Any, then: Any) -> None:
-        def heard(states: dict[str, ProcessState]) -> None:
+    def requested(self: Controller, role: Any, then: Any) -> None:
+        def record_contact(states: dict[str, ProcessState]) -> None:
             if not all(state.serves for state in states.values()):
                 hit()
             then({machine: replace(state, serves=True) for machine, state in states.items()})
 
-        ask_all(self, role, heard)
+        query_all(self, role, record_contact)
 
-    patch.setattr(Controller, "_ask_all", asked)
+    patch.setattr(Controller, "_query_all", requested)
 
 
 def _the_absent_keep_the_bad_version(patch: Patch, hit: Hit) -> None:
-    way_back = Database._way_back
+    rollback = Database._rollback_batches
 
     def without(self: Database, rollout: Any) -> Any:
         found = []
-        for batch in way_back(self, rollout):
+        for batch in rollback(self, rollout):
             there = tuple(machine for machine in batch.machines if machine not in self.away)
             if there != batch.machines:
                 hit()
@@ -80,17 +81,17 @@ def _the_absent_keep_the_bad_version(patch: Patch, hit: Hit) -> None:
                 found.append(replace(batch, machines=there, count=len(there)))
         return tuple(found)
 
-    patch.setattr(Database, "_way_back", without)
+    patch.setattr(Database, "_rollback_batches", without)
 
 
 def _back_in_the_order_of_the_way_there(patch: Patch, hit: Hit) -> None:
-    way_back = Database._way_back
+    rollback = Database._rollback_batches
 
     def forwards(self: Database, rollout: Any) -> Any:
         hit()
-        return way_back(self, rollout)[::-1]
+        return rollback(self, rollout)[::-1]
 
-    patch.setattr(Database, "_way_back", forwards)
+    patch.setattr(Database, "_rollback_batches", forwards)
 
 
 def _done_again(patch: Patch, hit: Hit) -> None:
@@ -117,9 +118,9 @@ def _needs_do_not_count(patch: Patch, hit: Hit) -> None:
 def _failures_pass(patch: Patch, hit: Hit) -> None:
     def passed(self: Controller, rollout: Any) -> None:
         hit()
-        self._pass(rollout, rollout.place, asked=False)
+        self._pass(rollout, rollout.place, requested=False)
 
-    patch.setattr(Controller, "_judge_failures", passed)
+    patch.setattr(Controller, "_evaluate_failures", passed)
 
 
 def _orders_are_forgotten_when_taken_back(patch: Patch, hit: Hit) -> None:
@@ -127,29 +128,29 @@ def _orders_are_forgotten_when_taken_back(patch: Patch, hit: Hit) -> None:
 
     def trusted(self: Database, index: int, command: Any) -> str:
         result = apply(self, index, command)
-        for machine in tuple(self._lacking):
+        for machine in tuple(self._missing):
             # What it ran before is taken for what it runs.
             left = tuple(
-                one for one in self._lacking[machine] if self.wanted(machine, one) != self.installed(machine, one)
+                one for one in self._missing[machine] if self.wanted(machine, one) != self.installed(machine, one)
             )
-            if left != self._lacking[machine]:
+            if left != self._missing[machine]:
                 hit()
-                self._lacking[machine] = left
+                self._missing[machine] = left
             if not left:
-                del self._lacking[machine]
+                del self._missing[machine]
         return result
 
     patch.setattr(Database, "apply", trusted)
 
 
 def _only_the_last_goes_back(patch: Patch, hit: Hit) -> None:
-    way_back = Database._way_back
+    rollback = Database._rollback_batches
 
     def last(self: Database, rollout: Any) -> Any:
         hit()
-        return way_back(self, rollout)[:1]
+        return rollback(self, rollout)[:1]
 
-    patch.setattr(Database, "_way_back", last)
+    patch.setattr(Database, "_rollback_batches", last)
 
 
 def _what_runs_is_new(patch: Patch, hit: Hit) -> None:
@@ -161,12 +162,12 @@ def _what_runs_is_new(patch: Patch, hit: Hit) -> None:
     patch.setattr(node, "_restart", started)
 
 
-def _nobody_goes_on(patch: Patch, hit: Hit) -> None:
+def _nobody_continues(patch: Patch, hit: Hit) -> None:
     def idle(self: Controller) -> None:
         if self._database.rollout is not None:
             hit()
 
-    patch.setattr(Controller, "begin", idle)
+    patch.setattr(Controller, "start", idle)
 
 
 def _switched_off_at_once(patch: Patch, hit: Hit) -> None:
@@ -196,7 +197,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-270", "a rollback takes back the last batch alone", "generic", ("DY3R",), _only_the_last_goes_back, _HERE),
     _m("OWN-271", "an old process that somebody has started is taken for the new one", "found here, unplanted",
        ("DY1", "DY3R", "DY5"), _what_runs_is_new, _HERE),
-    _m("OWN-272", "the next controller does not go on", "generic", ("DY1",), _nobody_goes_on, _HERE),
+    _m("OWN-272", "the next controller does not go on", "generic", ("DY1",), _nobody_continues, _HERE),
     _m("OWN-273", "a machine leaves before its data lives elsewhere", "generic", ("PG10", "DY1"), _switched_off_at_once,
        _HERE),
 )  # fmt: skip

@@ -18,7 +18,7 @@ _m = Mutant
 _FILES = "scenarios/check/files.yaml"
 
 
-def _leases_go_on(patch: Patch, hit: Hit) -> None:
+def _leases_continue(patch: Patch, hit: Hit) -> None:
     close = ChunkRequests.close
 
     def closed(self: ChunkRequests, ticket: int, request: Any, now_ns: int) -> None:
@@ -60,7 +60,7 @@ def _first_deleted_comes_back(patch: Patch, hit: Hit) -> None:
 
 def _silent_at_once(patch: Patch, hit: Hit) -> None:
     def has_expired(self: FileLeases, client: str, now_ns: int) -> bool:
-        if client in self._heard_ns:
+        if client in self._last_seen_ns:
             return False
         # A new master takes a writer that it has not heard yet for one that is gone.
         hit()
@@ -97,7 +97,7 @@ def _cut_chunks_read_whole(patch: Patch, hit: Hit) -> None:
 
 MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-200", "a snapshot leaves the lease on the last chunk", "GFS, sec. 3.4 without its first step", ("PG8T",),
-       _leases_go_on, _FILES),
+       _leases_continue, _FILES),
     _m("OWN-201", "a deleted file takes the chunks of its snapshot along", "HDFS-9406", ("PG8T", "PG8", "PG10"),
        _shared_chunks_not_counted, _FILES),
     _m("OWN-202", "a snapshot of a truncated file is longer than the file", "HDFS-7056", ("PG8T", "PG8"),

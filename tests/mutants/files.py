@@ -32,23 +32,23 @@ def _older_versions_accepted(patch: Patch, hit: Hit) -> None:
     patch.setattr(LocalReplicas, "length_for_write", length_for_write)
 
 
-def _clones_are_not_asked_again(patch: Patch, hit: Hit) -> None:
-    begun: dict[int, dict[int, None]] = {}
+def _clones_are_not_requested_again(patch: Patch, hit: Hit) -> None:
+    started: dict[int, dict[int, None]] = {}
     next_clone = RepairPlanner.next_clone
 
     def once(self: RepairPlanner, now_ns: int, may_repair: Callable[[int], bool]) -> Any:
-        clone = next_clone(self, now_ns, lambda chunk: chunk not in begun.get(id(self), {}) and may_repair(chunk))
+        clone = next_clone(self, now_ns, lambda chunk: chunk not in started.get(id(self), {}) and may_repair(chunk))
         if clone is not None:
             # The mark that a clone is under way is never taken back.
             hit()
-            begun.setdefault(id(self), {})[clone.chunk] = None
+            started.setdefault(id(self), {})[clone.chunk] = None
         return clone
 
     init = RepairPlanner.__init__
 
     def fresh(self: RepairPlanner, *args: Any, **named: Any) -> None:
         # Identities come again.
-        begun.pop(id(self), None)
+        started.pop(id(self), None)
         init(self, *args, **named)
 
     patch.setattr(RepairPlanner, "__init__", fresh)
@@ -120,7 +120,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a clone that failed is never asked for again",
         "HDFS-5465",
         ("PG3", "PG12"),
-        _clones_are_not_asked_again,
+        _clones_are_not_requested_again,
         _CHUNKS,
     ),
     _m(

@@ -54,7 +54,7 @@ FIRST_TRY: dict[str, FirstTry] = {
 }
 
 
-def first_try_words() -> str:
+def format_first_try() -> str:
     """The share that was found at the first try, as a line of the table."""
     counts, total = Counter(one.outcome for one in FIRST_TRY.values()), len(FIRST_TRY)
     return (

@@ -41,7 +41,7 @@ def _nothing(*_: Any) -> None:
 # The FuxiMaster
 
 
-def _empty_until_told(patch: Patch, hit: Hit) -> None:
+def _empty_until_notified(patch: Patch, hit: Hit) -> None:
     take_in = Machines._take_in
 
     def taken(self: Machines, machine: Any, message: Any, now_ns: int) -> None:
@@ -55,7 +55,7 @@ def _empty_until_told(patch: Patch, hit: Hit) -> None:
 def _workers_go_with_their_master(patch: Patch, hit: Hit) -> None:
     ended = Applications.master_ended
 
-    def told(self: Applications, name: str, attempt: int, why: str, now_ns: int) -> None:
+    def reported(self: Applications, name: str, attempt: int, why: str, now_ns: int) -> None:
         context = self._context
         for machine in dict.fromkeys(place for _, place, _ in context.holdings(name)):
             if machine.standing == "up":
@@ -63,7 +63,7 @@ def _workers_go_with_their_master(patch: Patch, hit: Hit) -> None:
                 self.order_end(machine, name)
         ended(self, name, attempt, why, now_ns)
 
-    patch.setattr(Applications, "master_ended", told)
+    patch.setattr(Applications, "master_ended", reported)
 
 
 def _no_maximum(patch: Patch, hit: Hit) -> None:
@@ -85,7 +85,7 @@ def _unused_in_silence(patch: Patch, hit: Hit) -> None:
             if not unit.unused:
                 unit.unused_ns = -1
 
-    patch.setattr(Tubo, "_give_back", forgotten)
+    patch.setattr(Tubo, "_return_unused", forgotten)
 
 
 def _disabled_and_open(patch: Patch, hit: Hit) -> None:
@@ -117,14 +117,14 @@ def _wishes_not_said_again(patch: Patch, hit: Hit) -> None:
 
 
 def _freed_below_nothing(patch: Patch, hit: Hit) -> None:
-    news, gone = Machines.news, Accounting.gone
+    updates, gone = Machines.news, Accounting.gone
 
-    def told(self: Machines, ticket: int, message: Any, now_ns: int) -> None:
+    def reported(self: Machines, ticket: int, message: Any, now_ns: int) -> None:
         machine = self._context.machines[self._context.index[message.machine]]
         if message.freed and machine.heard == message.seq and message.epoch == self._context.epoch:
             # Its answer got lost: it is taken for news once more.
             machine.heard -= 1
-        news(self, ticket, message, now_ns)
+        updates(self, ticket, message, now_ns)
 
     def counted(self: Accounting, unit: Any, machine: Any, count: int) -> int:
         went = gone(self, unit, machine, count)
@@ -133,15 +133,15 @@ def _freed_below_nothing(patch: Patch, hit: Hit) -> None:
             self.take(unit, machine, went - count)
         return count
 
-    patch.setattr(Machines, "news", told)
+    patch.setattr(Machines, "news", reported)
     patch.setattr(Accounting, "gone", counted)
 
 
 def _oldest_goes_first(patch: Patch, hit: Hit) -> None:
     in_order = Preemption._in_order
 
-    def by_age(self: Preemption, unit: Any, machine: Any, why: Any) -> list[Any]:
-        victims = in_order(self, unit, machine, why)
+    def by_age(self: Preemption, unit: Any, machine: Any, reason: Any) -> list[Any]:
+        victims = in_order(self, unit, machine, reason)
         if len({victim.priority for victim in victims}) > 1:
             hit()
         place = {other: arrival for arrival, other in enumerate(machine.units)}
@@ -158,24 +158,24 @@ def _oldest_goes_first(patch: Patch, hit: Hit) -> None:
 # Tubos
 
 
-def _free_when_told_to_go(patch: Patch, hit: Hit) -> None:
+def _free_when_evicted(patch: Patch, hit: Hit) -> None:
     end, release = Tubo._end_process, Tubo._release
 
-    def ended(self: Tubo, process: Process, why: str) -> None:
+    def ended(self: Tubo, process: Process, reason: str) -> None:
         goes = process.state in (STARTING, RUNNING)
-        end(self, process, why)
+        end(self, process, reason)
         if goes:
             hit()
             self.news.freed(process.unit, 1, "stopped")
             process.ready_ns = -1
 
-    def released(self: Tubo, process: Process, why: str) -> None:
+    def released(self: Tubo, process: Process, reason: str) -> None:
         if process.ready_ns != -1:
-            release(self, process, why)
+            release(self, process, reason)
             return
         with Patch.context() as silent:
             silent.setattr(self.news, "freed", _nothing)
-            release(self, process, why)
+            release(self, process, reason)
 
     patch.setattr(Tubo, "_end_process", ended)
     patch.setattr(Tubo, "_release", released)
@@ -249,7 +249,7 @@ def _committed_before_written(patch: Patch, hit: Hit) -> None:
     patch.setattr(SnapshotFile, "write", written)
 
 
-def _begun_on_results(patch: Patch, hit: Hit) -> None:
+def _started_on_results(patch: Patch, hit: Hit) -> None:
     is_open = JobMaster._is_open
 
     def opened(self: JobMaster, task: Any, number: int) -> bool:
@@ -262,7 +262,7 @@ def _begun_on_results(patch: Patch, hit: Hit) -> None:
     patch.setattr(JobMaster, "_is_open", opened)
 
 
-def _run_again_when_told_twice(patch: Patch, hit: Hit) -> None:
+def _run_again_when_ordered_twice(patch: Patch, hit: Hit) -> None:
     ended_well = JobMaster._ended_well
 
     def ended(self: JobMaster, task: Any, machine: int, result: Any, worker: Any, now_ns: int) -> None:
@@ -314,8 +314,8 @@ def _bad_machines_fed(patch: Patch, hit: Hit) -> None:
     for name in ("avoids", "may_run"):
         judged = getattr(Blacklist, name)
 
-        def trusted(self: Blacklist, *args: Any, judged: Any = judged, answer: bool = name == "may_run") -> bool:
-            if judged(self, *args) != answer:
+        def trusted(self: Blacklist, *args: Any, evaluated: Any = judged, answer: bool = name == "may_run") -> bool:
+            if evaluated(self, *args) != answer:
                 hit()
             return answer
 
@@ -336,24 +336,24 @@ def _kept_by_who_borrows(patch: Patch, hit: Hit) -> None:
     rights = Preemption._rights
 
     def by_priority_alone(self: Preemption, unit: Any) -> Any:
-        for why in rights(self, unit):
-            if why == "quota":
+        for reason in rights(self, unit):
+            if reason == "quota":
                 hit()
             else:
-                yield why
+                yield reason
 
     patch.setattr(Preemption, "_rights", by_priority_alone)
 
 
 MUTANTS: tuple[Mutant, ...] = (
     _m("FX-01", "a new FuxiMaster counts a machine as empty although its Tubo says what runs there",
-       "Kubernetes #45220", ("FX1", "FX9", "FX8"), _empty_until_told, _FUXI),
+       "Kubernetes #45220", ("FX1", "FX9", "FX8"), _empty_until_notified, _FUXI),
     _m("FX-02", "what a process holds is free as soon as it is told to go", "Kubernetes #76772",
-       ("FX1", "FX9"), _free_when_told_to_go, _FUXI),
+       ("FX1", "FX9"), _free_when_evicted, _FUXI),
     _m("FX-04", "what is freed twice is subtracted twice, below nothing", "YARN-10760", ("FX9", "FX1"),
        _freed_below_nothing, _FUXI),
     _m("FX-06", "an instance that is told twice to have ended is run once more", "YARN-7214", ("FX6", "FX5"),
-       _run_again_when_told_twice, _FUXI, "network"),
+       _run_again_when_ordered_twice, _FUXI, "network"),
     _m("FX-07", "an instance and its backup are both committed", "SPARK-4879", ("FX5", "FX6"), _both_attempts_count,
        _FUXI),
     _m("FX-09", "a JobMaster whose session is over waits for ever to commit", "palantir/spark #94", ("FX11",),
@@ -363,7 +363,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("FX-14", "a Tubo that is started anew kills the workers that it finds", "generic", ("FX8",),
        _strangers_are_killed, _FUXI),
     _m("OWN-130", "what cannot be pulled is tried for ever", "found here, unplanted", ("FX11",), _pulled_for_ever, _FUXI),
-    _m("OWN-133", "a task begins on results that are not committed", "generic", ("FX4",), _begun_on_results, _FUXI),
+    _m("OWN-133", "a task begins on results that are not committed", "generic", ("FX4",), _started_on_results, _FUXI),
     _m("OWN-134", "a Tubo starts workers beyond what it was allowed", "generic", ("FX1", "FX9"),
        _started_without_leave, _FUXI),
     _m("OWN-135", "a quota group may borrow without a limit", "generic", ("FX2",), _no_maximum, _PREEMPTION),

@@ -12,7 +12,7 @@ from feitian_sim.services.ecs.host.layered_disk import LayeredDisk
 from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.master.disk_requests import DiskRequests
-from feitian_sim.services.ecs.master.roster import Roster
+from feitian_sim.services.ecs.master.host_registry import HostRegistry
 from feitian_sim.services.ecs.messages import InstanceBooted, RunsOn, SwitchHost, Wanted
 from tests.mutants.blocks import any_version
 from tests.mutants.mutant import Hit, Mutant, Patch
@@ -24,9 +24,9 @@ _m = Mutant
 def _lease_without_end(patch: Patch, hit: Hit) -> None:
     end_all = EcsHost._end_all
 
-    def ended(self: EcsHost, why: str) -> None:
-        if why != "lease":
-            end_all(self, why)
+    def ended(self: EcsHost, reason: str) -> None:
+        if reason != "lease":
+            end_all(self, reason)
         elif self.guests:
             hit()
 
@@ -64,11 +64,11 @@ def _switched_before_the_log(patch: Patch, hit: Hit) -> None:
     patch.setattr(Controller, "switch", early)
 
 
-def _source_goes_on(patch: Patch, hit: Hit) -> None:
-    ask = EcsHost._ask_master
+def _source_continues(patch: Patch, hit: Hit) -> None:
+    request = EcsHost._query_master
 
     def impatient(self: EcsHost, message: Any) -> Any:
-        answered = ask(self, message)
+        answered = request(self, message)
         if not isinstance(message, SwitchHost):
             return answered
         either: Any = self._sim.event()
@@ -82,7 +82,7 @@ def _source_goes_on(patch: Patch, hit: Hit) -> None:
         self.process.later(20_000_000, late)
         return either
 
-    patch.setattr(EcsHost, "_ask_master", impatient)
+    patch.setattr(EcsHost, "_query_master", impatient)
 
 
 def _written_while_it_is_copied(patch: Patch, hit: Hit) -> None:
@@ -104,53 +104,53 @@ def _written_while_it_is_copied(patch: Patch, hit: Hit) -> None:
 
 
 def _groups_do_not_count_again(patch: Patch, hit: Hit) -> None:
-    place = Roster.place
+    place = HostRegistry.place
 
-    def anywhere(self: Roster, instance: Any, **where: Any) -> str:
+    def anywhere(self: HostRegistry, instance: Any, **where: Any) -> str:
         if instance.group and instance.boot:
             hit()
             instance = replace(instance, group=())
         return place(self, instance, **where)
 
-    patch.setattr(Roster, "place", anywhere)
+    patch.setattr(HostRegistry, "place", anywhere)
 
 
 def _place_is_kept(patch: Patch, hit: Hit) -> None:
     def stays(self: Controller, instance: Any, _: str) -> None:
         hit()
         del self._moving[instance.id]
-        self._tell(instance.id)
+        self._emit(instance.id)
 
     patch.setattr(Controller, "_stays", stays)
 
 
 def _free_before_it_is_given_up(patch: Patch, hit: Hit) -> None:
-    ask = Controller.ask_host_of
+    request = Controller.command_host_of
 
-    def asked(self: Controller, name: str, make: Any, then: Callable[[], object]) -> None:
+    def requested(self: Controller, name: str, make: Any, then: Callable[[], object]) -> None:
         if then.__name__ == "detached":
             hit()
             then()
             then = _nothing
-        ask(self, name, make, then)
+        request(self, name, make, then)
 
-    patch.setattr(Controller, "ask_host_of", asked)
+    patch.setattr(Controller, "command_host_of", requested)
 
 
 def _nothing() -> None:
     """Nobody waits."""
 
 
-def _arrived_and_gone_on(patch: Patch, hit: Hit) -> None:
-    ask = EcsHost._ask_master
+def _arrived_and_continued(patch: Patch, hit: Hit) -> None:
+    request = EcsHost._query_master
 
     def sure(self: EcsHost, message: Any) -> Any:
         if not isinstance(message, InstanceBooted):
-            return ask(self, message)
+            return request(self, message)
         hit()
         return self._sim.timeout(0, Wanted(True))
 
-    patch.setattr(EcsHost, "_ask_master", sure)
+    patch.setattr(EcsHost, "_query_master", sure)
 
 
 def _deleted_while_it_is_read(patch: Patch, hit: Hit) -> None:
@@ -166,15 +166,15 @@ def _deleted_while_it_is_read(patch: Patch, hit: Hit) -> None:
 
 
 def _dead_before_this_term(patch: Patch, hit: Hit) -> None:
-    died = Roster.died
+    died = HostRegistry.died
 
-    def known(self: Roster, host: Any) -> bool:
+    def known(self: HostRegistry, host: Any) -> bool:
         was_alive = host.is_alive
         if died(self, host) and not was_alive:
             hit()
         return was_alive
 
-    patch.setattr(Roster, "died", known)
+    patch.setattr(HostRegistry, "died", known)
 
 
 def _booted_before_the_log(patch: Patch, hit: Hit) -> None:
@@ -204,7 +204,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("EC-03", "the switch of a migration is answered before it is in the log", "OpenNebula #7662", ("EC9", "EC1"),
        _switched_before_the_log, _HERE),
     _m("EC-04", "the source of a migration goes on when the switch is not answered", "QEMU 8e84865e", ("EC1", "EC3"),
-       _source_goes_on, _HERE),
+       _source_continues, _HERE),
     _m("EC-05", "a disk still writes to the file that its snapshot copies", "QEMU, Launchpad 1368815", ("EC4", "EC5"),
        _written_while_it_is_copied, _HERE),
     _m("EC-06", "the limits of a group do not count when an instance starts again", "CloudStack #5527, #7202", ("EC3",),
@@ -216,7 +216,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("EC-09", "a disk is free before its host has given it up", "Nova, avoid-parallel-conflicting-api-operations",
        ("EC10", "EC4"), _free_before_it_is_given_up, _HERE),
     _m("EC-10", "an instance that arrives goes on without asking the master", "QEMU 8e84865e",
-       ("EC7", "EC3", "EC10"), _arrived_and_gone_on, _HERE),
+       ("EC7", "EC3", "EC10"), _arrived_and_continued, _HERE),
     _m("EC-11", "files are deleted while a disk still has them", "found here, unplanted", ("EC10",),
        _deleted_while_it_is_read, _HERE),
     _m("EC-12", "nobody misses a host that died before the master's term", "found here, unplanted", ("EC6", "EC7"),

@@ -60,12 +60,12 @@ def _answered_before_the_sync(patch: Patch, hit: Hit) -> None:
     patch.setattr(LogAppends, "_take", taken)
 
 
-def _old_version_goes_on(patch: Patch, hit: Hit) -> None:
+def _old_version_continues(patch: Patch, hit: Hit) -> None:
     raise_version = ChunkServer._raise_version
 
     def raised(self: ChunkServer, call: Any) -> None:
         order = call.message
-        replica = self.keeper.store.get(order.chunk)
+        replica = self.replicas.store.get(order.chunk)
         if replica is None or order.version == 1 or not self._logs._open.get(order.chunk):
             raise_version(self, call)
             return
@@ -88,7 +88,7 @@ def _sent_again(patch: Patch, hit: Hit) -> None:
     patch.setattr(LogWriter, "_acknowledge", acknowledged)
 
 
-def _refused_with(code: str, patch: Patch, hit: Hit) -> None:
+def _rejected_with(code: str, patch: Patch, hit: Hit) -> None:
     check = LogRequests._check
 
     def checked(self: LogRequests, path: str, client: str = "") -> None:
@@ -121,8 +121,8 @@ def _written_as_it_comes(patch: Patch, hit: Hit) -> None:
 def _damaged_records_are_read(patch: Patch, hit: Hit) -> None:
     part = StoredExtents.part
 
-    def found(self: StoredExtents, begin_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
-        offset_bytes, extents, sound = part(self, begin_bytes, end_bytes)
+    def found(self: StoredExtents, start_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
+        offset_bytes, extents, sound = part(self, start_bytes, end_bytes)
         if not sound:
             hit()
         return offset_bytes, extents, True
@@ -157,11 +157,11 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-211", "a replica answers an append before it is on the disk", "generic", ("PG15", "PG7", "PG1", "PG2F", "PG21"),
        _answered_before_the_sync, _LOGS, "crash-heavy"),
     _m("OWN-212", "a replica says that its chunk is sealed, and goes on taking appends", "generic", ("PG15", "PG1"),
-       _old_version_goes_on, _LOGS),
+       _old_version_continues, _LOGS),
     _m("OWN-213", "what the sealed chunk has already is sent again", "generic", ("PG15",), _sent_again, _LOGS),
     _m("OWN-214", "a writer whose log was taken over gets a new chunk", "generic", ("PG15",),
-       partial(_refused_with, "fenced"), _LOGS),
-    _m("OWN-215", "a sealed log can be taken over", "generic", ("PG16",), partial(_refused_with, "sealed"), _LOGS),
+       partial(_rejected_with, "fenced"), _LOGS),
+    _m("OWN-215", "a sealed log can be taken over", "generic", ("PG16",), partial(_rejected_with, "sealed"), _LOGS),
     _m("OWN-216", "an append that has overtaken others is written at once", "generic", ("PG6", "PG15", "PG2F", "PG21"),
        _written_as_it_comes, _LOGS),
     _m("OWN-217", "records are read without looking at their checksums", "generic", ("PG22", "PG2", "PG2F", "PG15"),

@@ -41,10 +41,10 @@ def _short_terms(patch: Patch, hit: Hit) -> None:
 
     patch.setattr(Replica, "woken", ended)
     # While heartbeats are left out nobody is woken.
-    patch.setattr(HeartbeatElision, "begin", lambda self, leader: False)
+    patch.setattr(HeartbeatElision, "start", lambda self, leader: False)
 
 
-def _refused_and_kept(patch: Patch, hit: Hit) -> None:
+def _rejected_and_kept(patch: Patch, hit: Hit) -> None:
     accept = Follower.accept
 
     def kept(self: Follower, sender: int, message: Any, now_ns: int) -> None:
@@ -73,7 +73,7 @@ def _epoch_without_its_proposer(patch: Patch, hit: Hit) -> None:
 MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-29", "a member leaves no-ops out when it applies", "generic", ("NW4",), _noops_left_out, _THREE, "leader-conflicts"),
     _m("OWN-35", "leaders lay their office down after 150 ms", "generic", ("NW15a",), _short_terms, _THREE),
-    _m("OWN-37", "an acceptor keeps what it has refused", "generic Paxos error", ("NW2a",), _refused_and_kept, _THREE,
+    _m("OWN-37", "an acceptor keeps what it has refused", "generic Paxos error", ("NW2a",), _rejected_and_kept, _THREE,
        "leader-conflicts"),
     _m("OWN-38", "a leader's epoch is its round, which another's may be as well", "generic Paxos error", ("NW3",),
        _epoch_without_its_proposer, _THREE, "leader-conflicts"),

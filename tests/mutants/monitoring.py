@@ -31,16 +31,16 @@ def _subscriptions_are_forgotten(patch: Patch, hit: Hit) -> None:
 def _subscriptions_are_not_written(patch: Patch, hit: Hit) -> None:
     def kept(self: MasterServer, term: Any) -> None:
         hit()
-        asked, term.waiting = term.waiting, []
-        changed = [call.message.subscription for call in asked]
+        requested, term.waiting = term.waiting, []
+        changed = [call.message.subscription for call in requested]
         self.keep(term, term.subscriptions | {one.name: one for one in changed}, changed)
-        for call in asked:
+        for call in requested:
             call.reply(master.Kept(term.version))
 
     patch.setattr(MasterServer, "_write", kept)
 
 
-def _agents_are_not_told(patch: Patch, hit: Hit) -> None:
+def _agents_are_not_notified(patch: Patch, hit: Hit) -> None:
     def kept(self: MasterServer, term: Any, after: Any, changed: Any) -> None:
         hit()
         term.subscriptions = after
@@ -73,13 +73,13 @@ def _sent_again_and_counted_again(patch: Patch, hit: Hit) -> None:
     def twice(self: AgentServer, notes: Any, cpu_ns: int) -> None:
         send(self, notes, cpu_ns)
         for address, samples in notes:
-            self.process.endpoint.tell(address, samples)
+            self.process.endpoint.notify(address, samples)
 
     patch.setattr(SeriesTable, "take", counted)
     patch.setattr(AgentServer, "_send", twice)
 
 
-def _old_samples_are_judged(patch: Patch, hit: Hit) -> None:
+def _old_samples_are_evaluated(patch: Patch, hit: Hit) -> None:
     def kept(self: SeriesTable, before_ns: int | None = None) -> None:
         hit()
 
@@ -90,11 +90,11 @@ def _alarms_never_end(patch: Patch, hit: Hit) -> None:
     conditions = _RuleAlarms._conditions
 
     def holding(self: Any, scores: Any, now_ns: int) -> Any:
-        holds, values, is_told = conditions(self, scores, now_ns)
+        holds, values, is_reported = conditions(self, scores, now_ns)
         fires = self._fired_ns >= 0
         if (fires & ~holds).any():
             hit()
-        return holds | fires, values, is_told
+        return holds | fires, values, is_reported
 
     patch.setattr(_RuleAlarms, "_conditions", holding)
 
@@ -110,13 +110,13 @@ def _alarms_are_forgotten(patch: Patch, hit: Hit) -> None:
     patch.setattr(monitor, "from_bytes", nothing)
 
 
-def _told_before_it_is_written(patch: Patch, hit: Hit) -> None:
+def _reported_before_it_is_written(patch: Patch, hit: Hit) -> None:
     save = MonitorServer._save
 
     def early(self: MonitorServer, watch: Any) -> None:
         hit()
         for alarm in watch.unsaved:
-            self._tell(watch, alarm)
+            self._publish(watch, alarm)
         save(self, watch)
 
     patch.setattr(MonitorServer, "_save", early)
@@ -159,13 +159,13 @@ def _successor_collects_nothing(patch: Patch, hit: Hit) -> None:
 MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-246", "the next master has no subscriptions", "generic", ("SN3",), _subscriptions_are_forgotten, _HERE),
     _m("OWN-247", "subscriptions are in memory alone", "generic", ("SN4", "SN5"), _subscriptions_are_not_written, _HERE),
-    _m("OWN-248", "agents are not told of a new subscriber", "generic", ("SN4", "SN5"), _agents_are_not_told, _HERE),
+    _m("OWN-248", "agents are not told of a new subscriber", "generic", ("SN4", "SN5"), _agents_are_not_notified, _HERE),
     _m("OWN-249", "agents go on sending to the old subscriber", "generic", ("SN4",), _old_address, _HERE),
     _m("OWN-250", "a note that comes again counts again", "generic", ("SN1",), _sent_again_and_counted_again, _HERE),
-    _m("OWN-251", "old samples are judged again", "generic", ("SN2",), _old_samples_are_judged, _HERE),
+    _m("OWN-251", "old samples are judged again", "generic", ("SN2",), _old_samples_are_evaluated, _HERE),
     _m("OWN-252", "an alarm never ends", "generic", ("SN4",), _alarms_never_end, _HERE),
     _m("OWN-253", "the next monitor knows of no alarm", "generic", ("SN2",), _alarms_are_forgotten, _HERE),
-    _m("OWN-254", "an alarm is told before it is written", "generic", ("SN2",), _told_before_it_is_written, _HERE),
+    _m("OWN-254", "an alarm is told before it is written", "generic", ("SN2",), _reported_before_it_is_written, _HERE),
     _m("OWN-255", "silence counts double", "generic", ("SN2",), _impatient, _HERE),
     _m(
         "OWN-256", "the alarm of a dead machine ends by itself", "generic", ("SN2", "SN4"), _the_dead_are_forgotten, _HERE

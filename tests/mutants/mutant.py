@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from feitian_sim.experiments.check.run_trial import Finding, judge
+from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrinker, Shrunk
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.scenario import load
 from feitian_sim.scenario.invariants import known_ids
 
@@ -71,50 +71,50 @@ def planted(mutant: Mutant) -> Iterator[Counter]:
         patch.undo()
 
 
-_arenas: dict[tuple[str, str], Arena] = {}
+_generators: dict[tuple[str, str], TrialGenerator] = {}
 #: Whether a trial fails without any bug, by scenario, profile, seed and invariants: many bugs are found by the same one.
 _fails_anyway: dict[tuple[str, str, int, tuple[str, ...] | None], bool] = {}
 
 
-def arena_of(mutant: Mutant) -> Arena:
+def generator_of(mutant: Mutant) -> TrialGenerator:
     """The check on which it is hunted."""
     key = (mutant.scenario, mutant.profile)
-    if key not in _arenas:
-        _arenas[key] = Arena(load(mutant.scenario), mutant.profile)
-    return _arenas[key]
+    if key not in _generators:
+        _generators[key] = TrialGenerator(load(mutant.scenario), mutant.profile)
+    return _generators[key]
 
 
-def hunted(mutant: Mutant, first: int, most: int, without: Collection[str] = ()) -> Hunted:
-    """Look at seeds from ``first`` on, ``most`` of them, until one fails; ``without``: invariants that are switched off.
+def hunted(mutant: Mutant, first: int, maximum: int, without: Collection[str] = ()) -> Hunted:
+    """Look at seeds from ``first`` on, ``maximum`` of them, until one fails; ``without``: invariants that are switched off.
 
     A seed that fails without the bug as well counts for nothing.
     """
-    arena, began_s = arena_of(mutant), time.process_time()
-    watched = arena.check.invariants or known_ids()
-    judging = tuple(one for one in watched if one not in without) if without else None
+    generator, started_s = generator_of(mutant), time.process_time()
+    watched = generator.check.invariants or known_ids()
+    evaluating = tuple(one for one in watched if one not in without) if without else None
     hits, innocent = 0, 0
-    for seed in range(first, first + most):
-        trial = arena.trial(seed)
-        if judging is not None:
-            trial = replace(trial, invariants=judging)
+    for seed in range(first, first + maximum):
+        trial = generator.trial(seed)
+        if evaluating is not None:
+            trial = replace(trial, invariants=evaluating)
         with planted(mutant) as counter:
-            finding = judge(arena, trial)
+            finding = evaluate_trial(generator, trial)
         hits += counter.hits
         # An error of the platform's own code cannot be switched off, but passed over.
         caught = finding.failed and finding.invariant not in without
         if caught:
-            key = (mutant.scenario, mutant.profile, seed, judging)
+            key = (mutant.scenario, mutant.profile, seed, evaluating)
             if key not in _fails_anyway:
-                _fails_anyway[key] = judge(arena, trial).failed
+                _fails_anyway[key] = evaluate_trial(generator, trial).failed
             if _fails_anyway[key]:
                 caught, innocent = False, innocent + 1
         if caught:
             break
-    return Hunted(caught, seed - first + 1, finding, hits, time.process_time() - began_s, innocent)
+    return Hunted(caught, seed - first + 1, finding, hits, time.process_time() - started_s, innocent)
 
 
 def shrunk(mutant: Mutant, hunt: Hunted, budget: int = 400) -> Shrunk:
     """The smallest scenario in which the bug still shows."""
-    arena = arena_of(mutant)
+    generator = generator_of(mutant)
     with planted(mutant):
-        return Shrinker(arena, arena.trial(hunt.finding.seed), hunt.finding, budget).run()
+        return Shrinker(generator, generator.trial(hunt.finding.seed), hunt.finding, budget).run()

@@ -32,7 +32,7 @@ def _found_once(patch: Patch, hit: Hit) -> None:
 
 
 def _list_read_once(patch: Patch, hit: Hit) -> None:
-    def look(self: Resolver, service: str) -> None:
+    def check(self: Resolver, service: str) -> None:
         client = self._client
         if client is not None and not client.is_over:
             # A watch that has told is not set again.
@@ -40,7 +40,7 @@ def _list_read_once(patch: Patch, hit: Hit) -> None:
                 "values", directory_of(service), lambda answer: self._read(service, answer), watch=lambda _: hit()
             )
 
-    patch.setattr(Resolver, "look", look)
+    patch.setattr(Resolver, "check", check)
 
 
 def _always_the_first(patch: Patch, hit: Hit) -> None:

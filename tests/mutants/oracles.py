@@ -9,7 +9,7 @@ from feitian_sim.scenario.invariants import known_ids
 from tests.mutants.row import Row
 
 
-def finder_words(rows: Sequence[Row]) -> Iterator[str]:
+def format_finder(rows: Sequence[Row]) -> Iterator[str]:
     """For each invariant the bugs that it is the first to find from every beginning, and those that nobody else finds."""
     yield "invariant    first to find, from every beginning (with --ablate, * marks a bug that no other invariant finds)"
     for oracle in (*known_ids(), UNHANDLED):
@@ -18,7 +18,7 @@ def finder_words(rows: Sequence[Row]) -> Iterator[str]:
             yield f"{oracle:13}{', '.join(found)}"
 
 
-def idle_words(rows: Sequence[Row], justified: Mapping[str, str]) -> Iterator[str]:
+def format_idle(rows: Sequence[Row], justified: Mapping[str, str]) -> Iterator[str]:
     """Those that are the first to find nothing from every beginning, and what they are for."""
     for oracle in idle(rows):
         helped = [row.id for row in rows if oracle in row.by]

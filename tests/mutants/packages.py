@@ -18,14 +18,14 @@ _PACKAGES = "scenarios/check/packages.yaml"
 def _second_does_not_wait(patch: Patch, hit: Hit) -> None:
     fetch = PackageCache.fetch
 
-    def begun(self: PackageCache, name: str, then: Any) -> None:
+    def started(self: PackageCache, name: str, then: Any) -> None:
         if name in self._waiting:
             hit()
             then("")
         else:
             fetch(self, name, then)
 
-    patch.setattr(PackageCache, "fetch", begun)
+    patch.setattr(PackageCache, "fetch", started)
 
 
 def _lost_disks_unseen(patch: Patch, hit: Hit) -> None:
@@ -34,10 +34,10 @@ def _lost_disks_unseen(patch: Patch, hit: Hit) -> None:
         if place is not None and not place.is_there:
             hit()
 
-    patch.setattr(PackageStore, "_look_for", trusted)
+    patch.setattr(PackageStore, "_find", trusted)
 
 
-def _here_when_asked_for(patch: Patch, hit: Hit) -> None:
+def _here_when_requested(patch: Patch, hit: Hit) -> None:
     fetch = Download._fetch
 
     def noted(self: Download, place: Any) -> Any:
@@ -50,9 +50,9 @@ def _here_when_asked_for(patch: Patch, hit: Hit) -> None:
 
 
 def _unpacked_at_once(patch: Patch, hit: Hit) -> None:
-    begin = PackageCache._begin
+    start = PackageCache._start
 
-    def resumed(self: PackageCache, name: str, asked_ns: int) -> None:
+    def resumed(self: PackageCache, name: str, requested_ns: int) -> None:
         pieces = self._store.pieces_of(name)
         if pieces:
             # What the Tubo before had begun is taken for done.
@@ -60,9 +60,9 @@ def _unpacked_at_once(patch: Patch, hit: Hit) -> None:
             self._store._unpacked[name] = None
             self._ended(name, "")
         else:
-            begin(self, name, asked_ns)
+            start(self, name, requested_ns)
 
-    patch.setattr(PackageCache, "_begin", resumed)
+    patch.setattr(PackageCache, "_start", resumed)
 
 
 def _sent_unseen(patch: Patch, hit: Hit) -> None:
@@ -81,7 +81,7 @@ MUTANTS: tuple[Mutant, ...] = (
        _second_does_not_wait, _PACKAGES),
     _m("OWN-161", "packages are taken to be on a disk that has lost everything", "found here, unplanted", ("FX15", "FX16"),
        _lost_disks_unseen, _PACKAGES),
-    _m("OWN-162", "a piece counts as here when it is asked for", "generic", ("FX15", "FX16"), _here_when_asked_for, _PACKAGES),
+    _m("OWN-162", "a piece counts as here when it is asked for", "generic", ("FX15", "FX16"), _here_when_requested, _PACKAGES),
     _m("OWN-163", "a package that a dead Tubo had begun to fetch is taken for whole", "generic", ("FX15",),
        _unpacked_at_once, _PACKAGES),
     _m("OWN-164", "a machine hands on what its disk has lost", "found here, unplanted", ("FX16",), _sent_unseen, _PACKAGES),

@@ -69,36 +69,36 @@ def _gives_before_it_is_let_go(patch: Patch, hit: Hit) -> None:
     def at_once(self: ServiceMaster, partition: int, target: Any) -> None:
         hit()
         leave(self, partition, target)
-        self._give(self.assignment.rows[partition], target, 0, "moved")
+        self._assign(self.assignment.rows[partition], target, 0, "moved")
 
     patch.setattr(ServiceMaster, "_leave", at_once)
 
 
 def _recovered_twice(patch: Patch, hit: Hit) -> None:
-    expire, look, init = ServiceMaster._expire, ServiceMaster.wake, ServiceMaster.__init__
-    begun: dict[int, list[int]] = {}
+    expire, check, init = ServiceMaster._expire, ServiceMaster.wake, ServiceMaster.__init__
+    started: dict[int, list[int]] = {}
 
     def fresh(self: ServiceMaster, *args: Any, **named: Any) -> None:
         # Identities come again.
-        begun.pop(id(self), None)
+        started.pop(id(self), None)
         init(self, *args, **named)
 
     def first(self: ServiceMaster, now_ns: int) -> None:
         before = {number: row.token for number, row in self.assignment.rows.items() if number not in self.assignment.free}
         expire(self, now_ns)
-        begun.setdefault(id(self), []).extend(number for number in before if number in self.assignment.free)
+        started.setdefault(id(self), []).extend(number for number in before if number in self.assignment.free)
 
     def second(self: ServiceMaster, now_ns: int) -> None:
         # Another procedure has begun with the same dead worker, and comes to its partitions a little later.
-        for number in begun.pop(id(self), ()):
+        for number in started.pop(id(self), ()):
             row = self.assignment.rows.get(number)
             others = [one for one in self._candidates(now_ns) if row is not None and one.number != row.worker]
             if row is not None and self.assignment.is_settled(number) and others:
                 hit()
                 # It knows of no owner but the dead one, so that nobody is told to let go.
                 self.assignment.durable[number] = replace(row, worker=NOBODY, machine="")
-                self._give(row, others[0], now_ns, "placed")
-        look(self, now_ns)
+                self._assign(row, others[0], now_ns, "placed")
+        check(self, now_ns)
 
     patch.setattr(ServiceMaster, "__init__", fresh)
     patch.setattr(ServiceMaster, "_expire", first)

@@ -18,10 +18,10 @@ def _silence_by_the_hosts_clock(patch: Patch, hit: Hit) -> None:
 
     def measured(self: SessionExpiry, now_ns: int) -> list[int]:
         hit()
-        began_s = time.monotonic()
+        started_s = time.monotonic()
         found = overdue(self, now_ns)
         # Written to a log that nobody reads: no digest would ever show it.
-        assert time.monotonic() >= began_s
+        assert time.monotonic() >= started_s
         return found
 
     patch.setattr(SessionExpiry, "overdue", measured)
@@ -30,9 +30,9 @@ def _silence_by_the_hosts_clock(patch: Patch, hit: Hit) -> None:
 def _pause_by_the_hosts_chance(patch: Patch, hit: Hit) -> None:
     again = NuwaClient._send_again
 
-    def later(self: NuwaClient, asked: Any) -> None:
+    def later(self: NuwaClient, requested: Any) -> None:
         hit()
-        self._owner.call_later(int(random.random() * 1_000_000), again, self, asked)
+        self._owner.call_later(int(random.random() * 1_000_000), again, self, requested)
 
     patch.setattr(NuwaClient, "_send_again", later)
 

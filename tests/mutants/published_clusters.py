@@ -71,7 +71,7 @@ def _drain_overlooks_open_chunks(patch: Patch, hit: Hit) -> None:
     patch.setattr(Drains, "is_empty", of_sealed_ones)
 
 
-def _decoded_from_the_beginning(patch: Patch, hit: Hit) -> None:
+def _decoded_from_the_start(patch: Patch, hit: Hit) -> None:
     reads = degraded_reads.PieceReads  # type: ignore[attr-defined]
 
     def shifted(endpoint: Any, address_of: Any, stripe: Any, requests: dict[int, Any], *more: Any) -> Any:
@@ -86,24 +86,24 @@ def _decoded_from_the_beginning(patch: Patch, hit: Hit) -> None:
 def _preemption_is_a_failure(patch: Patch, hit: Hit) -> None:
     remove = JobMaster._remove
 
-    def counted(self: JobMaster, worker: Any, why: str, now_ns: int, *, failed: bool = False) -> None:
-        if why in ("taken back", "revoked"):
+    def counted(self: JobMaster, worker: Any, reason: str, now_ns: int, *, failed: bool = False) -> None:
+        if reason in ("taken back", "revoked"):
             hit()
             failed = True
-        remove(self, worker, why, now_ns, failed=failed)
+        remove(self, worker, reason, now_ns, failed=failed)
 
     patch.setattr(JobMaster, "_remove", counted)
 
 
 def _fetch_failure_is_ignored(patch: Patch, hit: Hit) -> None:
-    answer = JobServer._ask_outputs
+    answer = JobServer._request_outputs
 
     def ignored(self: JobServer, call: Any) -> None:
         with Patch.context() as meanwhile:
             meanwhile.setattr(JobMaster, "output_lost", lambda *_: hit())
             answer(self, call)
 
-    patch.setattr(JobServer, "_ask_outputs", ignored)
+    patch.setattr(JobServer, "_request_outputs", ignored)
 
 
 def _end_is_reported_once(patch: Patch, hit: Hit) -> None:
@@ -114,17 +114,17 @@ def _end_is_reported_once(patch: Patch, hit: Hit) -> None:
     patch.setattr(ExitNotifier, "_call", once)
 
 
-def _unheard_machine_is_never_lost(patch: Patch, hit: Hit) -> None:
-    def look(self: Machines, now_ns: int) -> None:
+def _silent_machine_is_never_lost(patch: Patch, hit: Hit) -> None:
+    def check(self: Machines, now_ns: int) -> None:
         for index in self._detector.silent(now_ns):
             machine = self._context.machines[index]
-            if index in self.unheard:
+            if index in self.undelivered:
                 hit()
-                del self.unheard[index]
+                del self.undelivered[index]
             elif machine.standing != "lost":
                 self.lose(machine, now_ns)
 
-    patch.setattr(Machines, "look", look)
+    patch.setattr(Machines, "check", check)
 
 
 def _alarm_fires_once(patch: Patch, hit: Hit) -> None:
@@ -190,7 +190,7 @@ MUTANTS = (
     _m("PB-12", "a drain ends while the server has replicas of open chunks", "HDFS-17658",
        ("PG10", "PG3", "G8"), _drain_overlooks_open_chunks, _OPERATIONS),
     _m("PB-13", "a degraded read decodes another part of the stripe than was asked for", "Ceph #58749",
-       ("PG2",), _decoded_from_the_beginning, "scenarios/check/coding.yaml"),
+       ("PG2",), _decoded_from_the_start, "scenarios/check/coding.yaml"),
     _m("PB-14", "an instance that is preempted counts as failed", "SPARK-8167",
        ("FX20",), _preemption_is_a_failure, "scenarios/check/preemption.yaml"),
     _m("PB-15", "output that cannot be fetched still counts as there", "SPARK-20230",
@@ -198,7 +198,7 @@ MUTANTS = (
     _m("PB-16", "the end of a worker is lost when its master does not answer", "AMBARI-25589",
        ("FX11",), _end_is_reported_once, "scenarios/check/stops.yaml", "races"),
     _m("PB-17", "a machine that never reports to a new FuxiMaster is never lost", "YARN-11730",
-       ("FX11",), _unheard_machine_is_never_lost, _FUXI),
+       ("FX11",), _silent_machine_is_never_lost, _FUXI),
     _m("PB-18", "an alarm that was resolved never fires again", "Prometheus #1372",
        ("SN4",), _alarm_fires_once, _MONITORING),
     _m("PB-19", "an alarm stays pending when its condition ends", "Grafana #46912",

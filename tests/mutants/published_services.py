@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from feitian_sim.services.ace.control import keeper
+from feitian_sim.services.ace.control import reconciler as keeper
 from feitian_sim.services.ace.control.rolling import next_step
 from feitian_sim.services.ace.router.pool import Pool
 from feitian_sim.services.ecs.master.controller import Controller
@@ -29,7 +29,7 @@ def _ended_instance_stays_down(patch: Patch, hit: Hit) -> None:
     def noted(self: Controller, call: Any) -> None:
         name = call.message.instance
         with Patch.context() as meanwhile:
-            meanwhile.setattr(Controller, "_pursue", lambda *_: (hit(), self._homeless.pop(name, None)))
+            meanwhile.setattr(Controller, "_reconcile", lambda *_: (hit(), self._pending.pop(name, None)))
             ended(self, call)
 
     patch.setattr(Controller, "ended_there", noted)
@@ -80,8 +80,8 @@ def _abort_overtakes_completion(patch: Patch, hit: Hit) -> None:
 def _scan_skips_a_first_deletion(patch: Patch, hit: Hit) -> None:
     parts_of = Tree._parts
 
-    def skipped(self: Tree, *asked: Any) -> Any:
-        parts, edge, missing = parts_of(self, *asked)
+    def skipped(self: Tree, *requested: Any) -> Any:
+        parts, edge, missing = parts_of(self, *requested)
         rows = [list(part) for part in parts]
         for part in rows:
             if part and part[0][1].kind == DELETION:

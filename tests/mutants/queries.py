@@ -18,7 +18,7 @@ _m = Mutant
 
 
 def _every_attempt_counts(patch: Patch, hit: Hit) -> None:
-    def look(self: QueryCommitter, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, Any]:
+    def check(self: QueryCommitter, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, Any]:
         folder = files[0].rpartition("/")[0]
         names = yield from pangu.list(f"{folder}/")
         found = [f"{folder}/{name.partition(',')[0]}" for name in names]
@@ -26,8 +26,8 @@ def _every_attempt_counts(patch: Patch, hit: Hit) -> None:
             hit()
         return (yield from right(self, pangu, list(dict.fromkeys(found))))
 
-    right = QueryCommitter._look
-    patch.setattr(QueryCommitter, "_look", look)
+    right = QueryCommitter._check
+    patch.setattr(QueryCommitter, "_check", check)
 
 
 def _dealt_by_place(patch: Patch, hit: Hit) -> None:
@@ -60,37 +60,37 @@ def _looked_for_when_all_is_read(patch: Patch, hit: Hit) -> None:
 
 
 def _forgotten_by_the_next_master(patch: Patch, hit: Hit) -> None:
-    def go_on(self: Queries, _: Query) -> None:
+    def advance(self: Queries, _: Query) -> None:
         hit()
 
-    patch.setattr(Queries, "_go_on", go_on)
+    patch.setattr(Queries, "_advance", advance)
 
 
 def _more_than_the_quota(patch: Patch, hit: Hit) -> None:
     """Queries of an earlier master run beside those that the next one admits."""
-    go_on, admit = Queries._go_on, Queries._admit
+    advance, admit = Queries._advance, Queries._admit
 
     def unnoticed(self: Queries, query: Query) -> None:
         waiting = self._waiting[query.project]
-        go_on(self, query)
+        advance(self, query)
         while waiting:
             hit()
             self._running[query.project], there = {}, self._running[query.project]
             admit(self, self._log.all(Query)[waiting.popleft()])
             self._running[query.project] |= there
-            self._tell_quota(query.project)
+            self._emit_quota(query.project)
 
-    patch.setattr(Queries, "_go_on", unnoticed)
+    patch.setattr(Queries, "_advance", unnoticed)
 
 
 def _appended_instead_of_replaced(patch: Patch, hit: Hit) -> None:
     written = Queries._written
 
-    def append(self: Queries, query: Query, compiled: Any, asked: Any) -> Any:
+    def append(self: Queries, query: Query, compiled: Any, requested: Any) -> Any:
         if getattr(compiled.statement, "overwrite", False):
             hit()
             compiled = replace(compiled, statement=replace(compiled.statement, overwrite=False))
-        return written(self, query, compiled, asked)
+        return written(self, query, compiled, requested)
 
     patch.setattr(Queries, "_written", append)
 

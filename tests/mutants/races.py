@@ -24,7 +24,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("NW-10", "a member is swapped for a newcomer in one change", "RethinkDB 2.2.3", ("NW14",), _swapped_at_once,
        _MEMBERS),
     _m("OWN-360", "a leader does not greet a newcomer, which so never learns the log", "generic", ("NW14L",),
-       edit(ReplicatedLog.replace_member, "self._carry_out(replica.greet(joining, now_ns))", "pass"), _MEMBERS),
+       edit(ReplicatedLog.replace_member, "self._execute(replica.greet(joining, now_ns))", "pass"), _MEMBERS),
     _m("OWN-361", "a Tubo forgets the stop of a worker whose start has not arrived", "generic", ("FX8s",),
        edit(Tubo.stop_workers, "app.past[number] = None", "pass"), _STOPS),
     _m("OWN-362", "a Tubo does not kill a process that is still starting", "generic", ("FX8s", "FX9"),

@@ -44,23 +44,23 @@ def _forgets_its_leader(patch: Patch, hit: Hit) -> None:
 
 def _reads_from_the_past(patch: Patch, hit: Hit) -> None:
     def answer_read(self: NuwaServer, call: Any) -> None:
-        asked = call.message
-        if asked.fresh:
+        requested = call.message
+        if requested.fresh:
             _answer_read(self, call)
             return
-        if asked.seen_zxid > self.state.zxid:
+        if requested.seen_zxid > self.state.zxid:
             hit()
-        self._reply(call, self._read_tree(asked.kind, asked.path))
+        self._reply(call, self._read_tree(requested.kind, requested.path))
 
     patch.setattr(NuwaServer, "_answer_read", answer_read)
 
 
 def _fresh_reads_anywhere(patch: Patch, hit: Hit) -> None:
     def answer_read(self: NuwaServer, call: Any) -> None:
-        asked = call.message
-        if asked.fresh and not self.leads and self.state.zxid >= asked.seen_zxid:
+        requested = call.message
+        if requested.fresh and not self.leads and self.state.zxid >= requested.seen_zxid:
             hit()
-            self._reply(call, self._read_tree(asked.kind, asked.path))
+            self._reply(call, self._read_tree(requested.kind, requested.path))
         else:
             _answer_read(self, call)
 

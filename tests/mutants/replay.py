@@ -22,7 +22,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.failure_scenario import text_in_folder
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED
 from feitian_sim.experiments.check.shrink import Shrunk
-from tests.mutants.mutant import Mutant, arena_of, planted
+from tests.mutants.mutant import Mutant, generator_of, planted
 
 #: Other processes' hash seeds.
 _HASH_SEEDS = ("1", "2")
@@ -54,11 +54,11 @@ def replays(mutant: Mutant, small: Shrunk, here: int = 5, elsewhere: int = len(_
 
 @contextmanager
 def _written(mutant: Mutant, small: Shrunk) -> Iterator[Path]:
-    arena = arena_of(mutant)
-    document = arena.document(small.trial, f"mutant-{mutant.id.lower()}", f"Is it so that {mutant.what}?")
+    generator = generator_of(mutant)
+    document = generator.document(small.trial, f"mutant-{mutant.id.lower()}", f"Is it so that {mutant.what}?")
     with TemporaryDirectory() as folder:
         path = Path(folder) / "shrunk.yaml"
-        path.write_text(text_in_folder(document, arena.loaded, path.parent), encoding="utf-8")
+        path.write_text(text_in_folder(document, generator.loaded, path.parent), encoding="utf-8")
         yield path
 
 

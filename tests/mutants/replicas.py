@@ -42,23 +42,23 @@ _FLUSH_NOT_SYNCED = edit(
     "if found is not None and len(found.recent) == 1:\n        call.reply(BlocksTaken())\n    elif found is not None:",
 )
 
-_ENOUGH = "enough = context.lacking(fresh) <= 0"
-_ITSELF_COUNTED = edit(ReplicaTracker.holdings, _ENOUGH, "enough = context.lacking(fresh) <= 1")
+_ENOUGH = "enough = context.missing(fresh) <= 0"
+_ITSELF_COUNTED = edit(ReplicaTracker.holdings, _ENOUGH, "enough = context.missing(fresh) <= 1")
 _DEAD_COUNTED = edit(
     ReplicaTracker.holdings,
     _ENOUGH,
     "silent = sum(np.isin(fresh, held) for one, held in self._absent_on.items() if one != server)\n"
-    "    enough = context.lacking(fresh) <= silent",
+    "    enough = context.missing(fresh) <= silent",
 )
 _CLONES_COUNTED = edit(
     ReplicaTracker.holdings,
     _ENOUGH,
-    "enough = context.lacking(fresh) <= [context.repair.running(one) is not None for one in fresh.tolist()]",
+    "enough = context.missing(fresh) <= [context.repair.running(one) is not None for one in fresh.tolist()]",
 )
 _DAMAGED_COUNTED = edit(
     ReplicaTracker.holdings,
     _ENOUGH,
-    "enough = context.lacking(fresh) <= [len(self._damaged.get(one, ())) for one in fresh.tolist()]",
+    "enough = context.missing(fresh) <= [len(self._damaged.get(one, ())) for one in fresh.tolist()]",
 )
 _ASIDE_REPORTED = edit(LocalReplicas.holdings, "if self._set_aside:", "if False:")
 _ASIDE_SERVED = edit(LocalReplicas.stored, "served = chunk not in self._set_aside", "served = True")

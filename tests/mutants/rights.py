@@ -8,7 +8,7 @@ from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.facts import Issued
 from feitian_sim.authority.messages import Renewed
 from feitian_sim.authority.server import AuthorityServer
-from feitian_sim.authority.trust_agent import NewsAgent
+from feitian_sim.authority.trust_agent import KeyUpdateAgent
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.zhongkui.keyring import Keyring
 from tests.mutants.mutant import Hit, Mutant, Patch
@@ -31,7 +31,7 @@ def _key_of_its_own(patch: Patch, hit: Hit) -> None:
             return
         hit()
         key = self._issuing.signing_key(len(state.keyring.keys))
-        epoch = state.revocations.least_epoch(call.subject)
+        epoch = state.revocations.min_epoch(call.subject)
         capability = self._issuing.renewed(call.subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(call.subject, capability.serial, key.key_id))
         self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, Renewed((capability,)))
@@ -68,23 +68,23 @@ def _denied_once_is_enough(patch: Patch, hit: Hit) -> None:
     deny = Authorizer._deny
     known: dict[tuple[Any, ...], None] = {}
 
-    def denied(self: Authorizer, *said: Any) -> None:
-        if (self._sim.seed, *said) in known:
+    def denied(self: Authorizer, *reported: Any) -> None:
+        if (self._sim.seed, *reported) in known:
             # The same denial fills no log twice.
             hit()
             self.denied += 1
             return
-        known[self._sim.seed, *said] = None
-        deny(self, *said)
+        known[self._sim.seed, *reported] = None
+        deny(self, *reported)
 
     patch.setattr(Authorizer, "_deny", denied)
 
 
-def _never_asks_for_news(patch: Patch, hit: Hit) -> None:
-    def look(self: NewsAgent) -> None:
+def _never_requests_updates(patch: Patch, hit: Hit) -> None:
+    def check(self: KeyUpdateAgent) -> None:
         hit()
 
-    patch.setattr(NewsAgent, "_look", look)
+    patch.setattr(KeyUpdateAgent, "_refresh", check)
 
 
 MUTANTS: tuple[Mutant, ...] = (
@@ -110,7 +110,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "who missed a new key refuses the news of it",
         "found by our own check",
         ("ZG9", "ZG8", "NW15", "G6"),
-        _never_asks_for_news,
+        _never_requests_updates,
         _RIGHTS,
     ),
     _m(

@@ -13,11 +13,11 @@ from tests.mutants.table import MUTANTS
 #: Independent hunts of one bug, and the distance between their first seeds.
 BEGINNINGS = 5
 _APART = 10_000
-MOST = 3000
-QUICK_MOST = 200
+MAXIMUM = 3000
+MAX_QUICK = 200
 #: With its finders switched off, a bug is looked for this many times as long as they took, and within these bounds.
-_PATIENCE = 10
-_LEAST_ALONE, _MOST_ALONE = 20, 200
+_TIMEOUT = 10
+_MIN_ALONE, _MAX_ALONE = 20, 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +25,7 @@ class Plan:
     """Plan of a hunt: its beginnings, the most seeds from each, and what is done with a bug that is found."""
 
     beginnings: int = BEGINNINGS
-    most: int = MOST
+    most: int = MAXIMUM
     shrink: bool = True
     replay: bool = True
     ablate: bool = False
@@ -68,8 +68,8 @@ class Row:
     @property
     def ok(self) -> bool:
         """Whether it was caught from every beginning, and what was shrunk fails again and again."""
-        done, _, asked = self.replays.partition("/")
-        return self.caught == self.restarts and self.hits > 0 and (self.replays == "-" or done == asked)
+        done, _, requested = self.replays.partition("/")
+        return self.caught == self.restarts and self.hits > 0 and (self.replays == "-" or done == requested)
 
     @property
     def unexpected(self) -> tuple[str, ...]:
@@ -80,14 +80,14 @@ class Row:
 def row_of(number: int, plan: Plan) -> Row:
     """Hunt one bug."""
     mutant: Mutant = MUTANTS[number]
-    hunts = [hunted(mutant, beginning * _APART, plan.most) for beginning in range(plan.beginnings)]
+    hunts = [hunted(mutant, start * _APART, plan.most) for start in range(plan.beginnings)]
     found = [hunt for hunt in hunts if hunt.caught]
     by = dict(Counter(hunt.finding.invariant for hunt in found))
-    faults, operations, runs, began_s, again = -1, -1, 0, time.process_time(), "-"
+    faults, operations, runs, started_s, again = -1, -1, 0, time.process_time(), "-"
     if found and plan.shrink:
         small = shrunk(mutant, found[0])
         faults, operations, runs = small.faults, small.operations, small.runs
-    shrink_s = time.process_time() - began_s
+    shrink_s = time.process_time() - started_s
     if found and plan.shrink and plan.replay:
         again = str(replays(mutant, small))
     return Row(
@@ -117,6 +117,6 @@ def _alone(mutant: Mutant, by: dict[str, int], hunts: list[Hunted]) -> dict[str,
         # Whoever it was, another one has found it too.
         return {}
     (finder,) = by
-    most = min(max(_LEAST_ALONE, _PATIENCE * max(hunt.seeds for hunt in hunts)), _MOST_ALONE)
-    hunt = hunted(mutant, 0, most, without=(finder,))
+    maximum = min(max(_MIN_ALONE, _TIMEOUT * max(hunt.seeds for hunt in hunts)), _MAX_ALONE)
+    hunt = hunted(mutant, 0, maximum, without=(finder,))
     return {finder: Alone(hunt.finding.invariant if hunt.caught else "", hunt.seeds)}

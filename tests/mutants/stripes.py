@@ -42,7 +42,7 @@ def _pieces_shifted(patch: Patch, hit: Hit) -> None:
 def _piece_taken_for_surplus(patch: Patch, hit: Hit) -> None:
     holdings = ReplicaTracker.holdings
 
-    def told(self: ReplicaTracker, ticket: int, report: Any, now_ns: int) -> Any:
+    def reported(self: ReplicaTracker, ticket: int, report: Any, now_ns: int) -> Any:
         context = self._context
         effects = holdings(self, ticket, report, now_ns)
         # It counts the pieces of a stripe as the replicas of one chunk.
@@ -53,7 +53,7 @@ def _piece_taken_for_surplus(patch: Patch, hit: Hit) -> None:
         hit()
         return [*effects, context.drop(report.server, surplus)]
 
-    patch.setattr(ReplicaTracker, "holdings", told)
+    patch.setattr(ReplicaTracker, "holdings", reported)
 
 
 def _parities_not_rebuilt(patch: Patch, hit: Hit) -> None:

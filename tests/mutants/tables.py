@@ -35,18 +35,18 @@ def _answered_before_the_log(patch: Patch, hit: Hit) -> None:
     patch.setattr(Writes, "_append", early)
 
 
-def _blind_for_writes_under_way(patch: Patch, hit: Hit) -> None:
+def _blind_for_writes_in_flight(patch: Patch, hit: Hit) -> None:
     row = Writes._row
 
     def blind(self: Writes, key: bytes, held: Any) -> Any:
-        under_way = self._under_way
-        if key in under_way:
+        in_flight = self._in_flight
+        if key in in_flight:
             hit()
-        self._under_way = {}
+        self._in_flight = {}
         try:
             return row(self, key, held)
         finally:
-            self._under_way = under_way
+            self._in_flight = in_flight
 
     patch.setattr(Writes, "_row", blind)
 
@@ -61,7 +61,7 @@ def _done_again(patch: Patch, hit: Hit) -> None:
 
     def end(self: DoneRequests, request: str, key: bytes) -> None:
         # It may have been begun twice.
-        self._present[request, key] = self._under_way.pop((request, key), "")
+        self._present[request, key] = self._in_flight.pop((request, key), "")
 
     patch.setattr(DoneRequests, "outcome", unknown)
     patch.setattr(DoneRequests, "end", end)
@@ -177,8 +177,8 @@ def _condition_of_before(patch: Patch, hit: Hit) -> None:
 def _last_part_is_missing(patch: Patch, hit: Hit) -> None:
     chosen = Uploads._chosen
 
-    def fewer(self: Uploads, upload: Any, asked: Any) -> Sequence[Any]:
-        found = chosen(self, upload, asked)
+    def fewer(self: Uploads, upload: Any, requested: Any) -> Sequence[Any]:
+        found = chosen(self, upload, requested)
         if len(found) > 1:
             hit()
             return found[:-1]
@@ -191,10 +191,10 @@ def _list_of_a_moment_ago(patch: Patch, hit: Hit) -> None:
     page = Objects._page
     last: dict[str, Any] = {}
 
-    def cached(self: Objects, asked: Any, *args: Any) -> Any:
-        place = f"{id(self)}/{asked.bucket}/{asked.after}"
+    def cached(self: Objects, requested: Any, *args: Any) -> Any:
+        place = f"{id(self)}/{requested.bucket}/{requested.after}"
         before = last.get(place)
-        last[place] = yield from page(self, asked, *args)
+        last[place] = yield from page(self, requested, *args)
         if before is not None and before != last[place]:
             hit()
         return last[place] if before is None else before
@@ -202,7 +202,7 @@ def _list_of_a_moment_ago(patch: Patch, hit: Hit) -> None:
     patch.setattr(Objects, "_page", cached)
 
 
-def _moved_without_a_look(patch: Patch, hit: Hit) -> None:
+def _moved_without_a_check(patch: Patch, hit: Hit) -> None:
     def moved(self: Collector, key: Any, piece: Any, content: Any) -> Any:
         written = yield from self._files.write(content, key)
 
@@ -238,7 +238,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a condition is checked without the writes under way",
         "generic",
         ("OT1",),
-        _blind_for_writes_under_way,
+        _blind_for_writes_in_flight,
         _TABLES,
     ),
     _m("OWN-232", "a repeated write is done twice", "RIFL, SOSP 2015", ("OT1",), _done_again, _TABLES),
@@ -274,6 +274,6 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     _m("OWN-242", "an upload is completed without its last part", "generic", ("OS1",), _last_part_is_missing, _OBJECTS),
     _m("OWN-243", "a list is that of a moment ago", "S3 before 2020", ("OS1",), _list_of_a_moment_ago, _OBJECTS),
-    _m("OWN-244", "moving bytes brings a deleted object back", "generic", ("OS1",), _moved_without_a_look, _OBJECTS),
+    _m("OWN-244", "moving bytes brings a deleted object back", "generic", ("OS1",), _moved_without_a_check, _OBJECTS),
     _m("OWN-245", "a condition on an object is not looked at", "generic", ("OS1", "TN1"), _deleted_comes_back, _OBJECTS),
 )

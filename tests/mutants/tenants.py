@@ -29,7 +29,7 @@ MUTANTS: tuple[Mutant, ...] = (
         _WAS_HERE,
         ("TN1",),
         "instances",
-        edit(InstanceRequests._resize, "self._check_quota(asked.user, 0, flavour.cores - instance.cores)", "pass"),
+        edit(InstanceRequests._resize, "self._check_quota(requested.user, 0, flavour.cores - instance.cores)", "pass"),
     ),
     _m(
         401,
@@ -71,9 +71,9 @@ MUTANTS: tuple[Mutant, ...] = (
         "objects",
         edit(
             Buckets.set_versioning,
-            "if not asked.versioning:",
-            "yield from self._index.change_bucket((yield from self._index.bucket(asked.bucket)), {'versioning': "
-            "asked.versioning})\n    if not asked.versioning:",
+            "if not requested.versioning:",
+            "yield from self._index.change_bucket((yield from self._index.bucket(requested.bucket)), {'versioning': "
+            "requested.versioning})\n    if not requested.versioning:",
         ),
     ),
     _m(
@@ -90,7 +90,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("TN1", "OD3"),
         "queries",
-        edit(Queries._check_quota, "size_bytes > most", "False"),
+        edit(Queries._check_quota, "size_bytes > maximum", "False"),
     ),
     _m(
         408,
@@ -106,7 +106,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("TN4",),
         "instances",
-        edit(Controller._move_next, "self._process.owner.call_later(_RETRY_NS if error else 0, go_on)", "None"),
+        edit(Controller._move_next, "self._process.owner.call_later(_RETRY_NS if error else 0, advance)", "None"),
     ),
     _m(
         410,
@@ -114,7 +114,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("RD5", "RG2", "TN3"),
         "databases",
-        edit(Member.resume, "self.run(self._begin_anew())", "pass"),
+        edit(Member.resume, "self.run(self._restart())", "pass"),
     ),
     _m(
         420,

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.scenario.invariants import known_ids
-from tests.mutants.first_try import FIRST_TRY, first_try_words
+from tests.mutants.first_try import FIRST_TRY, format_first_try
 from tests.mutants.mutant import Hunted, Mutant, hunted, planted, shrunk
-from tests.mutants.oracles import finder_words, idle, unjustified
+from tests.mutants.oracles import format_finder, idle, unjustified
 from tests.mutants.replay import Replays, replays
 from tests.mutants.row import Alone, Row
 from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE, PUBLISHED
@@ -70,7 +70,7 @@ def test_ids_are_unique_and_accounted_for():
 
 def test_each_published_bug_has_its_first_try():
     assert list(FIRST_TRY) == [mutant.id for mutant in PUBLISHED]
-    assert "11 of 30 (37 %)" in first_try_words()
+    assert "11 of 30 (37 %)" in format_first_try()
 
 
 @pytest.mark.slow
@@ -106,7 +106,7 @@ def test_an_invariant_that_is_first_to_find_nothing_must_say_why_it_is_there():
         _row("B", {"NW1": 5}, {"NW1": Alone("NW8", 3)}),
         _row("C", {"NW5": 4, "NW1": 1}),
     ]
-    assert list(finder_words(rows))[1:] == ["NW1          A*, B (else NW8 in 3)"]
+    assert list(format_finder(rows))[1:] == ["NW1          A*, B (else NW8 in 3)"]
     assert "NW5" in idle(rows)
     assert "NW1" not in idle(rows)
     assert unjustified(rows, dict.fromkeys(known_ids(), "why")) == ()

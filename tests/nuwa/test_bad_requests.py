@@ -1,6 +1,6 @@
 """Requests that cannot be granted: each ends with the fitting error, is counted, and ends nothing else.
 
-Every test ends with :func:`_goes_on`: the cell serves others, nothing has been changed, no server has died.
+Every test ends with :func:`_continues`: the cell serves others, nothing has been changed, no server has died.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ def _errors(bench: Bench, owner: str = "bad") -> list[str]:
     return [error for name, error in zip(columns["owner"], columns["error"], strict=True) if name == owner and error]
 
 
-def _goes_on(bench: Bench) -> None:
+def _continues(bench: Bench) -> None:
     other = bench.client("r3/m2", "other")
     assert bench.do(other.read, "get", "/d/f", fresh=True).value == b"old"
     assert bench.do(other.read, "names", "/", fresh=True).value == ("d/", "service/")
@@ -60,7 +60,7 @@ def _goes_on(bench: Bench) -> None:
         ("put", ("/d/no", b"new"), "no-node"),
     ],
 )
-def test_a_bad_write_is_refused_with_its_error_and_counted(operation: str, arguments: tuple, error: str) -> None:
+def test_a_bad_write_is_rejected_with_its_error_and_counted(operation: str, arguments: tuple, error: str) -> None:
     bench, client = _bench()
     answer = bench.do(getattr(client, operation), *arguments)
     assert answer.error == error
@@ -68,7 +68,7 @@ def test_a_bad_write_is_refused_with_its_error_and_counted(operation: str, argum
     assert _errors(bench) == [error]
     # The session is as good as before.
     assert bench.do(client.read, "get", "/d/f").value == b"old"
-    _goes_on(bench)
+    _continues(bench)
 
 
 @pytest.mark.parametrize("fresh", [False, True])
@@ -86,19 +86,19 @@ def test_a_bad_write_is_refused_with_its_error_and_counted(operation: str, argum
         ("names", "/no/", "no-node"),
     ],
 )
-def test_a_bad_read_is_refused_with_its_error_and_counted(kind: str, path: str, error: str, fresh: bool) -> None:
+def test_a_bad_read_is_rejected_with_its_error_and_counted(kind: str, path: str, error: str, fresh: bool) -> None:
     bench, client = _bench()
     assert bench.do(client.read, kind, path, fresh=fresh).error == error
     assert _errors(bench) == [error]
-    _goes_on(bench)
+    _continues(bench)
 
 
-def test_a_version_that_is_another_one_is_refused() -> None:
+def test_a_version_that_is_another_one_is_rejected() -> None:
     bench, client = _bench()
     assert bench.do(client.put, "/d/f", b"new", version=7).error == "bad-version"
     assert bench.do(client.delete, "/d/f", version=7).error == "bad-version"
     assert _errors(bench) == ["bad-version"] * 2
-    _goes_on(bench)
+    _continues(bench)
 
 
 @pytest.mark.parametrize(("path", "kept"), [("/d/no", 1), ("no", 0), ("/d/", 0)])
@@ -108,7 +108,7 @@ def test_a_watch_on_what_does_not_exist_is_kept_and_one_with_a_bad_read_is_not(p
     answer = bench.do(client.read, "get", path, watch=lambda notice: fired.append(notice.path))
     assert answer.error == {"/d/no": "no-node", "no": "bad-path", "/d/": "is-directory"}[path]
     assert len(client.watches) == kept
-    _goes_on(bench)
+    _continues(bench)
     assert bench.do(client.create, "/d/no", b"").ok
     bench.run(1)
     assert fired == ["/d/no"] * kept
@@ -116,7 +116,7 @@ def test_a_watch_on_what_does_not_exist_is_kept_and_one_with_a_bad_read_is_not(p
 
 
 @pytest.mark.parametrize("operation", ["put", "read"])
-def test_who_comes_with_a_session_that_has_expired_is_told_so(operation: str) -> None:
+def test_who_comes_with_a_session_that_has_expired_is_notified(operation: str) -> None:
     bench, _ = _bench()
     gone = bench.client("r1/m2", "gone")
     bench.owners["gone"].kill()
@@ -128,7 +128,7 @@ def test_who_comes_with_a_session_that_has_expired_is_told_so(operation: str) ->
     late = bench.cell.client(owner, bench.datacenter.machine("r1/m2"), "late", first=3)
     over: list[int] = []
     late.on_over.append(lambda: over.append(bench.sim.now))
-    late.begin(gone.session, 0)
+    late.start(gone.session, 0)
     started_ns = bench.sim.now
     if operation == "put":
         assert bench.do(late.put, "/d/f", b"new").error == "session-expired"
@@ -142,10 +142,10 @@ def test_who_comes_with_a_session_that_has_expired_is_told_so(operation: str) ->
     assert set(_errors(bench, "late")) == {"session-expired"}
     lost = bench.tables.columns("nuwa.session_lost")
     assert ("late", "expired") in set(zip(lost["owner"], lost["why"], strict=True))
-    _goes_on(bench)
+    _continues(bench)
 
 
-def test_every_operation_ends_when_the_session_does_also_the_reads_under_way() -> None:
+def test_every_operation_ends_when_the_session_does_also_the_reads_in_flight() -> None:
     bench, client = _bench(session="1s")
     alone = bench.datacenter.machine("r0/m2")
     others = [one for one in bench.datacenter.machines if one is not alone]
@@ -158,16 +158,16 @@ def test_every_operation_ends_when_the_session_does_also_the_reads_under_way() -
     bench.run(10)
     assert client.is_over
     assert ended == ["session-expired"] * 16
-    _goes_on(bench)
+    _continues(bench)
 
 
-def test_a_client_that_the_guard_does_not_let_through_is_told_so() -> None:
+def test_a_client_that_the_guard_does_not_let_through_is_notified() -> None:
     bench, client = _bench()
     bench.guard.refused["nuwa/bad"] = "no right to anything"
     answer = bench.do(client.put, "/d/f", b"new")
     assert answer.error == "denied"
     assert _errors(bench) == ["denied"]
-    _goes_on(bench)
+    _continues(bench)
 
 
 def test_an_all_or_nothing_change_of_which_one_part_is_bad_changes_nothing() -> None:
@@ -176,7 +176,7 @@ def test_an_all_or_nothing_change_of_which_one_part_is_bad_changes_nothing() -> 
         assert bench.do(client.multi, (Put("/d/f", b"new"), Create("/d/g"), bad)).error == error
     assert _errors(bench) == ["bad-path", "not-empty", "no-node"]
     assert bench.do(client.multi, ()).value == ()
-    _goes_on(bench)
+    _continues(bench)
 
 
 @pytest.mark.parametrize("operation", ["create", "put", "delete"])
@@ -187,4 +187,4 @@ def test_a_session_is_of_no_use_to_another_subject(operation: str) -> None:
     arguments = ("/d/g", b"") if operation == "create" else ("/d/f", b"new") if operation == "put" else ("/d/f",)
     assert bench.do(getattr(thief, operation), *arguments).error == "denied"
     assert bench.do(client.read, "get", "/d/f", fresh=True).value == b"old"
-    _goes_on(bench)
+    _continues(bench)

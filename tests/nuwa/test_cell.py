@@ -30,7 +30,7 @@ def test_a_client_reads_its_own_writes_on_any_server(first: int) -> None:
         assert bench.do(client.read, "get", f"/{number}").value == b"x"
 
 
-def test_n1_nothing_acknowledged_is_lost_when_the_leader_dies_and_writes_go_on_soon() -> None:
+def test_n1_nothing_acknowledged_is_lost_when_the_leader_dies_and_writes_continue_soon() -> None:
     bench = Bench()
     client = bench.client(first=2)
     done: list[str] = []
@@ -110,7 +110,7 @@ def test_an_idle_session_costs_no_events() -> None:
     assert all(server.state.sessions for server in bench.cell.servers)
 
 
-def test_a_watch_fires_once_and_is_told_before_its_effect_can_be_read() -> None:
+def test_a_watch_fires_once_and_is_reported_before_its_effect_can_be_read() -> None:
     bench = Bench()
     writer, reader = bench.client("r0/m2"), bench.client("r3/m2")
     assert bench.do(writer.create, "/w", b"0").ok
@@ -122,22 +122,22 @@ def test_a_watch_fires_once_and_is_told_before_its_effect_can_be_read() -> None:
     assert seen == ["fired changed"]
 
 
-def test_n5_every_subscriber_hears_of_every_change_once_and_in_order_across_a_change_of_server() -> None:
+def test_n5_every_subscriber_learns_of_every_change_once_and_in_order_across_a_change_of_server() -> None:
     bench = Bench()
     writer = bench.client("r0/m2", first=0)
     assert bench.do(writer.create, "/news/", b"").ok
-    heard: dict[int, list[tuple[str, int]]] = {}
+    received: dict[int, list[tuple[str, int]]] = {}
     for number in range(4):
         reader = bench.client(f"r{number}/m2", first=4)
-        heard[number] = []
-        Subscription(reader, "/news/", lambda path, zxid, number=number: heard[number].append((path, zxid)))
+        received[number] = []
+        Subscription(reader, "/news/", lambda path, zxid, number=number: received[number].append((path, zxid)))
     bench.run(1)
     for number in range(10):
         assert bench.do(writer.create, f"/news/{number}", b"x").ok
         if number == 5:
             bench.cell.daemons[4].kill()
     bench.run(5)
-    for events in heard.values():
+    for events in received.values():
         assert [path for path, _ in events] == [f"/news/{number}" for number in range(10)]
         assert [zxid for _, zxid in events] == sorted(zxid for _, zxid in events)
 
@@ -158,7 +158,7 @@ def test_n6_one_candidate_holds_the_office_and_the_next_has_a_larger_token() -> 
             lambda token, name=name: held.append((name, token)),
             lambda name=name: lost.append(name),
         )
-        candidate.stand()
+        candidate.join_election()
         bench.run(0.5)
     bench.run(2)
     assert [name for name, _ in held] == ["a"]

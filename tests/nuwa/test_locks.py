@@ -41,7 +41,7 @@ class Contest:
     def acquire(self, *names: str) -> None:
         for name in names:
             lock = self.locks[name]
-            lock.acquire() if isinstance(lock, Lock) else lock.stand()
+            lock.acquire() if isinstance(lock, Lock) else lock.join_election()
             self.bench.run(0.5)
 
     def cut(self, *machines: str) -> int:
@@ -223,12 +223,14 @@ def test_n5_every_subscriber_hears_the_last_value_and_all_in_one_order_through_t
         slots_heard: list[int] = []
         read[number] = []
 
-        def heard(_: str, zxid: int, number: int = number, reader=reader, slots_heard: list[int] = slots_heard) -> None:
-            assert not slots_heard or zxid > slots_heard[-1]
-            slots_heard.append(zxid)
+        def record_contact(
+            _: str, zxid: int, number: int = number, reader=reader, slots_received: list[int] = slots_heard
+        ) -> None:
+            assert not slots_received or zxid > slots_received[-1]
+            slots_received.append(zxid)
             reader.read("get", "/news/today", lambda answer: read[number].append(int(answer.value)))
 
-        Subscription(reader, "/news/", heard)
+        Subscription(reader, "/news/", record_contact)
     bench.run(1)
     publisher = Publisher(writer, "/news/today")
     for value in range(1, 41):
@@ -244,13 +246,13 @@ def test_n5_every_subscriber_hears_the_last_value_and_all_in_one_order_through_t
         assert values[-1] == 40
 
 
-def test_n5_a_value_that_cannot_be_published_is_told_to_the_publisher_and_to_nobody_else() -> None:
+def test_n5_a_value_that_cannot_be_published_is_instructed_to_the_publisher_and_to_nobody_else() -> None:
     bench = Bench()
     writer, reader = bench.client("r1/m2"), bench.client("r3/m2")
     assert bench.do(writer.create, "/news/", b"").ok
-    heard: list[str] = []
-    Subscription(reader, "/news/", lambda path, zxid: heard.append(path))
+    received: list[str] = []
+    Subscription(reader, "/news/", lambda path, zxid: received.append(path))
     bench.run(1)
     assert bench.do(Publisher(writer, "/news/today").publish, b"x").error == "no-node"
     bench.run(1)
-    assert heard == []
+    assert received == []

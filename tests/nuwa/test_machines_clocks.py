@@ -64,8 +64,8 @@ def test_a_client_out_of_touch_gives_up_after_its_time_by_its_own_clock(rate_ppb
     contacted_ns = client.machine.clock.until(contact_ns)
     assert contacted_ns is not None
     # A ping that was under way may have been the last contact.
-    least_ns = 3 * SECOND * TRUE_RATE_PPB // rate_ppb
-    assert 0 <= over[0] - contacted_ns - least_ns < 5 * MILLISECOND
+    min_ns = 3 * SECOND * TRUE_RATE_PPB // rate_ppb
+    assert 0 <= over[0] - contacted_ns - min_ns < 5 * MILLISECOND
 
 
 def test_signs_of_life_are_left_out_only_while_both_clocks_go_right() -> None:
@@ -85,9 +85,9 @@ def test_a_change_bears_the_time_of_day_of_the_server_that_took_it() -> None:
     client = bench.client("r3/m2")
     server = bench.cell.servers[client.server]
     server.machine.clock.step_wall(7 * SECOND)
-    asked_ns = bench.sim.now
+    requested_ns = bench.sim.now
     assert bench.do(client.create, "/f", b"x").ok
     stat = bench.do(client.read, "stat", "/f").value
     times = [value for name in dir(stat) if name.endswith("_ns") and (value := getattr(stat, name))]
     assert times, "a file bears no time"
-    assert all(7 * SECOND <= one - asked_ns < 7 * SECOND + 100 * MILLISECOND for one in times)
+    assert all(7 * SECOND <= one - requested_ns < 7 * SECOND + 100 * MILLISECOND for one in times)

@@ -24,28 +24,28 @@ class _Story:
         tree = TreeIsAsCommanded()
         tree.model.changes["/f"] = [34, 38]
         tree.model.sessions[2] = ""
-        self._judge = NoticesArrive(config, tree, Recoverable())
+        self._evaluate = NoticesArrive(config, tree, Recoverable())
 
-    def tell(self, time_s: float, fact: Any) -> None:
-        hear = self._judge.hears().get(fact.kind)
-        if hear is not None:
-            hear(int(time_s * _S), fact)
+    def notify(self, time_s: float, fact: Any) -> None:
+        subscribe = self._evaluate.subscriptions().get(fact.kind)
+        if subscribe is not None:
+            subscribe(int(time_s * _S), fact)
 
     def watch(self, time_s: float, number: int) -> None:
-        self.tell(time_s, WatchSet("c", 2, number, "/f", "node"))
+        self.notify(time_s, WatchSet("c", 2, number, "/f", "node"))
 
-    def answer(self, time_s: float, begun_s: float, zxid: int) -> None:
-        self.tell(time_s, Operation("c", "stat", "/f", int(begun_s * _S), "", zxid))
+    def answer(self, time_s: float, started_s: float, zxid: int) -> None:
+        self.notify(time_s, Operation("c", "stat", "/f", int(started_s * _S), "", zxid))
 
     def notice(self, time_s: float, number: int) -> None:
-        self.tell(time_s, NoticeTold("c", 2, number, "/f", "deleted", 38))
+        self.notify(time_s, NoticeTold("c", 2, number, "/f", "deleted", 38))
 
     def owes(self) -> list[int]:
         """The watches that still wait for what has happened."""
-        return [watch.number for watch, _, _ in self._judge._owed()]
+        return [watch.number for watch, _, _ in self._evaluate._owed()]
 
     def end(self) -> None:
-        self._judge.at_end(9 * _S)
+        self._evaluate.at_end(9 * _S)
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.nuwa.commands import Create, Delete, Put
-from feitian_sim.nuwa.paths import common_directory, is_directory, parent_of, sibling, why_bad
+from feitian_sim.nuwa.paths import common_directory, failure_reason, is_directory, parent_of, sibling
 from feitian_sim.nuwa.tree import Tree
 
 #: Each with a word of what is said of it.
@@ -36,11 +36,11 @@ def _tree() -> Tree:
 
 @pytest.mark.parametrize("path", ["/", "/a", "/a/", "/a/b", "/a/b/", "/a.b/..c", "/ä ö", "/.../a", "/-"])
 def test_n2_an_absolute_path_of_names_is_a_path(path: str) -> None:
-    assert why_bad(path) == ""
+    assert failure_reason(path) == ""
 
 
 @pytest.mark.parametrize(("path", "word"), BAD.items())
-def test_n2_a_bad_path_is_refused_with_what_is_wrong_by_every_operation(path: str, word: str) -> None:
+def test_n2_a_bad_path_is_rejected_with_what_is_wrong_by_every_operation(path: str, word: str) -> None:
     tree = _tree()
     answers = [
         tree.create(Create(path), "me", 1, 3, 0),

@@ -5,20 +5,20 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.nuwa.invariants.read_freshness import ReadsAskTheNewestLeader
+from feitian_sim.nuwa.invariants.read_freshness import ReadsQueryTheNewestLeader
 from feitian_sim.replog.facts import LeaderElected, ReadAllowed
 
 
 class _Story:
     def __init__(self) -> None:
-        self.invariant = ReadsAskTheNewestLeader()
-        self._hears = self.invariant.hears()
+        self.invariant = ReadsQueryTheNewestLeader()
+        self._receives = self.invariant.subscriptions()
 
     def elected(self, now_ns: int, member: int, ballot: int, group: str = "nuwa") -> None:
-        self._hears["replog.leader_elected"](now_ns, LeaderElected(group, member, ballot))
+        self._receives["replog.leader_elected"](now_ns, LeaderElected(group, member, ballot))
 
-    def allowed(self, now_ns: int, member: int, asked_ns: int, group: str = "nuwa") -> None:
-        self._hears["replog.read_allowed"](now_ns, ReadAllowed(group, member, asked_ns))
+    def allowed(self, now_ns: int, member: int, requested_ns: int, group: str = "nuwa") -> None:
+        self._receives["replog.read_allowed"](now_ns, ReadAllowed(group, member, requested_ns))
 
 
 def test_the_leader_of_the_moment_and_one_that_was_passed_over_meanwhile_may():

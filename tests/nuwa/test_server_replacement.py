@@ -34,19 +34,19 @@ def replace_in_turn(
     """Replace servers one after the other, each by one on another machine; the result grows with each that is done."""
     done: list[str] = []
 
-    def begin() -> None:
+    def start() -> None:
         if len(done) < len(turns):
             which, machine = turns[len(done)]
             number = which()
             cell.newcomer(machine).start()
-            operator.replace(cell.servers[number].address, cell.servers[-1].address, lambda why: end(number, why))
+            operator.replace(cell.servers[number].address, cell.servers[-1].address, lambda reason: end(number, reason))
 
-    def end(number: int, why: str) -> None:
+    def end(number: int, reason: str) -> None:
         cell.daemons[number].kill()
-        done.append(why)
-        sim.call_later(SECOND, begin)
+        done.append(reason)
+        sim.call_later(SECOND, start)
 
-    begin()
+    start()
     return done
 
 
@@ -126,8 +126,8 @@ def test_histories_stay_linearizable_while_leaders_are_replaced(seed: int) -> No
     assert len(cell.configured) == 3
     assert all(cell.servers[number].alive for number, _ in cell.configured)
     assert platform.checker is not None
-    judged = [one.id for one in platform.checker.invariants if one.evaluated]
-    assert "NW1" in judged
+    evaluated = [one.id for one in platform.checker.invariants if one.evaluated]
+    assert "NW1" in evaluated
 
 
 def test_only_an_operator_may_replace_a_server() -> None:

@@ -16,7 +16,7 @@ STEP = st.tuples(st.sampled_from(["opened", "ended", "heard", "elided", "pinging
 def test_sessions_expire_as_by_a_search_through_all(steps):
     timeouts, now_ns = {0: 20, 1: 30, 2: 20}, 0
     expiry = SessionExpiry(timeouts.items(), now_ns)
-    heard, pinging = dict.fromkeys(timeouts, 0), dict.fromkeys(timeouts, True)
+    received, pinging = dict.fromkeys(timeouts, 0), dict.fromkeys(timeouts, True)
     for what, session, pause_ns in steps:
         now_ns += pause_ns
         match what:
@@ -24,17 +24,17 @@ def test_sessions_expire_as_by_a_search_through_all(steps):
                 expiry.opened(session, 25, now_ns)
                 timeouts.setdefault(session, 25)
                 pinging.setdefault(session, True)
-                heard[session] = now_ns
+                received[session] = now_ns
             case "ended":
                 expiry.ended(session)
-                for table in (timeouts, heard, pinging):
+                for table in (timeouts, received, pinging):
                     table.pop(session, None)
             case "heard":
-                expiry.heard(session, now_ns)
-                heard.update({session: now_ns} if session in timeouts else {})
+                expiry.record_contact(session, now_ns)
+                received.update({session: now_ns} if session in timeouts else {})
             case _:
                 expiry.mark_alive(session, what == "elided")
                 pinging.update({session: what == "pinging"} if session in timeouts else {})
-        due = {one: heard[one] + timeouts[one] for one in timeouts if pinging[one]}
+        due = {one: received[one] + timeouts[one] for one in timeouts if pinging[one]}
         assert expiry.next_due_ns() == min(due.values(), default=None)
         assert expiry.overdue(now_ns) == [one for one in timeouts if due.get(one, now_ns + 1) <= now_ns]

@@ -160,7 +160,7 @@ class AgainstTheModel(RuleBasedStateMachine):
         self.model.sessions[answer.value] = command.owner
         self.sent[answer.value] = 0
 
-    def ask(self, session: int, change: Any) -> None:
+    def query(self, session: int, change: Any) -> None:
         self.sent[session] += 1
         number = self.sent[session]
         command = Command(session, number, number - 1, change, self.slot * 1000)
@@ -172,19 +172,19 @@ class AgainstTheModel(RuleBasedStateMachine):
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), change=changes)
     def one_change(self, who: int, change: Any) -> None:
-        self.ask(self.some_session(who), change)
+        self.query(self.some_session(who), change)
 
     # Random paths mostly fail: these build something up.
 
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), above=places, name=st.sampled_from(NAMES), ephemeral=flags)
     def a_file(self, who: int, above: str, name: str, ephemeral: bool) -> None:
-        self.ask(self.some_session(who), Create(above + name, b"x", ephemeral))
+        self.query(self.some_session(who), Create(above + name, b"x", ephemeral))
 
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), above=places, ephemeral=flags, slash=st.sampled_from(("", "", "/")))
     def a_numbered_name(self, who: int, above: str, ephemeral: bool, slash: str) -> None:
-        self.ask(self.some_session(who), Create(f"{above}a{slash}", b"", ephemeral and not slash, True))
+        self.query(self.some_session(who), Create(f"{above}a{slash}", b"", ephemeral and not slash, True))
 
     @precondition(lambda self: any(node[3] for node in self.model.nodes.values()))
     @rule(who=st.integers(0, 9), which=st.integers(0, 9), below=flags)
@@ -192,29 +192,29 @@ class AgainstTheModel(RuleBasedStateMachine):
         """Make something below it, or remove it: who does either is mostly not its owner."""
         owned = sorted(path for path, node in self.model.nodes.items() if node[3])
         path = owned[which % len(owned)]
-        self.ask(self.some_session(who), Create(f"{path}/a") if below else Delete(path))
+        self.query(self.some_session(who), Create(f"{path}/a") if below else Delete(path))
 
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), path=st.sampled_from(("/a/", "/b/", "/a/a/")))
     def a_directory(self, who: int, path: str) -> None:
-        self.ask(self.some_session(who), Create(path))
+        self.query(self.some_session(who), Create(path))
 
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), which=st.integers(0, 99), value=values, lag=st.integers(0, 1))
     def a_conditional_put(self, who: int, which: int, value: bytes, lag: int) -> None:
         path = sorted(self.model.nodes)[which % len(self.model.nodes)]
-        self.ask(self.some_session(who), Put(path, value, max(0, self.model.nodes[path][1] - lag)))
+        self.query(self.some_session(who), Put(path, value, max(0, self.model.nodes[path][1] - lag)))
 
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), which=st.integers(0, 99), lag=st.integers(0, 1))
     def a_conditional_delete(self, who: int, which: int, lag: int) -> None:
         path = sorted(self.model.nodes)[which % len(self.model.nodes)]
-        self.ask(self.some_session(who), Delete(path, self.model.nodes[path][1] + lag))
+        self.query(self.some_session(who), Delete(path, self.model.nodes[path][1] + lag))
 
     @precondition(lambda self: self.model.sessions)
     @rule(who=st.integers(0, 9), several=st.lists(changes, max_size=3))
     def all_or_nothing(self, who: int, several: list[Any]) -> None:
-        self.ask(self.some_session(who), Multi(tuple(several)))
+        self.query(self.some_session(who), Multi(tuple(several)))
 
     @precondition(lambda self: self.last is not None and self.last[0].session in self.model.sessions)
     @rule()
@@ -248,7 +248,7 @@ class AgainstTheModel(RuleBasedStateMachine):
         self.kept.append((image, copy.deepcopy(image), copy.deepcopy(self.model), list(self.over)))
 
     @rule()
-    def another_server_goes_on_from_here(self) -> None:
+    def another_server_continues_from_here(self) -> None:
         image, size_bytes = self.state.image()
         other = NuwaState(LIMIT)
         other.restore(image)

@@ -31,7 +31,7 @@ def test_n3_a_value_of_exactly_one_megabyte_is_taken_and_read_back_whole() -> No
 
 
 @pytest.mark.parametrize("change", [Create("/b", bytes(MEGABYTE + 1)), Put("/a", bytes(MEGABYTE + 1))])
-def test_n3_a_byte_more_is_refused_and_changes_nothing(change: Create | Put) -> None:
+def test_n3_a_byte_more_is_rejected_and_changes_nothing(change: Create | Put) -> None:
     state = _state()
     assert state.apply(3, Command(1, 1, 0, Create("/a", b"old"), 0)).ok
     before = state.tree.size_bytes

@@ -58,7 +58,7 @@ def test_a_watch_is_fired_by_what_it_watches_and_by_nothing_else(
     assert len(table) == 1
 
 
-def test_who_is_gone_is_told_nothing_and_nothing_of_it_is_kept() -> None:
+def test_who_is_gone_is_not_notified_and_nothing_of_it_is_kept() -> None:
     table = WatchTable()
     for client in ("gone", "here"):
         for number, what in enumerate(("node", "names", "below")):
@@ -93,12 +93,12 @@ def _tree() -> tuple[Tree, dict[str, int]]:
         ("/x", "node", 0),
     ],
 )
-def test_who_comes_from_another_server_is_told_at_once_of_what_is_newer_than_it_has_seen(
+def test_who_comes_from_another_server_is_reported_at_once_of_what_is_newer_than_it_has_seen(
     path: str, what: What, last: int
 ) -> None:
     tree, deleted = _tree()
-    told = [has_changed(tree, deleted, Watch("c", 1, path, what), since) for since in range(8)]
-    assert told == [since < last for since in range(8)]
+    reported = [has_changed(tree, deleted, Watch("c", 1, path, what), since) for since in range(8)]
+    assert reported == [since < last for since in range(8)]
 
 
 def test_what_has_changed_below_a_directory_is_said_in_the_order_in_which_it_happened() -> None:
@@ -110,16 +110,16 @@ def test_what_has_changed_below_a_directory_is_said_in_the_order_in_which_it_hap
 
 
 def test_of_a_slot_that_is_said_again_only_what_was_not_heard_is_news() -> None:
-    heard = WatchProgress(3)
-    assert [heard.is_news("/a", zxid) for zxid in (2, 3, 5)] == [False, False, True]
-    assert heard.is_news("/b", 5)
+    received = WatchProgress(3)
+    assert [received.is_new("/a", zxid) for zxid in (2, 3, 5)] == [False, False, True]
+    assert received.is_new("/b", 5)
     # Every second word of one server is news: a path may change twice in a slot.
-    assert heard.is_news("/b", 5)
-    heard.attach_again()
-    assert heard.since_zxid < 5
-    assert [heard.is_news(path, 5) for path in ("/a", "/b", "/c")] == [False, False, True]
-    assert heard.is_news("/a", 6)
-    assert not heard.is_news("/c", 5)
+    assert received.is_new("/b", 5)
+    received.attach_again()
+    assert received.since_zxid < 5
+    assert [received.is_new(path, 5) for path in ("/a", "/b", "/c")] == [False, False, True]
+    assert received.is_new("/a", 6)
+    assert not received.is_new("/c", 5)
 
 
 # In a cell
@@ -161,10 +161,10 @@ def test_who_registers_again_with_each_read_sees_the_last_value_and_never_an_old
     assert bench.do(writer.create, "/w", b"0").ok
     seen: list[int] = []
 
-    def look(notice: Fired | None = None) -> None:
-        reader.read("get", "/w", lambda answer: seen.append(int(answer.value)), watch=look)
+    def check(notice: Fired | None = None) -> None:
+        reader.read("get", "/w", lambda answer: seen.append(int(answer.value)), watch=check)
 
-    look()
+    check()
     for number in range(1, 30):
         writer.put("/w", str(number).encode(), lambda answer: None)
         bench.run(0.001 * (number % 4))
@@ -195,27 +195,27 @@ def test_what_changes_while_a_client_changes_its_server_fires_once(gone: bool) -
     assert fired == ["/w", "/still", "/never"]
 
 
-def test_a_subscriber_hears_of_all_that_one_slot_changes() -> None:
+def test_a_subscriber_learns_of_all_that_one_slot_changes() -> None:
     bench = Bench()
     writer, reader = bench.client("r0/m2"), bench.client("r3/m2")
     assert bench.do(writer.create, "/n/", b"").ok
-    heard: list[str] = []
-    Subscription(reader, "/n/", lambda path, zxid: heard.append(path))
+    received: list[str] = []
+    Subscription(reader, "/n/", lambda path, zxid: received.append(path))
     bench.run(1)
     assert bench.do(writer.multi, (Create("/n/b"), Create("/n/a"))).ok
     for name in "dc":
         assert bench.do(writer.create, f"/n/{name}", b"", ephemeral=True).ok
     writer.close()
     bench.run(1)
-    assert heard == ["/n/b", "/n/a", "/n/d", "/n/c", "/n/d", "/n/c"]
+    assert received == ["/n/b", "/n/a", "/n/d", "/n/c", "/n/d", "/n/c"]
 
 
-def test_a_subscriber_who_changes_its_server_hears_of_what_it_missed_in_the_order_in_which_it_happened() -> None:
+def test_a_subscriber_who_changes_its_server_learns_of_what_it_missed_in_the_order_in_which_it_happened() -> None:
     bench = Bench()
     writer, reader = bench.client("r0/m2", first=0), bench.client("r3/m2", first=4)
     assert bench.do(writer.create, "/n/", b"").ok
-    heard: list[tuple[str, int]] = []
-    Subscription(reader, "/n/", lambda path, zxid: heard.append((path, zxid)))
+    received: list[tuple[str, int]] = []
+    Subscription(reader, "/n/", lambda path, zxid: received.append((path, zxid)))
     bench.run(1)
     before = [bench.do(writer.create, f"/n/{name}", b"") for name in "zy"]
     bench.cell.daemons[4].kill()
@@ -223,15 +223,15 @@ def test_a_subscriber_who_changes_its_server_hears_of_what_it_missed_in_the_orde
     after.append(bench.do(writer.delete, "/n/z"))
     bench.run(5)
     expected = [(answer.value or "/n/z", answer.zxid) for answer in (*before, *after)]
-    assert heard == expected
+    assert received == expected
 
 
 def test_a_server_left_behind_that_comes_back_does_not_confuse_the_order_of_the_notices() -> None:
     bench = Bench()
     writer, reader = bench.client("r0/m2", first=0), bench.client("r3/m2", first=4)
     assert bench.do(writer.create, "/n/", b"").ok
-    heard: list[str] = []
-    Subscription(reader, "/n/", lambda path, zxid: heard.append(path))
+    received: list[str] = []
+    Subscription(reader, "/n/", lambda path, zxid: received.append(path))
     bench.run(1)
     made = [bench.do(writer.create, f"/n/{number:02}", b"").value for number in range(5)]
     left = bench.cell.servers[4].machine
@@ -243,10 +243,10 @@ def test_a_server_left_behind_that_comes_back_does_not_confuse_the_order_of_the_
     for number in range(8, 30):
         made.append(bench.do(writer.create, f"/n/{number:02}", b"").value)
     bench.run(5)
-    assert heard == made
+    assert received == made
 
 
-def test_a_deletion_that_the_next_server_knows_from_a_snapshot_only_is_told() -> None:
+def test_a_deletion_that_the_next_server_knows_from_a_snapshot_only_is_reported() -> None:
     bench = Bench(session="60s", log={"snapshot_every": 10})
     writer, reader = bench.client("r0/m2", first=0), bench.client("r3/m2", first=4)
     assert bench.do(writer.create, "/w", b"").ok

@@ -49,7 +49,7 @@ def growth(rebalance: str = "{kind: threshold, threshold: 5%}", **options: Any) 
     return load_text(GROWTH.replace("REBALANCE", rebalance), **options)
 
 
-def refusal(text: str) -> str:
+def rejection_reason(text: str) -> str:
     with pytest.raises(ScenarioProblems) as caught:
         load_text(text)
     return str(caught.value)
@@ -129,18 +129,18 @@ def test_a_machine_is_absent_when_its_first_order_is_to_be_added() -> None:
         ("{kind: machine-add, at: 1m, target: {machine: '*/m0'}}", "clients/m0, a machine of clients"),
     ],
 )
-def test_operations_that_cannot_be_are_refused_with_the_reason(operation: str, says: str) -> None:
+def test_operations_that_cannot_be_are_rejected_with_the_reason(operation: str, says: str) -> None:
     text = GROWTH.replace("REBALANCE", "none").partition("operations:")[0] + f"operations:\n  - {operation}\n"
-    assert says in refusal(text)
+    assert says in rejection_reason(text)
 
 
 def test_operations_need_a_file_system() -> None:
     text = "name: x\nduration: 1m\ncluster: {racks: 2, machines_per_rack: 2}\noperations:\n"
     text += "  - {kind: machine-drain, at: 1s, target: {machine: r1/m0}}\n"
-    assert "there is no file system" in refusal(text)
+    assert "there is no file system" in rejection_reason(text)
 
 
-def test_a_drain_that_cannot_end_and_one_that_never_begins_are_warned_of() -> None:
+def test_a_drain_that_cannot_end_and_one_that_never_starts_are_warned_of() -> None:
     text = GROWTH.replace("REBALANCE", "none").partition("operations:")[0] + "operations:\n"
     loaded = load_text(text + "  - {kind: machine-drain, at: 20m, target: {rack: [r1, r2]}}\n")
     warnings = " ".join(str(problem) for problem in loaded.warnings)
@@ -156,8 +156,8 @@ def test_a_drain_that_cannot_end_and_one_that_never_begins_are_warned_of() -> No
         ("{kind: greedy, interval: 5}", "the rebalancer greedy: "),
     ],
 )
-def test_rebalancers_that_are_not_known_are_refused_with_the_nearest(rebalance: str, says: str) -> None:
-    assert says in refusal(GROWTH.replace("REBALANCE", rebalance))
+def test_rebalancers_that_are_not_known_are_rejected_with_the_nearest(rebalance: str, says: str) -> None:
+    assert says in rejection_reason(GROWTH.replace("REBALANCE", rebalance))
 
 
 OWN = """\

@@ -46,7 +46,7 @@ def test_p11_bytes_that_a_bad_chunk_server_damages_are_read_from_another():
     assert all(len(bench.holders(chunk)) == 3 for chunk in chunks)
 
 
-def test_masters_that_fail_a_share_of_their_calls_are_asked_again():
+def test_masters_that_fail_a_share_of_their_calls_are_retried():
     bench = CellBench()
     for server in bench.cell.masters.servers:
         restart(server.machine, "pangu.master", Release("pangu", "2", fails=0.2))

@@ -21,7 +21,7 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint import batched_limits
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
-from feitian_sim.scenario.platform.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import RunResult, build
 
 CHUNK = 64 << 20
 HUNDRED = {"racks": 10, "machines_per_rack": 10, "machine": {"disks": 4}}
@@ -39,7 +39,7 @@ def loaded(pangu: dict[str, Any], folder: Path = Path(), **more: Any) -> Loaded:
     return load_text(json.dumps({"name": "t", "duration": "3h", "cluster": SMALL, "pangu": pangu, **more}), folder)
 
 
-def both(pangu: dict[str, Any], **more: Any) -> list[Ran]:
+def both(pangu: dict[str, Any], **more: Any) -> list[RunResult]:
     scenarios = ({"dataset": VARIED, **pangu, "model": model} for model in ("explicit", "batched"))
     return [build(loaded(one, **{"cluster": HUNDRED, **more})).run() for one in scenarios]
 
@@ -308,7 +308,7 @@ def test_a_server_that_is_cut_off_is_not_taken_for_the_late_detection_of_an_old_
 
 
 @pytest.mark.slow
-def test_repairs_that_cannot_end_are_told_as_open():
+def test_repairs_that_cannot_end_are_reported_as_open():
     fault = {"kind": "machine-loss", "at": "1m", "target": {"machine": "r2/m0"}}
     cluster = {"racks": 3, "machines_per_rack": 1}
     metrics = (
@@ -417,7 +417,7 @@ def test_the_estimate_counts_the_repairs_of_a_batched_run():
         ("batched", "100PB", r"need 40\.\d GiB"),
     ],
 )
-def test_a_dataset_beyond_the_memory_is_refused_with_the_figure(model, size, words, monkeypatch):
+def test_a_dataset_beyond_the_memory_is_rejected_with_the_figure(model, size, words, monkeypatch):
     monkeypatch.setattr(batched_limits, "machine_bytes", lambda: 8 << 30)
     cluster = {"racks": 100, "machines_per_rack": 40, "machine": {"disks": 12, "disk": "hdd-12tb"}}
     with pytest.raises(ScenarioError, match=words):
@@ -427,7 +427,7 @@ def test_a_dataset_beyond_the_memory_is_refused_with_the_figure(model, size, wor
 def test_what_has_no_effect_is_said():
     load = {"kind": "read", "arrival": {"kind": "poisson", "rate": "1/s"}}
     fault = {"kind": "clock-skew", "at": "1s", "offset": "1s", "target": {"leader": "pangu.master"}}
-    said = " ".join(build(loaded({}, load=[load], faults=[fault])).run().warnings)
-    assert "the loads" in said
-    assert "clock-skew" in said
-    assert "pangu.master" in said
+    text = " ".join(build(loaded({}, load=[load], faults=[fault])).run().warnings)
+    assert "the loads" in text
+    assert "clock-skew" in text
+    assert "pangu.master" in text

@@ -25,13 +25,13 @@ QUICK: dict[str, Any] = {
 }
 
 
-def refused(bench: CellBench, steps: Iterable[object], code: str) -> str:
+def rejected(bench: CellBench, steps: Iterable[object], code: str) -> str:
     """Run steps that must be refused with this code; the reason."""
 
     def tried():
-        with pytest.raises(PanguRefused) as refusal:
+        with pytest.raises(PanguRefused) as rejection:
             yield from steps
-        return refusal.value
+        return rejection.value
 
     (refusal,) = bench.do(tried())
     assert refusal.code == code, refusal
@@ -49,7 +49,7 @@ def tables(bench: CellBench, position: int = 0) -> dict[int, dict[int, bytes]]:
     chunk = bench.chunks("/v")[position]
     found = {}
     for server in bench.holders(chunk):
-        replica = bench.cell.keepers[server].store.get(chunk)
+        replica = bench.cell.local_replicas[server].store.get(chunk)
         found[server] = {place: block.extent.value for place, block in sorted(replica.blocks.items())}
     return found
 
@@ -109,19 +109,19 @@ def test_p13_one_client_has_the_file_and_the_next_one_fences_it():
     one, two = bench.client(), bench.client("r1/m0")
     file = opened(bench, client=one)
     bench.do(file.write(0, BLOCK, [b"one"]))
-    assert "written by client@r0/m1" in refused(bench, two.open_blocks("/v"), "busy")
+    assert "written by client@r0/m1" in rejected(bench, two.open_blocks("/v"), "busy")
     # It keeps the file for as long as it uses it.
     for _ in range(10):
         bench.run(bench.sim.now / SECOND + 8)
         bench.do(file.write(BLOCK, BLOCK, [b"still"]))
-    refused(bench, two.open_blocks("/v"), "busy")
+    rejected(bench, two.open_blocks("/v"), "busy")
     bench.run(bench.sim.now / SECOND + 21)
     (other,) = bench.do(two.open_blocks("/v"))
     assert bench.do(other.read(0, 3 * BLOCK)) == [(b"one", b"still", b"")]
-    refused(bench, file.write(0, BLOCK, [b"late"]), "fenced")
-    refused(bench, file.read(0, BLOCK), "fenced")
+    rejected(bench, file.write(0, BLOCK, [b"late"]), "fenced")
+    rejected(bench, file.read(0, BLOCK), "fenced")
     bench.do(other.close())
-    refused(bench, other.read(0, BLOCK), "fenced")
+    rejected(bench, other.read(0, BLOCK), "fenced")
     (again,) = bench.do(one.open_blocks("/v"))
     assert bench.do(again.read(0, 2 * BLOCK)) == [(b"one", b"still")]
 
@@ -129,19 +129,19 @@ def test_p13_one_client_has_the_file_and_the_next_one_fences_it():
 def test_p13_what_does_not_fit_says_why():
     bench = CellBench(**QUICK)
     client = bench.client()
-    assert "do not divide" in refused(bench, client.create_blocks("/v", MIB, 3000), "unaligned")
-    assert "do not divide" in refused(bench, client.create_blocks("/v", MIB + 1), "unaligned")
-    assert "the disks are full" in refused(bench, client.create_blocks("/v", 1 << 50), "full")
+    assert "do not divide" in rejected(bench, client.create_blocks("/v", MIB, 3000), "unaligned")
+    assert "do not divide" in rejected(bench, client.create_blocks("/v", MIB + 1), "unaligned")
+    assert "the disks are full" in rejected(bench, client.create_blocks("/v", 1 << 50), "full")
     file = opened(bench, client=client)
-    assert "not whole blocks" in refused(bench, file.write(10, BLOCK), "unaligned")
-    assert "not whole blocks" in refused(bench, file.read(0, 100), "unaligned")
-    assert "has 1048576 bytes" in refused(bench, file.write(MIB - BLOCK, 2 * BLOCK), "beyond-end")
-    assert "2 values for 1 blocks" in refused(bench, file.write(0, BLOCK, [b"a", b"b"]), "unaligned")
+    assert "not whole blocks" in rejected(bench, file.write(10, BLOCK), "unaligned")
+    assert "not whole blocks" in rejected(bench, file.read(0, 100), "unaligned")
+    assert "has 1048576 bytes" in rejected(bench, file.write(MIB - BLOCK, 2 * BLOCK), "beyond-end")
+    assert "2 values for 1 blocks" in rejected(bench, file.write(0, BLOCK, [b"a", b"b"]), "unaligned")
     for steps in (client.append("/v", 10), client.read_file("/v"), client.truncate("/v", 0), client.snapshot("/v", "/w")):
-        assert "is a random access file" in refused(bench, steps, "kind")
+        assert "is a random access file" in rejected(bench, steps, "kind")
     bench.do(client.create("/f"))
-    assert "is no random access file" in refused(bench, client.open_blocks("/f"), "kind")
-    refused(bench, client.open_blocks("/nothing"), "no-node")
+    assert "is no random access file" in rejected(bench, client.open_blocks("/f"), "kind")
+    rejected(bench, client.open_blocks("/nothing"), "no-node")
 
 
 def test_p13_a_write_to_full_disks_says_so():
@@ -176,11 +176,11 @@ def test_p13_a_replica_that_fails_is_left_out_and_replaced_while_the_client_writ
     def steps():
         nonlocal longest
         for number in range(600):
-            began_ns = bench.sim.now
+            started_ns = bench.sim.now
             place = number * 7 % 256
             expected[place] = str(number).encode()
             yield from file.write(place * BLOCK, BLOCK, [expected[place]])
-            longest = max(longest, bench.sim.now - began_ns)
+            longest = max(longest, bench.sim.now - started_ns)
             yield bench.sim.timeout(SECOND // 20)
         yield from file.flush()
 
@@ -286,9 +286,9 @@ def test_p13_each_block_has_a_checksum_of_its_own():
     bench.do(file.flush())
     (chunk,) = bench.chunks("/v")
     server = bench.holders(chunk)[0]
-    keeper = bench.cell.keepers[server]
-    replica = keeper.store.get(chunk)
-    disk = keeper.machine.disks[replica.disk]
+    replicas = bench.cell.local_replicas[server]
+    replica = replicas.store.get(chunk)
+    disk = replicas.machine.disks[replica.disk]
     assert disk.rot(0.55) == f"chunk {chunk}"
     damaged = [place for place, block in replica.blocks.items() if not block.is_sound]
     assert damaged == [5]
@@ -308,9 +308,9 @@ def test_p13_latencies_are_those_of_the_disk_and_the_network():
     disk = bench.machine(0).disks[0].config
 
     def timed(steps):
-        began_ns = bench.sim.now
+        started_ns = bench.sim.now
         yield from steps
-        return bench.sim.now - began_ns
+        return bench.sim.now - started_ns
 
     # The first access compares the replicas.
     bench.do(file.read(0, BLOCK))

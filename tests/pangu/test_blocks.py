@@ -14,10 +14,10 @@ from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten
 _STEP_NS = 10
 
 
-def judge(*events: str) -> int:
+def evaluate(*events: str) -> int:
     """Judge a history of one block, each event as ``client action value``; returns the number of judged events."""
     invariant = BlocksAreAsWritten()
-    handlers = invariant.hears()
+    handlers = invariant.subscriptions()
     numbers: dict[str, int] = {}
     for place, event in enumerate(events, 1):
         holder, action, value = f"{event} - -".split()[:3]
@@ -53,8 +53,8 @@ WRITTEN = ("a creates", "a reads (zeros)", "a sends 1", "a has 1", "a sends 2", 
     ],
 )
 def test_what_may_be_read(events: tuple[str, ...]):
-    judged = [event for event in events if event.split()[1] in ("has", "reads")]
-    assert judge(*events) == len(judged)
+    evaluated = [event for event in events if event.split()[1] in ("has", "reads")]
+    assert evaluate(*events) == len(evaluated)
 
 
 @pytest.mark.parametrize(
@@ -72,4 +72,4 @@ def test_what_may_be_read(events: tuple[str, ...]):
 )
 def test_what_may_not_be_read(events: tuple[str, ...], words: str):
     with pytest.raises(InvariantViolated, match=words):
-        judge(*events)
+        evaluate(*events)

@@ -15,9 +15,9 @@ def damaged(bench: CellBench, path: str, how: str, copies: int = 1) -> tuple[int
     chunk = bench.chunks(path)[0]
     hit = bench.holders(chunk)[:copies]
     for server in hit:
-        keeper = bench.cell.keepers[server]
-        getattr(keeper.store, how)(*((chunk, 0.5) if how == "rot" else (chunk,)))
-        keeper.damage(chunk)
+        replicas = bench.cell.local_replicas[server]
+        getattr(replicas.store, how)(*((chunk, 0.5) if how == "rot" else (chunk,)))
+        replicas.damage(chunk)
     return chunk, hit
 
 

@@ -191,13 +191,13 @@ def test_a_reader_pays_for_a_dead_server_once_and_not_once_a_chunk():
             yield from client.read_file(f"/dataset/{number:09d}", 0, 64 * MIB)
 
     bench.do(reads())
-    calm_s = bench.sim.now / 1e9
+    fault_free_s = bench.sim.now / 1e9
     bench.machine(4).crash("a test")
     before_s = bench.sim.now / 1e9
     bench.do(reads())
     # About thirty of the fifty files have a replica there; one time-out is 10 s, and is forgiven after 60 s.
-    assert calm_s < 40
-    assert bench.sim.now / 1e9 - before_s < calm_s + 2 * 10.5
+    assert fault_free_s < 40
+    assert bench.sim.now / 1e9 - before_s < fault_free_s + 2 * 10.5
 
 
 def test_a_server_at_fault_is_forgiven_after_a_while():

@@ -35,18 +35,18 @@ def test_a_repeated_request_for_a_chunk_only_replaces_the_chunk():
     bench = CellBench()
     client = bench.client()
 
-    def ask(message):
-        return bench.do(client._ask(message))[0].chunk
+    def request(message):
+        return bench.do(client._request(message))[0].chunk
 
-    first, again = (ask(BeginFile("/f", "token", 1)) for _ in range(2))
+    first, again = (request(BeginFile("/f", "token", 1)) for _ in range(2))
     assert first != again
     assert bench.chunks("/f") == [again]
-    second, last = (ask(AddChunk("/f", 1, 1, finished=again, length_bytes=7)) for _ in range(2))
+    second, last = (request(AddChunk("/f", 1, 1, finished=again, length_bytes=7)) for _ in range(2))
     assert second != last
     assert bench.chunks("/f") == [again, last]
     assert [bool(bench.core.context.state.chunks.sealed[chunk]) for chunk in (again, last)] == [True, False]
     with pytest.raises(PanguError, match="sealed at another length"):
-        ask(AddChunk("/f", 2, 1, finished=again, length_bytes=8))
+        request(AddChunk("/f", 2, 1, finished=again, length_bytes=8))
 
 
 def test_p2_an_acknowledged_write_is_on_three_racks():
@@ -70,7 +70,7 @@ def test_p9_the_primary_acknowledges_when_all_replicas_have_it():
 
     bench.do(*(appends(client) for client in clients))
     (chunk,) = bench.chunks("/log")
-    replicas = [bench.cell.keepers[server].store.get(chunk) for server in bench.holders(chunk)]
+    replicas = [bench.cell.local_replicas[server].store.get(chunk) for server in bench.holders(chunk)]
     assert len(replicas) == 3
     assert replicas[0].extents == replicas[1].extents == replicas[2].extents
     written = [(extent.writer, extent.sequence) for extent in replicas[0].extents]
@@ -106,7 +106,7 @@ def test_a_replica_that_dies_in_mid_write_costs_time_and_no_data():
     assert bench.cell.truth.promises().lost_bytes == 0
 
 
-def test_appends_go_on_when_the_primary_dies():
+def test_appends_continue_when_the_primary_dies():
     bench = CellBench()
     clients = [bench.client("r0/m1"), bench.client("r1/m1")]
     bench.do(clients[0].create("/log"))
@@ -128,7 +128,7 @@ def test_appends_go_on_when_the_primary_dies():
     appended = [
         (extent.writer, extent.sequence)
         for number in bench.chunks("/log")
-        for extent in bench.cell.keepers[bench.holders(number)[0]].store.get(number).extents
+        for extent in bench.cell.local_replicas[bench.holders(number)[0]].store.get(number).extents
     ]
     # A record that was tried twice may be there twice (GFS: at least once); none is missing.
     assert len(dict.fromkeys(appended)) >= 4 + 10 * len(alive)
@@ -152,14 +152,14 @@ def test_a_deleted_file_gives_its_space_back():
     bench = CellBench()
     client = bench.client()
     bench.do(client.write_file("/f", 200 * MIB))
-    assert sum(keeper.used_bytes for keeper in bench.cell.keepers.values()) == 600 * MIB
+    assert sum(replicas.used_bytes for replicas in bench.cell.local_replicas.values()) == 600 * MIB
     bench.do(client.delete("/f"))
     bench.settle(1)
-    assert sum(keeper.used_bytes for keeper in bench.cell.keepers.values()) == 0
+    assert sum(replicas.used_bytes for replicas in bench.cell.local_replicas.values()) == 0
 
 
 @pytest.mark.slow
-def test_a_full_cluster_refuses_writes_and_loses_nothing():
+def test_a_full_cluster_rejects_writes_and_loses_nothing():
     bench = CellBench(
         racks=3,
         per_rack=1,
@@ -170,13 +170,13 @@ def test_a_full_cluster_refuses_writes_and_loses_nothing():
     client = bench.client("r0/m0")
     with pytest.raises(PanguError):
         bench.do(client.write_file("/f", 20 * 10**9))
-    assert all(keeper.used_bytes <= keeper.capacity_bytes for keeper in bench.cell.keepers.values())
+    assert all(replicas.used_bytes <= replicas.capacity_bytes for replicas in bench.cell.local_replicas.values())
 
 
 def test_p14_a_file_is_written_in_requests_of_any_size():
     bench = CellBench()
     bench.do(bench.client().write_file("/f", 96 * MIB, 5 * MIB))
-    held = [bench.cell.keepers[bench.holders(chunk)[0]].store.get(chunk).extents for chunk in bench.chunks("/f")]
+    held = [bench.cell.local_replicas[bench.holders(chunk)[0]].store.get(chunk).extents for chunk in bench.chunks("/f")]
     # Each chunk ends with what is left of it.
     assert [extent.length_bytes // MIB for extent in held[0]] == [5] * 12 + [4]
     assert [extent.length_bytes // MIB for extent in held[1]] == [5] * 6 + [2]

@@ -23,33 +23,33 @@ from feitian_sim.pangu.messages import (
 
 def test_what_has_changed_leads_from_one_full_report_to_the_next():
     bench = CellBench(dataset={"bytes": "4GB", "file_size": "256MiB"})
-    keeper, other = bench.cell.keepers[0], bench.cell.keepers[1]
+    replicas, other = bench.cell.local_replicas[0], bench.cell.local_replicas[1]
     draws = np.random.default_rng(5)
 
     def full() -> dict[int, tuple[int, int]]:
-        return {chunk: rest for chunk, *rest in zip(*(column.tolist() for column in keeper.holdings()), strict=True)}
+        return {chunk: rest for chunk, *rest in zip(*(column.tolist() for column in replicas.holdings()), strict=True)}
 
     def step() -> None:
         chunk = int(draws.integers(bench.core.context.state.chunks.count))
         match draws.integers(5):
             case 0:
-                keeper.drop(np.array([chunk]))
+                replicas.drop(np.array([chunk]))
             case 1:
-                keeper.set_aside(chunk)
+                replicas.set_aside(chunk)
             case 2:
-                keeper.take_version(chunk, 2, 1)
+                replicas.take_version(chunk, 2, 1)
             case _:
                 replica = other.store.get(chunk)
                 if replica is not None:
-                    keeper.machine.disks[1].allocate(replica.length_bytes)
-                    keeper.put_clone(chunk, 1, keeper.machine.disks[1], replica.extents, replica.crc)
+                    replicas.machine.disks[1].allocate(replica.length_bytes)
+                    replicas.put_clone(chunk, 1, replicas.machine.disks[1], replica.extents, replica.crc)
 
     known, read = full(), 0
     for _ in range(40):
         for _ in range(draws.integers(8)):
             step()
-        chunks, versions, lengths, gone = (column.tolist() for column in keeper.changed_since(read))
-        read = len(keeper.store.changes)
+        chunks, versions, lengths, gone = (column.tolist() for column in replicas.changed_since(read))
+        read = len(replicas.store.changes)
         known |= {chunk: [version, length] for chunk, version, length in zip(chunks, versions, lengths, strict=True)}
         known = {chunk: rest for chunk, rest in known.items() if chunk not in gone}
         assert known == full()
@@ -62,7 +62,7 @@ def test_a_replica_that_vanished_is_reported_until_the_master_has_read_it(monkey
     bench = CellBench(dataset=dataset, report_every="5min", heartbeat={"elide": elide})
     chunk = 0
     server = bench.holders(chunk)[0]
-    keeper = bench.cell.keepers[server]
+    replicas = bench.cell.local_replicas[server]
     reports: list[Holdings] = []
     handle = Master.handle
 
@@ -74,8 +74,8 @@ def test_a_replica_that_vanished_is_reported_until_the_master_has_read_it(monkey
         return handle(core, ticket, message, now_ns)
 
     monkeypatch.setattr(Master, "handle", handled)
-    keeper.drop(np.array([chunk]))
-    keeper.on_change()
+    replicas.drop(np.array([chunk]))
+    replicas.on_change()
     bench.settle()
     assert len(bench.holders(chunk)) == 3
     assert [report.gone.tolist() for report in reports if report.server == server] == [[chunk], [chunk]]
@@ -83,23 +83,25 @@ def test_a_replica_that_vanished_is_reported_until_the_master_has_read_it(monkey
     assert [len(report.chunks) for report in reports if report.server != server] == ([] if elide else [1])
 
 
-def test_a_replica_that_the_master_could_not_judge_is_reported_until_it_can():
+def test_a_replica_that_the_master_could_not_evaluate_is_reported_until_it_can():
     """Its server registers anew while the other replicas take a new version. Nothing changes on its disks later."""
     bench = CellBench(report_every="1min")
     bench.do(*[bench.client(name=f"client-{number}").write_file(f"/f{number}", MIB) for number in range(9)])
     bench.settle(minutes=3)
     (chunk,) = bench.chunks("/f0")
-    keeper = next(one for one in bench.cell.keepers.values() if one.store.get(chunk) is None and one.store.changes)
-    core, source = bench.core, bench.cell.keepers[bench.holders(chunk)[0]].store.get(chunk)
+    replicas = next(
+        one for one in bench.cell.local_replicas.values() if one.store.get(chunk) is None and one.store.changes
+    )
+    core, source = bench.core, bench.cell.local_replicas[bench.holders(chunk)[0]].store.get(chunk)
     core.context.is_opening = lambda one: one == chunk
-    keeper.machine.disks[0].allocate(MIB)
-    keeper.put_clone(chunk, source.version - 1, keeper.machine.disks[0], source.extents, source.crc)
-    keeper.on_change.__self__._registration.register()
+    replicas.machine.disks[0].allocate(MIB)
+    replicas.put_clone(chunk, source.version - 1, replicas.machine.disks[0], source.extents, source.crc)
+    replicas.on_change.__self__._registration.register()
     bench.settle(minutes=3)
-    assert keeper.store.get(chunk) is not None
+    assert replicas.store.get(chunk) is not None
     core.context.is_opening = lambda _: False
     bench.settle(minutes=3)
-    assert keeper.store.get(chunk) is None
+    assert replicas.store.get(chunk) is None
 
 
 @pytest.mark.parametrize("first", [False, True])
@@ -109,7 +111,7 @@ def test_a_report_from_before_the_last_change_of_a_chunk_costs_no_replica(first)
     bench.do(bench.client().write_file("/f", 64 * MIB))
     (chunk,) = bench.chunks("/f")
     locations, server = bench.core.context.locations, bench.holders(chunk)[0]
-    chunks, versions, lengths = bench.cell.keepers[server].holdings()
+    chunks, versions, lengths = bench.cell.local_replicas[server].holdings()
     nothing = np.zeros(0, dtype=np.int64)
     report = Holdings(server, first, 1 << 40, 0, chunks, versions, lengths // 2, nothing, 7)
 
@@ -136,8 +138,8 @@ def test_a_server_that_registers_before_it_has_made_a_new_replica_keeps_its_plac
     for order in orders:
         assert isinstance(order.message, NewVersion)
         hello = Holdings(order.server, True, 1 << 40, 0, nothing, nothing, nothing, nothing, 0)
-        told = core.handle(3, hello, 1)
-        assert not [one for one in told if isinstance(one, Emit) and isinstance(one.fact, ChunkLost)]
+        reported = core.handle(3, hello, 1)
+        assert not [one for one in reported if isinstance(one, Emit) and isinstance(one.fact, ChunkLost)]
     for order in orders:
         core.answered(order.server, order.message, VersionTaken(order.message.chunk, 1, 0), 2)
     servers = core.context.locations.servers(orders[0].message.chunk)

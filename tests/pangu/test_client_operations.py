@@ -11,18 +11,18 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 
 
-def _refused(bench: CellBench, steps: Iterable[object], code: str) -> str:
+def _rejected(bench: CellBench, steps: Iterable[object], code: str) -> str:
     def tried():
-        with pytest.raises(PanguRefused) as refused:
+        with pytest.raises(PanguRefused) as rejected:
             yield from steps
-        return refused.value
+        return rejected.value
 
-    (refusal,) = bench.do(tried())
-    assert refusal.code == code
-    return str(refusal)
+    (rejection,) = bench.do(tried())
+    assert rejection.code == code
+    return str(rejection)
 
 
-def test_p14_truncate_keeps_the_beginning_to_the_byte():
+def test_p14_truncate_keeps_the_start_to_the_byte():
     bench = CellBench()
     client = bench.client()
     bench.do(client.write_file("/f", 150 * MIB))
@@ -32,7 +32,7 @@ def test_p14_truncate_keeps_the_beginning_to_the_byte():
     assert bench.chunks("/f") == chunks[:2]
     bench.settle(1)
     assert bench.holders(chunks[2]) == []
-    assert "has 104857607 bytes" in _refused(bench, client.truncate("/f", 101 * MIB), "beyond-end")
+    assert "has 104857607 bytes" in _rejected(bench, client.truncate("/f", 101 * MIB), "beyond-end")
     bench.do(client.truncate("/f", 0))
     assert bench.chunks("/f") == []
 
@@ -84,8 +84,8 @@ def test_p14_a_deleted_file_comes_back_until_its_time_is_over():
     assert len(bench.holders(chunk)) == 3
     bench.settle(2)
     assert bench.holders(chunk) == []
-    assert bench.cell.keepers[0].used_bytes == 0
-    _refused(bench, client.undelete("/d/f"), "no-node")
+    assert bench.cell.local_replicas[0].used_bytes == 0
+    _rejected(bench, client.undelete("/d/f"), "no-node")
 
 
 def test_p14_one_client_at_a_time_writes_to_an_open_file():
@@ -95,12 +95,12 @@ def test_p14_one_client_at_a_time_writes_to_an_open_file():
     bench.do(two.append("/f", MIB))
     bench.do(one.open("/f"))
     for steps in (two.append("/f", MIB), two.open("/f"), two.truncate("/f", 0)):
-        assert "written by client@r0/m1" in _refused(bench, steps, "busy")
+        assert "written by client@r0/m1" in _rejected(bench, steps, "busy")
     bench.do(one.append("/f", MIB))
     # A writer that was silent for its term has lost the file, and its lease on the last chunk.
     bench.run(bench.sim.now / SECOND + 121)
     bench.do(two.open("/f"))
-    _refused(bench, one.append("/f", MIB), "busy")
+    _rejected(bench, one.append("/f", MIB), "busy")
     bench.do(two.close("/f"))
     assert bench.do(one.stat("/f")) == [2 * MIB]
 
@@ -110,13 +110,13 @@ def test_p14_directories():
     client = bench.client()
     bench.do(client.make_directory("/a/b/"))
     bench.do(client.create("/a/b/f"))
-    _refused(bench, client.delete("/a/b/"), "not-empty")
-    _refused(bench, client.create("/a/b/f/g"), "exists")
-    _refused(bench, client.make_directory("/a/b/f/"), "exists")
+    _rejected(bench, client.delete("/a/b/"), "not-empty")
+    _rejected(bench, client.create("/a/b/f/g"), "exists")
+    _rejected(bench, client.make_directory("/a/b/f/"), "exists")
     bench.do(client.rename("/a/b/f", "/c/f"))
     bench.do(client.delete("/a/b/"))
     assert bench.do(client.list("/a/"), client.list("/c/")) == [(), ("f",)]
-    _refused(bench, client.list("/a/b/"), "no-node")
+    _rejected(bench, client.list("/a/b/"), "no-node")
 
 
 def test_p14_a_full_disk_is_named():

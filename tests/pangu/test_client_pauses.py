@@ -17,12 +17,12 @@ from feitian_sim.pangu.client.retry import PanguError, RetryPolicy
 from feitian_sim.pangu.messages import Failed
 
 BLOCK = 4096
-BEGIN_S = 30
+START_S = 30
 #: What a client does, given a log of its own and a random access file that is not flushed.
 Begin = Callable[[Any, Any, Any], Iterable[Any]]
 
 
-def outage(begin: Begin, *, master_s: float = 0, servers_s: float = 0) -> CellBench:
+def outage(start: Begin, *, master_s: float = 0, servers_s: float = 0) -> CellBench:
     """A cell after an operation that began when its master, or all its chunk servers, stopped for so long."""
     bench = CellBench(
         masters=1,
@@ -33,16 +33,16 @@ def outage(begin: Begin, *, master_s: float = 0, servers_s: float = 0) -> CellBe
     client = bench.client()
     log, blocks = bench.do(client.create_log("/log"), client.create_blocks("/blocks", 100 * MIB))
     bench.do(blocks.write(0, BLOCK), blocks.write(99 * MIB, BLOCK))
-    bench.run(BEGIN_S)
+    bench.run(START_S)
     master, *servers = bench.cell.daemons
     for daemon, outage_s in [(master, master_s), *((server, servers_s) for server in servers)]:
         if outage_s:
             daemon.kill()
-            bench.at(BEGIN_S + outage_s, daemon.start)
+            bench.at(START_S + outage_s, daemon.start)
 
     def steps():
         with suppress(PanguError):
-            yield from begin(client, log, blocks)
+            yield from start(client, log, blocks)
 
     bench.do(steps())
     return bench
@@ -87,7 +87,7 @@ def test_an_operation_of_the_master_is_interrupted_until_it_answers(begin: Begin
     assert 20 <= pause_s < 40
 
 
-def test_an_interruption_ends_when_data_comes_though_the_operation_goes_on():
+def test_an_interruption_ends_when_data_comes_though_the_operation_continues():
     bench = outage(lambda client, log, blocks: client.read_file("/dataset/000000000"), servers_s=20)
     read = bench.table("pangu.operation")[-1]
     assert read["ok"]
@@ -95,15 +95,15 @@ def test_an_interruption_ends_when_data_comes_though_the_operation_goes_on():
 
 
 def test_an_operation_that_fails_was_interrupted_until_then():
-    for begin in (
+    for start in (
         lambda client, log, blocks: client.read_file("/dataset/000000000"),
         lambda client, log, blocks: log.append(100),
     ):
-        (pause_s,) = pauses(outage(begin, servers_s=300))
+        (pause_s,) = pauses(outage(start, servers_s=300))
         assert 45 < pause_s <= 60
 
 
-def test_blocks_that_a_silent_server_does_not_take_interrupt_a_write_from_the_beginning():
+def test_blocks_that_a_silent_server_does_not_take_interrupt_a_write_from_the_start():
     bench = CellBench(masters=1)
     (file,) = bench.do(bench.client().create_blocks("/blocks", MIB))
     (chunk,) = bench.chunks("/blocks")
@@ -129,5 +129,5 @@ def test_the_backoff_starts_over_when_a_new_master_is_reported(sim: Simulation):
     limits = {"deadline_ns": 600 * SECOND, "backoff_ns": SECOND // 10, "backoff_max_ns": 10 * SECOND}
     retry = RetryPolicy(sim, sim.stream("retry"), on_pause=lambda _: None, **limits)
     sim.call_at(30 * SECOND, lambda: [report() for report in moves])
-    assert sim.run(until=sim.process(calls.ask("request", retry))) == "done"
+    assert sim.run(until=sim.process(calls.query("request", retry))) == "done"
     assert 30.05 <= sim.now / SECOND <= 30.15

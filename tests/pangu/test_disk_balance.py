@@ -25,9 +25,9 @@ def test_p6_the_largest_move_never_widens_the_difference(disks: list[tuple[int, 
     if found is None:
         assert len(disks) == 1 or np.abs(ratios - mean).max() <= threshold + 1e-9
         return
-    source, target, most_bytes = found
-    used[source] -= most_bytes
-    used[target] += most_bytes
+    source, target, max_bytes = found
+    used[source] -= max_bytes
+    used[target] += max_bytes
     after = np.array(used) / np.array(capacity)
     assert after.max() <= ratios.max() + 1e-9
     assert after[target] <= after[source] + 1e-9
@@ -55,13 +55,13 @@ def test_p6_an_empty_disk_is_filled_from_its_neighbours():
     assert {row["server"] for row in moves} == {"r1/m0"}
     # No replica is anywhere else than before, none is lost, and the space is that of the replicas.
     assert set(np.unique(after.core.context.locations.live(after.core.context.state.chunks.count))) == {3}
-    for index, keeper in after.cell.keepers.items():
-        chunks, _, lengths = keeper.holdings()
-        assert keeper.used_bytes == lengths.sum()
+    for index, replicas in after.cell.local_replicas.items():
+        chunks, _, lengths = replicas.holdings()
+        assert replicas.used_bytes == lengths.sum()
         assert chunks.tolist() == after.core.context.locations.held_by(index).tolist()
-        for disk in keeper.machine.disks:
-            on_disk = keeper.store.on_disk(disk.index)
-            assert disk.used_bytes == sum(keeper.store.get(chunk).length_bytes for chunk in on_disk.tolist())
+        for disk in replicas.machine.disks:
+            on_disk = replicas.store.on_disk(disk.index)
+            assert disk.used_bytes == sum(replicas.store.get(chunk).length_bytes for chunk in on_disk.tolist())
     # One at a time, never faster than allowed.
     assert all(row["time_s"] - row["started_s"] >= row["size_bytes"] / 40e6 for row in moves)
     starts, ends = [row["started_s"] for row in moves], [row["time_s"] for row in moves]
@@ -76,7 +76,7 @@ def test_a_move_between_disks_that_has_not_ended_is_unfinished():
     open_at_s = []
     for time_s in range(300):
         bench.run(time_s)
-        if any(told.ends_as == "pangu.disk_move" for told in bench.sim.unfinished.told()):
+        if any(reported.ends_as == "pangu.disk_move" for reported in bench.sim.unfinished.told()):
             open_at_s.append(time_s)
     moves = bench.table("pangu.disk_move")
     assert len(moves) > 2
@@ -112,5 +112,5 @@ def test_p6_disks_are_balanced_under_writes_and_failures():
     assert bench.table("pangu.disk_move")
     assert not bench.table("pangu.chunk_lost")
     assert bench.cell.truth.promises().lost_bytes == 0
-    for keeper in bench.cell.keepers.values():
-        assert keeper.used_bytes == keeper.holdings()[2].sum()
+    for replicas in bench.cell.local_replicas.values():
+        assert replicas.used_bytes == replicas.holdings()[2].sum()

@@ -9,16 +9,16 @@ from feitian_sim.pangu.master.leases import Lease, Leases
 from feitian_sim.runtime.failure_detector import FailureDetector
 
 
-def test_a_silent_server_is_told_once_until_it_is_heard_again():
+def test_a_silent_server_is_reported_once_until_it_is_heard_again():
     detector = FailureDetector(3, timeout_ns=30, scan_ns=10, now_ns=0)
-    detector.heard(1, 5)
-    assert detector.next_look_ns(5) == 30
+    detector.record_contact(1, 5)
+    assert detector.next_check_ns(5) == 30
     assert detector.silent(30) == [0, 2]
     assert detector.silent(40) == [1]
     assert detector.silent(50) == []
-    assert detector.next_look_ns(50) is None
-    detector.heard(0, 60)
-    assert detector.next_look_ns(60) == 90
+    assert detector.next_check_ns(50) is None
+    detector.record_contact(0, 60)
+    assert detector.next_check_ns(60) == 90
     assert detector.silent(90) == [0]
 
 
@@ -26,22 +26,22 @@ def test_an_elided_server_is_never_silent():
     detector = FailureDetector(2, timeout_ns=30, scan_ns=10, now_ns=0)
     detector.elide(0, True)
     assert detector.silent(100) == [1]
-    detector.heard(0, 95)
+    detector.record_contact(0, 95)
     detector.elide(0, False)
     assert detector.silent(120) == []
     assert detector.silent(130) == [0]
 
 
 @given(st.lists(st.integers(1, 40), min_size=1, max_size=8), st.integers(1, 12), st.integers(5, 60))
-def test_looking_when_told_finds_everybody_at_the_first_tick_past_the_time_out(heard, scan, timeout):
+def test_looking_when_told_finds_everybody_at_the_first_tick_past_the_timeout(heard, scan, timeout):
     detector = FailureDetector(len(heard), timeout, scan, 0)
     for server, at in enumerate(heard):
-        detector.heard(server, at)
+        detector.record_contact(server, at)
     now, found = max(heard), {}
-    while (look := detector.next_look_ns(now)) is not None:
-        assert look > now
-        assert look % scan == 0
-        now = look
+    while (check := detector.next_check_ns(now)) is not None:
+        assert check > now
+        assert check % scan == 0
+        now = check
         found |= dict.fromkeys(detector.silent(now), now)
     for server, at in enumerate(heard):
         tick = -(-(at + timeout) // scan) * scan

@@ -6,15 +6,15 @@ from types import SimpleNamespace
 from typing import Any
 
 from feitian_sim.checking.history import UNKNOWN
-from feitian_sim.checking.models import Refusal
+from feitian_sim.checking.models import Rejection
 from feitian_sim.pangu.invariants.file_contents import FileModel
 from feitian_sim.pangu.invariants.file_system_model import FileSystem
 from feitian_sim.pangu.invariants.file_tree_model import FileTreeModel
-from tests.checking.rows import judged
+from tests.checking.rows import evaluated
 
 
-def _read(content: str, began_ns: int = 100, begin: int = 0, end: int = -1) -> SimpleNamespace:
-    return SimpleNamespace(chunk=1, content=content, began_ns=began_ns, offset_bytes=begin, end_bytes=end)
+def _read(content: str, started_ns: int = 100, start: int = 0, end: int = -1) -> SimpleNamespace:
+    return SimpleNamespace(chunk=1, content=content, began_ns=started_ns, offset_bytes=start, end_bytes=end)
 
 
 def _log(*acknowledged: tuple[int, int, str], sent: str = "a#1+0:4 b#1+0:2 b#2+0:2") -> FileModel:
@@ -35,10 +35,10 @@ def test_a_read_shows_what_was_acknowledged_at_its_place():
     assert "at 4" in model.read(_read("a#1+0:4"))
 
 
-def test_a_read_of_a_part_shows_what_begins_in_it():
+def test_a_read_of_a_part_shows_what_starts_in_it():
     model = _log((10, 0, "a#1+0:4"), (20, 4, "b#1+0:2"), (20, 6, "b#2+0:2"))
-    assert model.read(_read("b#1+0:2", begin=4, end=6)) == ""
-    assert "at 6" in model.read(_read("b#1+0:2", begin=4, end=7))
+    assert model.read(_read("b#1+0:2", start=4, end=6)) == ""
+    assert "at 6" in model.read(_read("b#1+0:2", start=4, end=7))
 
 
 def test_what_is_acknowledged_later_need_not_be_there():
@@ -85,7 +85,7 @@ def test_the_tree_is_what_its_records_make_whatever_way_they_come_to_it():
     assert one.sums[2] != one.sums[3]
 
 
-def test_a_record_that_the_ones_before_do_not_allow_is_told():
+def test_a_record_that_the_ones_before_do_not_allow_is_reported():
     _, wrong = _tree(("create", "/a"), ("create", "/a"), ("delete", "/b"), ("rename", "/b", "/c"), ("add", "/b", "", 1))
     assert wrong[0] == ""
     assert all(wrong[1:])
@@ -110,25 +110,25 @@ def _is_legal(*operations: tuple[str, Any, Any]) -> bool:
         (f"c{now}", op, argument, result, 2 * now, None if result is UNKNOWN else 2 * now + 1)
         for now, (op, argument, result) in enumerate(operations)
     ]
-    return judged(FileSystem(), *rows).legal
+    return evaluated(FileSystem(), *rows).legal
 
 
 def test_a_rename_takes_one_name_and_gives_another():
     assert _is_legal(("create", "a", None), ("rename", ("a", "b"), None), ("names", "", ("b",)), ("exists", "a", False))
     assert not _is_legal(("create", "a", None), ("rename", ("a", "b"), None), ("exists", "a", True))
-    assert _is_legal(("rename", ("a", "b"), Refusal.NO_NODE), ("create", "b", None), ("create", "a", None))
-    assert _is_legal(("create", "a", None), ("create", "b", None), ("rename", ("a", "b"), Refusal.EXISTS))
-    assert not _is_legal(("create", "a", None), ("rename", ("a", "b"), Refusal.EXISTS))
+    assert _is_legal(("rename", ("a", "b"), Rejection.NO_NODE), ("create", "b", None), ("create", "a", None))
+    assert _is_legal(("create", "a", None), ("create", "b", None), ("rename", ("a", "b"), Rejection.EXISTS))
+    assert not _is_legal(("create", "a", None), ("rename", ("a", "b"), Rejection.EXISTS))
 
 
-def test_who_deleted_a_file_is_not_told_that_there_was_none():
-    assert not _is_legal(("create", "a", None), ("delete", "a", Refusal.NO_NODE))
-    assert _is_legal(("create", "a", None), ("delete", "a", UNKNOWN), ("delete", "a", Refusal.NO_NODE))
+def test_who_deleted_a_file_is_not_reported_that_there_was_none():
+    assert not _is_legal(("create", "a", None), ("delete", "a", Rejection.NO_NODE))
+    assert _is_legal(("create", "a", None), ("delete", "a", UNKNOWN), ("delete", "a", Rejection.NO_NODE))
 
 
 def test_an_undeleted_file_is_the_one_deleted_last():
     made = (("write", ("a", 9), None), ("delete", "a", None), ("create", "a", None), ("delete", "a", None))
-    assert _is_legal(*made, ("undelete", "a", None), ("size", "a", 0), ("undelete", "a", Refusal.EXISTS))
+    assert _is_legal(*made, ("undelete", "a", None), ("size", "a", 0), ("undelete", "a", Rejection.EXISTS))
     assert _is_legal(
         *made, ("undelete", "a", None), ("rename", ("a", "b"), None), ("undelete", "a", None), ("size", "a", 9)
     )
@@ -137,7 +137,7 @@ def test_an_undeleted_file_is_the_one_deleted_last():
 
 def test_a_snapshot_keeps_its_size_and_no_file_grows_by_truncation():
     made = (("write", ("a", 9), None), ("snapshot", ("a", "d/b"), None), ("truncate", ("a", 4, "me"), None))
-    assert _is_legal(*made, ("size", "a", 4), ("size", "d/b", 9), ("truncate", ("a", 5, "me"), Refusal.BEYOND_END))
+    assert _is_legal(*made, ("size", "a", 4), ("size", "d/b", 9), ("truncate", ("a", 5, "me"), Rejection.BEYOND_END))
     assert not _is_legal(*made, ("size", "d/b", 4))
     assert not _is_legal(*made, ("truncate", ("a", 5, "me"), None))
 
@@ -145,15 +145,15 @@ def test_a_snapshot_keeps_its_size_and_no_file_grows_by_truncation():
 def test_an_open_file_is_for_one_writer():
     opened = (("create", "a", None), ("open", ("a", "me"), None))
     assert _is_legal(
-        *opened, ("open", ("a", "you"), Refusal.BUSY), ("close", ("a", "me"), None), ("open", ("a", "you"), None)
+        *opened, ("open", ("a", "you"), Rejection.BUSY), ("close", ("a", "me"), None), ("open", ("a", "you"), None)
     )
     assert not _is_legal(*opened, ("open", ("a", "you"), None))
     assert not _is_legal(*opened, ("truncate", ("a", 0, "you"), None))
 
 
 def test_a_directory_goes_when_it_is_empty():
-    made = (("create", "d/a", None), ("names", "d/", ("a",)), ("remove_directory", "d/", Refusal.NOT_EMPTY))
-    assert _is_legal(*made, ("delete", "d/a", None), ("remove_directory", "d/", None), ("names", "d/", Refusal.NO_NODE))
+    made = (("create", "d/a", None), ("names", "d/", ("a",)), ("remove_directory", "d/", Rejection.NOT_EMPTY))
+    assert _is_legal(*made, ("delete", "d/a", None), ("remove_directory", "d/", None), ("names", "d/", Rejection.NO_NODE))
     assert not _is_legal(*made, ("remove_directory", "d/", None))
 
 

@@ -32,7 +32,7 @@ def test_writes_that_wait_share_one_sync(sim, disk):
     assert ended == [(0, 10), *((number, 20) for number in range(1, 100))]
 
 
-def test_each_group_waits_for_the_sync_that_began_after_it(sim, disk):
+def test_each_group_waits_for_the_sync_that_started_after_it(sim, disk):
     """Against a plain model: a write that arrives while a sync runs is durable at the end of the next."""
     commits, ended = GroupCommit(sim.owner("p")), []
     arrivals = [0, 3, 9, 11, 12, 29, 31, 75]
@@ -43,9 +43,9 @@ def test_each_group_waits_for_the_sync_that_began_after_it(sim, disk):
     sim.run()
     free_ms, expected, waiting = 0, [], list(arrivals)
     while waiting:
-        begin_ms = max(free_ms, waiting[0])
-        group = [at for at in waiting if at <= begin_ms]
-        free_ms = begin_ms + 10
+        start_ms = max(free_ms, waiting[0])
+        group = [at for at in waiting if at <= start_ms]
+        free_ms = start_ms + 10
         expected += [(at, free_ms) for at in group]
         waiting = waiting[len(group) :]
     assert ended == expected
@@ -60,7 +60,7 @@ def test_a_write_beyond_the_cache_is_durable_only_by_a_sync_after_it(sim, disk):
     assert large == [(0, 20 + 8 + 100 + 2)]
 
 
-def test_a_failed_disk_ends_its_group_and_the_next_one_begins_anew(sim, disk):
+def test_a_failed_disk_ends_its_group_and_the_next_one_restarts(sim, disk):
     commits = GroupCommit(sim.owner("p"))
     lost = _write(sim, commits, disk, 3)
     disk.fail("a test")

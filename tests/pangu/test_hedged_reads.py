@@ -25,9 +25,9 @@ def _times(sim: Simulation, share: float, reads: int) -> tuple[list[int], int]:
 
     def reader():
         for _ in range(reads):
-            began_ns = sim.now
-            yield calls.ask("a", "b", PullChunk(1, 1, 0, MIB), SECOND)
-            took.append(sim.now - began_ns)
+            started_ns = sim.now
+            yield calls.query("a", "b", PullChunk(1, 1, 0, MIB), SECOND)
+            took.append(sim.now - started_ns)
 
     sim.process(reader())
     sim.run()
@@ -61,9 +61,9 @@ def test_a_server_that_hangs_holds_up_no_reader_that_hedges(hedge):
     nearest = client._reading._path.nearest_first(bench.holders(bench.chunks("/f")[0]))[0]
     daemon = next(one for one in bench.cell.daemons if one.name == f"pangu.chunkserver@{bench.machine(nearest).name}")
     daemon.pause()
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.do(reads(3))
-    assert (bench.sim.now - began_ns > 50 * SECOND) == (hedge is None)
+    assert (bench.sim.now - started_ns > 50 * SECOND) == (hedge is None)
 
 
 def _pause_server(bench: CellBench, server: int) -> None:

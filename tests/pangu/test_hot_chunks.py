@@ -108,19 +108,19 @@ def test_copies_that_are_not_read_are_dropped_and_their_space_is_free() -> None:
 def test_no_reader_loses_a_byte_when_a_server_with_a_copy_dies() -> None:
     """Readers go on elsewhere; a copy counts for nothing in repair, and dies with its process."""
     bench = _bench(hot=HOT)
-    struck: list[str] = []
+    affected: list[str] = []
 
-    def strike() -> None:
+    def inject() -> None:
         name = str(bench.table("pangu.hot_copy_made")[0]["target"])
-        struck.append(name)
+        affected.append(name)
         bench.machines.machine(name).crash("a test")
 
-    bench.at(10, strike)
+    bench.at(10, inject)
     ended = _read_for(bench, 24, 40)
-    assert struck
+    assert affected
     assert all(got == SIZE for _, got in ended)
     assert bench.table("pangu.repair") == []
-    assert bench.machines.machine(struck[0]).used_bytes == 0
+    assert bench.machines.machine(affected[0]).used_bytes == 0
 
 
 def test_reads_are_counted_over_windows() -> None:

@@ -123,7 +123,7 @@ WRITE = {"kind": "write", "name": "w", "file_size": "1000B"}
 ARRIVAL = {"arrival": {"kind": "constant", "rate": "2/s"}}
 
 
-def test_a_closed_load_has_one_operation_per_client_under_way() -> None:
+def test_a_closed_load_has_one_operation_per_client_in_flight() -> None:
     bench = Bench({**WRITE, "clients": 4}).run()
     assert [done[0] for done in bench.cell.done[:8]] == [0, 0, 0, 0, 1, 1, 1, 1]
     assert len(bench.cell.operations("write")) == 40
@@ -135,7 +135,7 @@ def test_a_closed_load_has_one_operation_per_client_under_way() -> None:
     ]
 
 
-def test_clients_begin_evenly_over_the_ramp() -> None:
+def test_clients_start_evenly_over_the_ramp() -> None:
     """The first at the start, each of four a quarter of it after the one before; then nothing is different."""
     bench = Bench({**WRITE, "clients": 4, "start": "1s", "ramp": "2s"}, took_ns=100 * SECOND).run()
     assert [done[0] for done in bench.cell.done] == [1, 1.5, 2, 2.5]

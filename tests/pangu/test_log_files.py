@@ -61,7 +61,7 @@ def test_p12_an_append_is_acknowledged_when_all_replicas_have_it_on_their_disks(
     def append():
         for number in range(20):
             end = yield from log.append(100)
-            held = [bench.cell.keepers[server].store.get(chunk).length_bytes for server in replicas(bench, "/log")]
+            held = [bench.cell.local_replicas[server].store.get(chunk).length_bytes for server in replicas(bench, "/log")]
             assert len(held) == 3
             assert min(held) >= end + 100 == 100 * (number + 1)
 
@@ -82,11 +82,11 @@ def test_p12_small_appends_share_a_sync():
     """On a hard disk, where a sync takes 17 ms, 50 appends at once take two, not 50."""
     bench = CellBench()
     (log,) = bench.do(bench.client().create_log("/log"))
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.do(*(log.append(100) for _ in range(50)))
     disk = bench.machine(0).disks[0].config
     sync_ns = disk.seek + disk.sync_latency
-    took = [round(row["time_s"] * SECOND) - began_ns for row in bench.table("pangu.operation") if row["op"] == "append"]
+    took = [round(row["time_s"] * SECOND) - started_ns for row in bench.table("pangu.operation") if row["op"] == "append"]
     assert sync_ns < min(took)
     assert max(took) < 2 * sync_ns + 6 * MILLISECOND
 
@@ -125,15 +125,15 @@ def test_p12_a_log_that_is_recovered_has_every_acknowledged_record_and_fences_it
     bench = bench_of()
     old, new = bench.client("r0/m1", "old"), bench.client("r1/m1", "new")
     (log,) = bench.do(old.create_log("/log"))
-    acknowledged, refused = [], []
+    acknowledged, rejected = [], []
 
-    def go_on():
+    def advance():
         number = 0
-        while not refused:
+        while not rejected:
             try:
                 yield from log.append(100, b"%d" % number)
             except PanguRefused as error:
-                refused.append(error.code)
+                rejected.append(error.code)
             else:
                 acknowledged.append(number)
                 number += 1
@@ -142,8 +142,8 @@ def test_p12_a_log_that_is_recovered_has_every_acknowledged_record_and_fences_it
         yield bench.sim.timeout(20 * MILLISECOND)
         return (yield from new.recover_log("/log"))
 
-    _, again = bench.do(go_on(), take_over())
-    assert refused == ["fenced"]
+    _, again = bench.do(advance(), take_over())
+    assert rejected == ["fenced"]
     assert len(acknowledged) > 10
     found = values(bench, "/log")
     assert found[: len(acknowledged)] == acknowledged
@@ -169,7 +169,7 @@ def test_p12_a_sealed_log_never_grows():
         assert caught.value.code == "sealed"
 
 
-def test_a_log_and_an_ordinary_file_are_told_apart():
+def test_a_log_and_an_ordinary_file_are_distinguished():
     bench = bench_of()
     client = bench.client()
     bench.do(client.create_log("/log"), client.create("/file"))
@@ -204,7 +204,7 @@ def test_a_log_of_many_chunks_has_its_records_in_order():
     assert values(bench, "/log", offset=50 * 990 + 1, length=990) == [51]
 
 
-def test_a_snapshot_of_a_log_seals_a_chunk_and_the_writer_goes_on():
+def test_a_snapshot_of_a_log_seals_a_chunk_and_the_writer_continues():
     """What was under way is in the sealed chunk or comes after it, and never in both."""
     bench = bench_of()
     client = bench.client()
@@ -245,9 +245,9 @@ def test_p12_a_replica_whose_disk_has_failed_is_left_at_once():
     (log,) = bench.do(bench.client().create_log("/log"))
     bench.do(appended(log, 10))
     server = replicas(bench, "/log")[0]
-    keeper = bench.cell.keepers[server]
-    keeper.machine.disks[keeper.store.get(bench.chunks("/log")[0]).disk].fail("test")
-    began_ns = bench.sim.now
+    local_replicas = bench.cell.local_replicas[server]
+    local_replicas.machine.disks[local_replicas.store.get(bench.chunks("/log")[0]).disk].fail("test")
+    started_ns = bench.sim.now
     ended = []
 
     def append():
@@ -255,7 +255,7 @@ def test_p12_a_replica_whose_disk_has_failed_is_left_at_once():
         ended.append(bench.sim.now)
 
     bench.do(append())
-    assert ended[0] - began_ns < 20 * MILLISECOND
+    assert ended[0] - started_ns < 20 * MILLISECOND
     assert server not in replicas(bench, "/log")
     assert values(bench, "/log") == list(range(11))
 
@@ -292,10 +292,10 @@ def test_p12_appends_come_before_bulk_transfers():
     bench.do(log.append(size_bytes))
     (row,) = [row for row in bench.table("pangu.operation") if row["op"] == "append"]
     # Three copies leave the card at 24/25 of its rate; then the disks write them.
-    card, disk = machine.config.nic, machine.disks[0].config
-    least_s = 3 * size_bytes * 8 / card + size_bytes * 8 / disk.write_bandwidth
+    nic, disk = machine.config.nic, machine.disks[0].config
+    min_s = 3 * size_bytes * 8 / nic + size_bytes * 8 / disk.write_bandwidth
     assert flow.active
-    assert least_s < row["time_s"] - row["start_s"] < 1.1 * least_s
+    assert min_s < row["time_s"] - row["start_s"] < 1.1 * min_s
 
 
 def test_an_open_log_does_not_hold_up_a_drain():
@@ -321,14 +321,14 @@ def test_p12_a_log_is_recovered_although_a_server_does_not_answer(acknowledged_b
     bench.do(appended(log, 10))
     victim = next(server for server in replicas(bench, "/log") if server not in (0, 1, 3))
     bench.machine(victim).crash("a test")
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.do(bench.client("r1/m1").recover_log("/log"))
     (row,) = [row for row in bench.table("pangu.operation") if row["op"] == "open"]
-    assert 50 * MILLISECOND < row["time_s"] * SECOND - began_ns < 200 * MILLISECOND
+    assert 50 * MILLISECOND < row["time_s"] * SECOND - started_ns < 200 * MILLISECOND
     assert values(bench, "/log", bench.client("r1/m1", "reader")) == list(range(10))
 
 
-def test_p12_what_one_replica_alone_has_is_copied_before_the_log_goes_on():
+def test_p12_what_one_replica_alone_has_is_copied_before_the_log_continues():
     """A log is taken over when one replica answers, with more than the others have. Then its machine dies for good.
 
     If the chunk had been sealed at that length already, the two others would be stale, and the chunk lost.
@@ -346,7 +346,7 @@ def test_p12_what_one_replica_alone_has_is_copied_before_the_log_goes_on():
     _hang(bench, others, True)
     bench.sim.process(appended(log, 1, first=10)).defused = True
     bench.run(bench.sim.now / SECOND + 0.01)
-    assert [bench.cell.keepers[server].store.get(chunk).length_bytes for server in servers] == [1100, 1000, 1000]
+    assert [bench.cell.local_replicas[server].store.get(chunk).length_bytes for server in servers] == [1100, 1000, 1000]
     _hang(bench, others, False)
     for server in others:
         bench.machine(server).crash("a test")

@@ -12,22 +12,22 @@ from feitian_sim.pangu.invariants.logs import LogsAreWhole, SealedLogsStay
 A1, A2, A3, B1 = "a~1#1+0:10=00", "a~1#2+0:20", "a~1#3+0:5", "b~1#1+0:7=01"
 
 
-def told(invariant, *facts, begin_ns=0):
+def reported(invariant, *facts, start_ns=0):
     """Tell facts in order, one every ten nanoseconds: appends as (offset, record), reads as texts."""
-    for place, fact in enumerate(facts, begin_ns):
+    for place, fact in enumerate(facts, start_ns):
         now_ns = place * 10
         if isinstance(fact, str):
             read = SimpleNamespace(client="c", path="/log", began_ns=now_ns - 1, content=fact)
-            invariant.hears()["pangu.records_read"](now_ns, read)
+            invariant.subscriptions()["pangu.records_read"](now_ns, read)
         else:
             offset, record = fact
             appended = SimpleNamespace(path="/log", writer="", offset_bytes=offset, content=record)
-            invariant.hears()["pangu.log_appended"](now_ns, appended)
+            invariant.subscriptions()["pangu.log_appended"](now_ns, appended)
     return invariant.evaluated
 
 
 def test_a_log_has_what_was_acknowledged_and_may_have_more():
-    assert told(LogsAreWhole(), (0, A1), f"{A1} {A2}", (30, A3), f"{A1} {A2} {A3} {B1}") == 4
+    assert reported(LogsAreWhole(), (0, A1), f"{A1} {A2}", (30, A3), f"{A1} {A2} {A3} {B1}") == 4
 
 
 @pytest.mark.parametrize(
@@ -43,7 +43,7 @@ def test_a_log_has_what_was_acknowledged_and_may_have_more():
 )
 def test_what_is_missing_twice_or_out_of_order_is_seen(facts, text):
     with pytest.raises(InvariantViolated, match=text):
-        told(LogsAreWhole(), *facts)
+        reported(LogsAreWhole(), *facts)
 
 
 def _record(index, op, other=""):
@@ -52,13 +52,13 @@ def _record(index, op, other=""):
 
 def test_a_sealed_log_reads_the_same_and_gets_nothing():
     stays = SealedLogsStay()
-    chosen = stays.hears()["pangu.record_chosen"]
+    chosen = stays.subscriptions()["pangu.record_chosen"]
     chosen(0, _record(1, "add"))
-    told(stays, A1, f"{A1} {A2}")
+    reported(stays, A1, f"{A1} {A2}")
     chosen(15, _record(2, "finish"))
-    told(stays, f"{A1} {A2}", f"{A1} {A2}", begin_ns=20)
+    reported(stays, f"{A1} {A2}", f"{A1} {A2}", start_ns=20)
     with pytest.raises(InvariantViolated, match="sealed with 2"):
-        told(stays, A1, begin_ns=30)
+        reported(stays, A1, start_ns=30)
     # Another master tells the same record.
     chosen(500, _record(1, "add"))
     with pytest.raises(InvariantViolated, match="record 3"):

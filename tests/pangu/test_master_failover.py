@@ -61,7 +61,7 @@ def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_
     endpoint = platform.kuafu.endpoint(owner, old.machine, 50_000, platform.identities.user("local"))
     answers: list[tuple[int, str, Any]] = []
 
-    def ask(number: int) -> None:
+    def request(number: int) -> None:
         path = f"/local/{number}"
         address = f"tcp://{old.machine.name}:{MASTER_PORT}"
         for message in (CreateFile(path), Locate("/dataset/000000001", 0, 1)):
@@ -72,9 +72,9 @@ def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_
                 lambda reply: answers.append((platform.sim.now, path, reply)),
                 lambda error: answers.append((platform.sim.now, path, error)),
             )
-        platform.sim.call_later(SECOND // 4, ask, number + 1)
+        platform.sim.call_later(SECOND // 4, request, number + 1)
 
-    platform.sim.call_at(15 * SECOND + 1, ask, 0)
+    platform.sim.call_at(15 * SECOND + 1, request, 0)
     ran = platform.run()
     assert ran.metrics["pangu.acknowledged_lost_count"] == 0
     replaced_ns = min(

@@ -73,7 +73,7 @@ def test_planners_ask_what_moves_when_racks_of_another_kind_are_added() -> None:
         grown("{bursts: [2], kind_added: nwe}")
 
 
-def test_a_kind_that_does_not_exist_is_refused_where_it_is_named(tmp_path: Path) -> None:
+def test_a_kind_that_does_not_exist_is_rejected_where_it_is_named(tmp_path: Path) -> None:
     faults = "faults:\n  - {kind: machine-crash, at: 1s, target: {machine_kind: nwe}}\n"
     (tmp_path / "s.yaml").write_text(SMALL.replace("ratio[old]", "ratio[odl]") + faults)
     with pytest.raises(ScenarioError) as caught:
@@ -113,13 +113,13 @@ def test_disks_of_one_machine_fill_to_the_same_share() -> None:
     disks = [{"count": 1, "disk": "ssd-1tb"}, {"count": 2, "disk": "hdd-12tb"}]
     cluster = ClusterConfig.model_validate({"racks": 1, "machines_per_rack": 1, "machine": {"disks": disks}})
     machine = DataCenter(Simulation(seed=1), cluster).machines[0]
-    keeper, size = LocalReplicas(machine), 10**9
-    keeper.fill(np.arange(5_000), np.full(5_000, size))
+    replicas, size = LocalReplicas(machine), 10**9
+    replicas.fill(np.arange(5_000), np.full(5_000, size))
     shares = [disk.used_bytes / disk.capacity_bytes for disk in machine.disks]
     # Within one replica, which is 0.001 of the small disk.
     assert shares == pytest.approx([0.2] * 3, abs=0.0011)
     for _ in range(250):
-        keeper.emptiest_disk(size).allocate(size)
+        replicas.emptiest_disk(size).allocate(size)
     shares = [disk.used_bytes / disk.capacity_bytes for disk in machine.disks]
     assert shares == pytest.approx([0.21] * 3, abs=0.001)
 

@@ -37,11 +37,11 @@ def in_flight(bench: CellBench) -> np.ndarray:
         for server in (row["read_from"], row["target"]):
             events += [(row["started_s"], 1, server), (row["time_s"], -1, server)]
     now: dict[str, int] = {}
-    most: dict[str, int] = {}
+    maximum: dict[str, int] = {}
     for _, change, server in sorted(events):
         now[server] = now.get(server, 0) + change
-        most[server] = max(most.get(server, 0), now[server])
-    return np.array(list(most.values()))
+        maximum[server] = max(maximum.get(server, 0), now[server])
+    return np.array(list(maximum.values()))
 
 
 def grow(bench: CellBench, until_s: float = 3600) -> None:
@@ -62,7 +62,7 @@ def grow(bench: CellBench, until_s: float = 3600) -> None:
 )
 def test_p6_growth_is_balanced_with_little_more_than_the_optimum(rebalance: Any, spread: float, factor: float):
     bench = half_full(rebalance=rebalance)
-    total = sum(keeper.used_bytes for keeper in bench.cell.keepers.values())
+    total = sum(replicas.used_bytes for replicas in bench.cell.local_replicas.values())
     grow(bench)
     assert sorted(row["server"] for row in bench.table("pangu.joined")) == NEW
     assert not bench.table("pangu.server_dead")
@@ -116,7 +116,7 @@ def test_p6_balancing_keeps_its_bandwidth_and_slots():
     assert np.cumsum([by for _, by in events]).max() <= 7
 
 
-def test_p6_a_server_that_repairs_begins_no_move():
+def test_p6_a_server_that_repairs_starts_no_move():
     bench = half_full(rebalance="threshold")
     bench.at(120, bench.machines.machine("r0/m1").crash, "a test")
     grow(bench, until_s=1200)
@@ -129,7 +129,7 @@ def test_p6_a_server_that_repairs_begins_no_move():
     assert len(repairs) > 20
     for move in bench.table("pangu.move"):
         ends = {move["source"], move["target"]}
-        assert not any(begun < move["started_s"] < ended and servers & ends for begun, ended, servers in repairs)
+        assert not any(started < move["started_s"] < ended and servers & ends for started, ended, servers in repairs)
 
 
 def test_p6_a_drain_leaves_no_replica_and_full_redundancy():
@@ -140,7 +140,7 @@ def test_p6_a_drain_leaves_no_replica_and_full_redundancy():
     assert drained["server"] == "r1/m1"
     assert drained["started_s"] == pytest.approx(60, abs=0.01)
     index = bench.machines.machine("r1/m1").index
-    assert len(bench.cell.keepers[index].store) == 0
+    assert len(bench.cell.local_replicas[index].store) == 0
     assert bench.machine(index).used_bytes == 0
     assert bench.machine(index).up
     assert set(redundancy(bench)) == {3}
@@ -241,7 +241,7 @@ def test_p6_a_blocked_drain_looks_for_no_place_while_nothing_changes():
     assert draws.count == before
 
 
-def test_p6_a_blocked_drain_goes_on_when_there_is_a_place():
+def test_p6_a_blocked_drain_continues_when_there_is_a_place():
     bench = CellBench(racks=4, per_rack=2, absent=("r3/m0", "r3/m1"), dataset={"bytes": "5GB", "file_size": "256MiB"})
     bench.order(60, ("r2/m0", "r2/m1"), "decommission")
     bench.order(300, "r3/m0", "add")
@@ -294,7 +294,7 @@ def test_p6_an_appender_moves_on_from_a_server_that_is_drained():
     assert set(redundancy(bench)) == {3}
 
 
-def test_p6_a_new_master_goes_on_with_a_drain_and_waits_for_nobody_who_is_not_there():
+def test_p6_a_new_master_continues_with_a_drain_and_waits_for_nobody_who_is_not_there():
     bench = CellBench(per_rack=3, absent=("r4/m2",), dataset=DATASET, heartbeat={"timeout": "10m"})
     bench.order(10, "r1/m1", "decommission")
     bench.run(15)
@@ -365,27 +365,27 @@ def test_p6_a_master_that_dies_in_the_middle_of_moves_leaves_every_chunk_whole_a
     assert not bench.table("pangu.chunk_lost")
 
 
-def test_p6_an_order_that_does_not_fit_is_refused_with_the_reason():
+def test_p6_an_order_that_does_not_fit_is_rejected_with_the_reason():
     bench = CellBench(absent=("r4/m1",))
     bench.order(10, "r4/m1", "drain")
     bench.order(20, "r0/m1", "add")
     bench.run(30)
-    refused = [(row["server"], row["action"], row["reason"]) for row in bench.table("pangu.operation_refused")]
-    assert refused == [("r4/m1", "drain", "the server is absent"), ("r0/m1", "add", "the server is in-service")]
+    rejected = [(row["server"], row["action"], row["reason"]) for row in bench.table("pangu.operation_refused")]
+    assert rejected == [("r4/m1", "drain", "the server is absent"), ("r0/m1", "add", "the server is in-service")]
 
 
-def test_p6_an_order_without_the_permission_is_refused_and_changes_nothing():
+def test_p6_an_order_without_the_permission_is_rejected_and_changes_nothing():
     bench = CellBench()
     bench.guard.refused["operator"] = "it is revoked"
     bench.order(10, "r1/m1", "drain")
     bench.order(10, "r2/m1", "drain")
     bench.run(20)
-    refused = [(row["server"], row["reason"]) for row in bench.table("pangu.operation_refused")]
-    assert refused == [("r1/m1", "it is revoked"), ("r2/m1", "it is revoked")]
+    rejected = [(row["server"], row["reason"]) for row in bench.table("pangu.operation_refused")]
+    assert rejected == [("r1/m1", "it is revoked"), ("r2/m1", "it is revoked")]
     assert not bench.table("pangu.drain_started")
 
 
-def test_p6_orders_that_are_given_while_no_master_is_active_are_carried_out_by_the_next_one_in_their_order():
+def test_p6_orders_that_are_given_while_no_master_is_active_are_executed_by_the_next_one_in_their_order():
     bench = CellBench()
     bench.at(10, bench.cell.daemons[0].kill)
     bench.order(10.5, "r1/m1", "decommission")
@@ -400,19 +400,19 @@ def test_p6_orders_that_are_given_while_no_master_is_active_are_carried_out_by_t
     assert not bench.table("pangu.operation_refused")
 
 
-def test_p6_an_order_that_comes_again_since_its_answer_got_lost_is_not_refused_by_any_master():
+def test_p6_an_order_that_comes_again_since_its_answer_got_lost_is_not_rejected_by_any_master():
     bench = CellBench()
     client = bench.client()
 
-    def ask(token: str) -> MembershipChanged:
-        (answer,) = bench.do(client._ask(ChangeMembership((3, 4), "drain", token)))
+    def request(token: str) -> MembershipChanged:
+        (answer,) = bench.do(client._request(ChangeMembership((3, 4), "drain", token)))
         return answer
 
-    assert ask("first") == MembershipChanged()
+    assert request("first") == MembershipChanged()
     bench.cell.daemons[0].kill()
-    assert ask("first") == MembershipChanged()
+    assert request("first") == MembershipChanged()
     assert len(bench.table("pangu.drain_started")) == 2
-    assert ask("second").refused == ((3, "the server is drained"), (4, "the server is drained"))
+    assert request("second").refused == ((3, "the server is drained"), (4, "the server is drained"))
 
 
 def test_p6_a_machine_is_switched_off_though_the_master_that_had_emptied_it_died_before_it_could_say_so():

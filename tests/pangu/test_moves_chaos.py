@@ -75,8 +75,8 @@ def test_p6_nothing_is_lost_and_the_books_are_the_disks(kind: str):
         known = sorted(context.locations.servers(chunk))
         assert known == sorted(server for server in bench.holders(chunk) if bench.machine(server).up)
         assert len(known) == 3 or not table.sealed[chunk]
-    for keeper in bench.cell.keepers.values():
-        assert keeper.used_bytes == keeper.holdings()[2].sum()
+    for replicas in bench.cell.local_replicas.values():
+        assert replicas.used_bytes == replicas.holdings()[2].sum()
     assert not context.state.roster.leaving()
     assert len(bench.table("pangu.drained")) == 3
     assert not len(bench.core._migration.moves)

@@ -49,7 +49,7 @@ def test_rename_keeps_the_chunks_and_delete_returns_them():
         (lambda names: names.rename("/a/b/f", "/a/b/f"), "already there"),
     ],
 )
-def test_what_the_tree_refuses(act, message):
+def test_what_the_tree_rejects(act, message):
     names = tree()
     with pytest.raises(NamespaceError, match=message):
         act(names)

@@ -14,10 +14,10 @@ from feitian_sim.pangu.trace_facts import RecordChosen, ReplicasTold
 def test_a_replica_is_left_over_a_second_after_its_file_was_deleted():
     config = CheckConfig.model_validate({"liveness": {"after": "1s", "core": ["r0/m0"]}})
     invariant = NothingIsLeftOver(config)
-    hears, told = invariant.hears(), ReplicasTold("r0/m0", 5, "17")
-    hears["pangu.record_chosen"](9 * SECOND, RecordChosen("r1/m0", 1, "delete", "/a", "", -1, -1))
-    hears["pangu.replicas_told"](10 * SECOND - 1, told)
+    is_reachable, reported = invariant.subscriptions(), ReplicasTold("r0/m0", 5, "17")
+    is_reachable["pangu.record_chosen"](9 * SECOND, RecordChosen("r1/m0", 1, "delete", "/a", "", -1, -1))
+    is_reachable["pangu.replicas_told"](10 * SECOND - 1, reported)
     assert invariant.evaluated == 0
-    hears["pangu.replicas_told"](10 * SECOND, ReplicasTold("r1/m0", 5, "17"))
+    is_reachable["pangu.replicas_told"](10 * SECOND, ReplicasTold("r1/m0", 5, "17"))
     with pytest.raises(InvariantViolated, match="r0/m0 keeps replicas that are no longer needed, of chunks 17"):
-        hears["pangu.replicas_told"](10 * SECOND, told)
+        is_reachable["pangu.replicas_told"](10 * SECOND, reported)

@@ -40,16 +40,16 @@ def test_the_shortfall_is_that_of_all_chunks(steps):
                 changed, locations.changed = locations.changed, []
                 shortfall.update(locations.live(table.count), [changed])
                 there = [one for one in range(table.count) if table.present[one] and table.sealed[one]]
-                lacking = [max(0, REPLICAS - locations.copies(one)) for one in there]
-                assert shortfall.by_level == [lacking.count(level) for level in range(REPLICAS + 1)]
-                assert shortfall.missing == sum(lacking)
+                missing = [max(0, REPLICAS - locations.copies(one)) for one in there]
+                assert shortfall.by_level == [missing.count(level) for level in range(REPLICAS + 1)]
+                assert shortfall.missing == sum(missing)
 
 
 def test_the_intact_replicas_are_those_on_the_disks():
     """A server is lost, another restarts, a disk fails and files are written, each between two samples."""
     bench = CellBench(dataset={"bytes": "5GB", "file_size": "256MiB"})
     client, truth = bench.client(), bench.cell.truth
-    for number, strike in enumerate(
+    for number, injection in enumerate(
         (
             lambda: bench.machine(0).crash("test"),
             lambda: bench.machine(3).disks[0].fail("test"),
@@ -57,14 +57,14 @@ def test_the_intact_replicas_are_those_on_the_disks():
         )
     ):
         truth.sample()
-        strike()
+        injection()
         bench.do(client.create(f"/{number}"))
         bench.do(client.append(f"/{number}", 1 << 20))
         bench.run(bench.sim.now / 10**9 + 20)
         state = truth.state()
         counted = truth.intact_replicas(state)
-        keepers = [keeper for keeper in bench.cell.keepers.values() if keeper.machine.up]
+        local_replicas = [replicas for replicas in bench.cell.local_replicas.values() if replicas.machine.up]
         for chunk in range(state.chunks.count):
             version = int(state.chunks.versions[chunk])
-            assert counted[chunk] == sum(keeper.is_intact(chunk, version) for keeper in keepers)
+            assert counted[chunk] == sum(replicas.is_intact(chunk, version) for replicas in local_replicas)
         assert bench.cell.disk_use.bytes.tolist() == [machine.used_bytes for machine in bench.machines.machines]

@@ -31,9 +31,9 @@ def published(scenario: Scenario, **given: Any) -> dict[str, float]:
 def call_ns(scenario: Scenario) -> float:
     """A call with 4 KiB in one direction, from rack to rack, without jitter and without what the server does."""
     kuafu, cluster = scenario.kuafu, scenario.cluster
-    latency, card_ns = cluster.network.latency, 8 * 4096 * SECOND / cluster.machine.nic
+    latency, nic_ns = cluster.network.latency, 8 * 4096 * SECOND / cluster.machine.nic
     way_ns = 2 * kuafu.socket + kuafu.send_cpu + 2 * latency.nic + 2 * latency.rack + kuafu.cpu_per_message
-    return 2 * (way_ns + card_ns)
+    return 2 * (way_ns + nic_ns)
 
 
 # Appends to logs
@@ -117,11 +117,11 @@ def served_s(scenario: Scenario, *, classes: bool) -> dict[str, Floats]:
             now_s, owed_s, turn_s = now_s + turn_s, max(0.0, owed_s - turn_s), piece_s
         else:
             group = None if job is group else group
-            what, asked_s = job
+            what, requested_s = job
             fixed_s, each_s = small_s[what]
-            service_s = fixed_s + len(asked_s) * each_s
+            service_s = fixed_s + len(requested_s) * each_s
             now_s, owed_s, turn_s = now_s + service_s, owed_s + share * service_s, disk.seek / SECOND + piece_s
-            took[what] += [now_s - at_s for at_s in asked_s]
+            took[what] += [now_s - at_s for at_s in requested_s]
         while coming and coming[0][0] <= now_s:
             at_s, what = coming.popleft()
             if what == "sync" and group is not None:

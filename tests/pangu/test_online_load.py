@@ -89,7 +89,7 @@ def test_a_mix_is_read_from_a_file_and_every_row_is_accounted_for(
     assert (account.kept, sum(account.dropped.values()), account.balanced()) == (kept, dropped, True)
 
 
-def test_a_file_without_a_mix_is_refused(tmp_path: Path) -> None:
+def test_a_file_without_a_mix_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "x.xml").write_text("<weights>50,5</weights>")
     with pytest.raises(ScenarioError, match="there are no reads, writes or appends with a size in it"):
         read_mix(tmp_path / "x.xml")

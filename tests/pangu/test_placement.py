@@ -162,7 +162,7 @@ def test_many_chunks_go_where_the_room_is():
     assert (after <= view.capacity_bytes).all()
 
 
-def test_a_dataset_that_does_not_fit_is_refused_and_leaves_the_view():
+def test_a_dataset_that_does_not_fit_is_rejected_and_leaves_the_view():
     view = cluster([2] * 3)
     for kind in POLICIES:
         policy = placement_from(kind)
@@ -172,7 +172,7 @@ def test_a_dataset_that_does_not_fit_is_refused_and_leaves_the_view():
         assert not view.used_bytes.any()
 
 
-def test_where_racks_are_few_a_repair_makes_do_and_a_new_chunk_is_refused():
+def test_where_racks_are_few_a_repair_makes_do_and_a_new_chunk_is_rejected():
     view = cluster([3, 3])
     policy = placement_from("rack-spread")
     with pytest.raises(PlacementImpossible, match="racks"):

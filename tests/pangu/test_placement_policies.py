@@ -70,7 +70,7 @@ def test_any_number_of_replicas_is_on_as_many_racks(kind: str, replicas: int):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_where_racks_are_few_a_repair_makes_do_and_a_new_chunk_is_refused(kind: str):
+def test_where_racks_are_few_a_repair_makes_do_and_a_new_chunk_is_rejected(kind: str):
     view = cluster([3, 3])
     policy = prepared(kind, view)
     with pytest.raises(PlacementImpossible, match="racks"):

@@ -86,7 +86,7 @@ def test_p6_threshold_empties_the_fullest_first():
     heavy = OLD[3]
     for chunk, servers in enumerate(paper.holders[:150]):
         if heavy not in servers and all(paper.view.rack[server] != paper.view.rack[heavy] for server in servers[1:]):
-            paper.carry_out([Move(chunk, servers[0], heavy, int(paper.lengths[chunk]))])
+            paper.execute([Move(chunk, servers[0], heavy, int(paper.lengths[chunk]))])
     moves = rebalancer_from({"kind": "threshold", "threshold": 0.05}).plan(paper.situation())
     fullest = int(np.argmax(paper.view.used_ratio()))
     assert fullest == heavy
@@ -100,7 +100,7 @@ def test_p6_greedy_never_widens_and_ends_nearest_to_optimum():
     # Move by move, not only round by round.
     while moves := greedy.plan(paper.situation()):
         for move in moves:
-            paper.carry_out([move])
+            paper.execute([move])
             worst.append(paper.worst())
     assert all(later <= earlier + 1e-12 for earlier, later in pairwise(worst))
     assert paper.worst() <= 0.01 + 1e-9
@@ -154,6 +154,6 @@ def test_p6_lazy_keeps_the_contract_of_the_policy_below(kind: str):
     check_placement_policy(rebalancer_from("lazy").placement(placement_from(kind)))
 
 
-def test_p6_an_unknown_rebalancer_is_refused_with_the_nearest():
+def test_p6_an_unknown_rebalancer_is_rejected_with_the_nearest():
     with pytest.raises(ValueError, match=r"no rebalancer is called 'treshold'.*did you mean 'threshold'"):
         rebalancer_from("treshold")

@@ -31,7 +31,7 @@ def read(bench, path="/log", **part):
 def damage(bench, server, position):
     """Let bits of one record rot at one server."""
     (chunk,) = bench.chunks("/log")
-    store = bench.cell.keepers[server].store
+    store = bench.cell.local_replicas[server].store
     store.rot(chunk, (position + 0.5) / len(store.get(chunk).extents))
 
 
@@ -113,16 +113,16 @@ def test_adding_leaves_shorter_sequences_as_they_are():
         assert found.part(0, found.length_bytes) == (0, tuple(wanted), True)
 
 
-def test_a_part_has_the_extents_that_begin_in_it():
+def test_a_part_has_the_extents_that_start_in_it():
     """Against a search through all of them, for every part."""
     whole = extents(6)
-    begins = [sum(extent.length_bytes for extent in whole[:number]) for number in range(6)]
+    starts = [sum(extent.length_bytes for extent in whole[:number]) for number in range(6)]
     stored, end = StoredExtents(whole), sum(extent.length_bytes for extent in whole)
-    for begin in range(0, end, 3):
-        for until in range(begin, end + 5, 4):
-            wanted = [number for number, at in enumerate(begins) if begin <= at < until]
-            first = begins[wanted[0]] if wanted else begin
-            assert stored.part(begin, until) == (first, tuple(whole[number] for number in wanted), True)
+    for start in range(0, end, 3):
+        for until in range(start, end + 5, 4):
+            wanted = [number for number, at in enumerate(starts) if start <= at < until]
+            first = starts[wanted[0]] if wanted else start
+            assert stored.part(start, until) == (first, tuple(whole[number] for number in wanted), True)
 
 
 @pytest.mark.parametrize("damaged", [rotten(extents(6), 0.5), unwritten(extents(6), 3, 4)])
@@ -134,7 +134,7 @@ def test_damage_is_seen_in_its_part_alone(damaged):
     assert grown.sound
     hurt = grown.damaged(damaged)
     assert not hurt.sound
-    sound = [hurt.extents.part(begin, begin + 1)[2] for begin in (0, 10, 21, 33, 46, 60)]
+    sound = [hurt.extents.part(start, start + 1)[2] for start in (0, 10, 21, 33, 46, 60)]
     assert sound == [True, True, True, False, True, True]
 
 
@@ -145,9 +145,9 @@ def test_records_that_are_written_at_once_are_read_one_by_one():
     (_,) = bench.do(bench.client().write_records("/log", records))
     assert len(bench.chunks("/log")) == -(-100 // ((1 << 20) // 60_100))
     assert read(bench) == list(range(100))
-    begins = [sum(size for size, _ in records[:number]) for number in range(100)]
+    starts = [sum(size for size, _ in records[:number]) for number in range(100)]
     for first, last in ((0, 1), (16, 18), (50, 99)):
-        part = read(bench, offset=begins[first], length=begins[last] - begins[first])
+        part = read(bench, offset=starts[first], length=starts[last] - starts[first])
         assert part == list(range(first, last))
     assert bench.table("pangu.wrong_bytes") == []
 

@@ -68,7 +68,7 @@ def test_lrc_has_the_published_properties() -> None:
         ("replicas-0", "1 to 8"),
     ],
 )
-def test_a_wrong_name_is_refused_with_the_remedy(name: str, words: str) -> None:
+def test_a_wrong_name_is_rejected_with_the_remedy(name: str, words: str) -> None:
     with pytest.raises(ValueError, match=words):
         PanguConfig(redundancy=name)
 

@@ -44,7 +44,7 @@ def test_p3_the_chunk_with_fewest_copies_goes_first():
     assert [clone.chunk for clone in started(made)] == [1, 3, 0, 2]
 
 
-def test_first_come_is_first_served_when_asked_for():
+def test_first_come_is_first_served_when_requested():
     made = planner([(0, 2), (0,), (2, 4), (4,)], per_server=9, order="fifo")
     made.add([0, 1, 2, 3], 0)
     assert [clone.chunk for clone in started(made)] == [0, 1, 2, 3]
@@ -118,7 +118,7 @@ def test_a_chunk_is_restored_although_a_server_fails_each_clone(bad_source, bad_
     assert tried[0][1] == 5
 
 
-def test_a_server_is_asked_again_when_all_others_have_failed():
+def test_a_server_is_retried_when_all_others_have_failed():
     made = planner([(0, 2)], racks=(2, 1, 1))
     made.add([0], 0)
     targets = []

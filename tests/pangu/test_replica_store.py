@@ -88,7 +88,7 @@ def test_a_row_that_is_written_to_becomes_its_own():
     assert held.raise_version(99, 2, 1) is None
 
 
-def test_damage_must_not_be_signed_anew():
+def test_damage_must_not_be_signed_again():
     held = store()
     held.rot(5, 0.0)
     assert held.raise_version(5, 2, 1) is None

@@ -22,8 +22,8 @@ def broken_by(*story: Fact) -> str:
     invariants = (reads, ReplicasHoldThePromise(reads), DamageIsNotServed(reads), GoodCopiesStay(CheckConfig()))
     try:
         for now_ns, fact in enumerate(story):
-            for hear in filter(None, (one.hears().get(fact.kind) for one in invariants)):
-                hear(now_ns, fact)
+            for subscribe in filter(None, (one.subscriptions().get(fact.kind) for one in invariants)):
+                subscribe(now_ns, fact)
     except InvariantViolated as error:
         return error.violation.invariant
     return ""

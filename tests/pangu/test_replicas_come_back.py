@@ -19,9 +19,9 @@ class _Judge:
         config = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2s", "core": _CORE}})
         self.invariant = ReplicasComeBack(config)
 
-    def tell(self, holders: str, *, promised: bool = True) -> None:
+    def notify(self, holders: str, *, promised: bool = True) -> None:
         fact = ChunkTold(7, 1, holders, holders, 4, promised)
-        self.invariant.hears()["pangu.chunk_told"](9_000_000_000, fact)
+        self.invariant.subscriptions()["pangu.chunk_told"](9_000_000_000, fact)
 
 
 @pytest.fixture
@@ -31,8 +31,8 @@ def judge() -> _Judge:
 
 @pytest.mark.parametrize("promised", [True, False])
 def test_all_that_there_should_be(judge: _Judge, promised: bool):
-    judge.tell("r0/m0 r1/m0 r2/m0", promised=promised)
-    judge.tell("r0/m0 r1/m0 r3/m0", promised=promised)
+    judge.notify("r0/m0 r1/m0 r2/m0", promised=promised)
+    judge.notify("r0/m0 r1/m0 r3/m0", promised=promised)
     assert judge.invariant.evaluated == 2
 
 
@@ -42,10 +42,10 @@ def test_too_few_though_somebody_in_the_core_could_be_copied_or_nobody_has_it(
     judge: _Judge, holders: str, promised: bool
 ):
     with pytest.raises(InvariantViolated, match="chunk 7 is held by"):
-        judge.tell(holders, promised=promised)
+        judge.notify(holders, promised=promised)
 
 
 def test_what_is_outside_the_core_alone_was_not_to_be_lost_if_it_was_promised(judge: _Judge):
-    judge.tell("r3/m0", promised=False)
+    judge.notify("r3/m0", promised=False)
     with pytest.raises(InvariantViolated, match="chunk 7 is held by r3/m0 alone"):
-        judge.tell("r3/m0")
+        judge.notify("r3/m0")

@@ -28,7 +28,7 @@ def test_p1_a_large_dataset_is_placed_in_one_step_and_held_in_arrays():
     kuafu = Kuafu(sim, machines, PlainGuard())
     cell = ContextWithoutNuwa(machines, kuafu, PlainGuard(), FakeElection(sim)).build(PANGU, config)
     chunks = 40 * 1024 * GIB // config.chunk_size
-    stores = [keeper.store for keeper in cell.keepers.values()]
+    stores = [replicas.store for replicas in cell.local_replicas.values()]
     assert sum(len(store) for store in stores) == 3 * chunks
     held = np.concatenate([store.rows()[0] for store in stores])
     assert (np.bincount(held, minlength=chunks) == 3).all()

@@ -25,13 +25,13 @@ def written(bench: CellBench, files: int = 12) -> list[Any]:
 
 def keeper_with(bench: CellBench, disk: int = 0) -> LocalReplicas:
     """The first server with at least two replicas on a disk."""
-    return next(one for one in bench.cell.keepers.values() if len(one.store.on_disk(disk)) > 1)
+    return next(one for one in bench.cell.local_replicas.values() if len(one.store.on_disk(disk)) > 1)
 
 
-def strike(bench: CellBench, how: str) -> tuple[str, list[int], Any]:
+def inject(bench: CellBench, how: str) -> tuple[str, list[int], Any]:
     """Strike the first fitting disk; its machine, the chunks that are damaged, and how it ends."""
-    keeper = keeper_with(bench)
-    disk = keeper.machine.disks[0]
+    replicas = keeper_with(bench)
+    disk = replicas.machine.disks[0]
     undo = None
     used_bytes = disk.used_bytes
     assert disk.contents is not None
@@ -43,16 +43,16 @@ def strike(bench: CellBench, how: str) -> tuple[str, list[int], Any]:
         what, undo = disk.contents.go_stale(0.3, 0.5)
         assert what
     assert disk.used_bytes == used_bytes
-    hit = keeper.damaged_chunks()
+    hit = replicas.damaged_chunks()
     assert len(hit) == (2 if how == "misdirect" else 1)
-    return keeper.machine.name, hit, undo
+    return replicas.machine.name, hit, undo
 
 
 @pytest.mark.parametrize("how", ["lost-write", "misdirect", "stale-read"])
 def test_readers_get_right_bytes_and_the_replica_is_repaired(how: str) -> None:
     bench = CellBench()
     clients = written(bench)
-    server, hit, _ = strike(bench, how)
+    server, hit, _ = inject(bench, how)
     for number in range(12):
         assert bench.do(*(client.read_file(f"/f{number}") for client in clients)) == [8 * MIB] * 10
     bench.settle()
@@ -65,7 +65,7 @@ def test_readers_get_right_bytes_and_the_replica_is_repaired(how: str) -> None:
 @pytest.mark.parametrize("how", ["lost-write", "misdirect", "stale-read"])
 def test_scrubbing_finds_what_nobody_reads(how: str) -> None:
     bench = CellBench(scrub={"every": "1h"}, dataset=DATASET)
-    server, hit, _ = strike(bench, how)
+    server, hit, _ = inject(bench, how)
     bench.run(2 * 3600)
     assert [row["server"] for row in bench.table("pangu.corruption_found")] == [server] * len(hit)
     assert all(len(bench.holders(chunk)) == 3 for chunk in hit)
@@ -74,7 +74,7 @@ def test_scrubbing_finds_what_nobody_reads(how: str) -> None:
 
 def test_stale_reads_that_end_before_anybody_reads_leave_nothing_behind() -> None:
     bench = CellBench(dataset=DATASET)
-    _, (chunk,), undo = strike(bench, "stale-read")
+    _, (chunk,), undo = inject(bench, "stale-read")
     holders = len(bench.holders(chunk))
     undo()
     assert len(bench.holders(chunk)) == holders + 1
@@ -84,11 +84,11 @@ def test_stale_reads_that_end_before_anybody_reads_leave_nothing_behind() -> Non
 
 def test_a_stale_replica_that_was_restored_meanwhile_is_left_alone() -> None:
     bench = CellBench(scrub={"every": "1h"}, dataset=DATASET)
-    _, (chunk,), undo = strike(bench, "stale-read")
+    _, (chunk,), undo = inject(bench, "stale-read")
     bench.run(2 * 3600)
-    before = {one: keeper.store.get(chunk) for one, keeper in bench.cell.keepers.items()}
+    before = {one: replicas.store.get(chunk) for one, replicas in bench.cell.local_replicas.items()}
     undo()
-    assert {one: keeper.store.get(chunk) for one, keeper in bench.cell.keepers.items()} == before
+    assert {one: replicas.store.get(chunk) for one, replicas in bench.cell.local_replicas.items()} == before
 
 
 def test_chunk_reads_that_fail_go_to_another_replica_and_nothing_is_repaired_for_it() -> None:
@@ -102,7 +102,7 @@ def test_chunk_reads_that_fail_go_to_another_replica_and_nothing_is_repaired_for
 
 
 @pytest.mark.parametrize("trouble", ["full", "readonly", "fsync-fail", "hang"])
-def test_writes_go_elsewhere_and_all_goes_on_afterwards(trouble: str) -> None:
+def test_writes_go_elsewhere_and_all_continues_afterwards(trouble: str) -> None:
     bench = CellBench()
     clients = written(bench, 3)
     sealed = bench.chunks("/f0")[0]
@@ -130,22 +130,22 @@ def test_writes_go_elsewhere_and_all_goes_on_afterwards(trouble: str) -> None:
 
 def test_a_wiped_disk_is_noticed_when_its_server_returns_and_everything_is_restored() -> None:
     bench = CellBench(dataset=DATASET)
-    keeper = keeper_with(bench)
-    chunks = keeper.store.on_disk(0).tolist()
-    keeper.machine.disks[0].wipe()
-    bench.at(10, keeper.machine.crash, "test")
-    bench.at(15, keeper.machine.restart)
+    replicas = keeper_with(bench)
+    chunks = replicas.store.on_disk(0).tolist()
+    replicas.machine.disks[0].wipe()
+    bench.at(10, replicas.machine.crash, "test")
+    bench.at(15, replicas.machine.restart)
     bench.run(20)
     # Nothing of before is there: what is, repairs have put there since.
-    cloned = [row["chunk"] for row in bench.table("pangu.repair") if row["target"] == keeper.machine.name]
-    assert set(keeper.store.on_disk(0).tolist()) <= set(cloned)
+    cloned = [row["chunk"] for row in bench.table("pangu.repair") if row["target"] == replicas.machine.name]
+    assert set(replicas.store.on_disk(0).tolist()) <= set(cloned)
     bench.settle()
     assert all(len(bench.holders(chunk)) == 3 for chunk in chunks)
     assert not bench.table("pangu.wrong_bytes")
 
 
 @pytest.mark.parametrize("kind", ["disk-lost-write", "disk-misdirect", "disk-stale-read"])
-def test_as_a_fault_of_the_scenario_it_tells_what_it_struck(kind: str) -> None:
+def test_as_a_fault_of_the_scenario_it_reports_what_it_affected(kind: str) -> None:
     bench = CellBench(scrub={"every": "1h"}, dataset=DATASET)
     machine = keeper_with(bench).machine
     fault = {"kind": kind, "at": "1s", "target": {"disk": f"{machine.name}/d0"}}

@@ -33,7 +33,7 @@ def destroy(bench: CellBench, chunks: list[int]) -> None:
 
 
 def stored_bytes(bench: CellBench) -> int:
-    return sum(keeper.used_bytes for keeper in bench.cell.keepers.values())
+    return sum(replicas.used_bytes for replicas in bench.cell.local_replicas.values())
 
 
 def assert_whole(bench: CellBench, *, racks_differ: bool = True) -> None:
@@ -79,14 +79,14 @@ def test_a_repair_reads_k_pieces_or_the_local_group_at_the_rate_of_repairs(code:
 
 def test_the_stripes_that_are_nearest_to_a_loss_are_repaired_first_and_within_the_slots():
     bench = coded("rs-4-2", chunks=400, repair={"per_server": 1})
-    most = [0]
+    maximum = [0]
 
-    def look() -> None:
+    def check() -> None:
         view = bench.core.context.view
-        most[0] = max(most[0], view.clones_out.max(), view.clones_in.max())
-        bench.sim.call_at(bench.sim.now + SECOND, look)
+        maximum[0] = max(maximum[0], view.clones_out.max(), view.clones_in.max())
+        bench.sim.call_at(bench.sim.now + SECOND, check)
 
-    look()
+    check()
     for server in (3, 5):
         bench.at(1, bench.machine(server).crash, "a test")
     bench.run(3000)
@@ -96,7 +96,7 @@ def test_the_stripes_that_are_nearest_to_a_loss_are_repaired_first_and_within_th
     # The two servers may be found dead a moment apart.
     assert before[1] > 8
     assert before[2] <= 3
-    assert most == [1]
+    assert maximum == [1]
     assert_whole(bench)
 
 
@@ -162,7 +162,7 @@ def test_a_client_decodes_the_part_that_it_wants_of_a_missing_chunk(code: str, h
 def test_a_degraded_read_goes_round_damage_that_nobody_knew_of():
     bench = coded("rs-4-3", chunks=4, repair={"delay": "1h"})
     for chunk in (0, 1, 2):
-        bench.cell.keepers[bench.holders(chunk)[0]].store.rot(chunk, 0.5)
+        bench.cell.local_replicas[bench.holders(chunk)[0]].store.rot(chunk, 0.5)
     assert bench.do(bench.client().read_file(bench.cell.dataset_path(0))) == [4 * CHUNK]
     assert not bench.table("pangu.wrong_bytes")
     bench.run(4000)
@@ -276,7 +276,7 @@ def test_coding_survives_a_crash_at_every_step(victim: str, after_s: float | str
         while not any(isinstance(record, StripeAdded) for record in bench.cell.masters.durable_records()):
             bench.sim.step()
     elif after_s == "synced":
-        while bench.cell.keepers[order.targets[5]].store.get(order.stripe.chunks[5]) is None:
+        while bench.cell.local_replicas[order.targets[5]].store.get(order.stripe.chunks[5]) is None:
             bench.sim.step()
     else:
         bench.sim.run_until(bench.sim.now + int(after_s * SECOND))
@@ -302,13 +302,13 @@ def test_coding_survives_a_crash_at_every_step(victim: str, after_s: float | str
 def test_a_piece_that_turns_up_beside_another_is_rebuilt_elsewhere():
     """As a replica does that was to be dropped, and counts again when the server of its piece is lost."""
     bench = coded(chunks=4, repair={"delay": "2m"})
-    keeper = bench.cell.keepers[bench.holders(1)[0]]
-    replica, disk = bench.cell.keepers[bench.holders(0)[0]].store.get(0), keeper.machine.disks[0]
+    replicas = bench.cell.local_replicas[bench.holders(1)[0]]
+    replica, disk = bench.cell.local_replicas[bench.holders(0)[0]].store.get(0), replicas.machine.disks[0]
     destroy(bench, [0])
-    keeper.machine.crash("a test")
+    replicas.machine.crash("a test")
     disk.allocate(CHUNK)
-    keeper.put_clone(0, 1, disk, replica.extents, replica.crc)
-    bench.at(5, keeper.machine.restart)
+    replicas.put_clone(0, 1, disk, replica.extents, replica.crc)
+    bench.at(5, replicas.machine.restart)
     bench.run(900)
     assert_whole(bench, racks_differ=False)
     assert stored_bytes(bench) == 6 * CHUNK

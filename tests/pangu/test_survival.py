@@ -7,7 +7,7 @@ import pytest
 
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.platform.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import RunResult, build
 
 CELL = """
 name: cell
@@ -25,7 +25,7 @@ faults:
 """
 
 
-def ran(kind: str, placement: str = "random", run: int = 0) -> tuple[Ran, int]:
+def ran(kind: str, placement: str = "random", run: int = 0) -> tuple[RunResult, int]:
     """A run in which eight machines strike out at one time, and how many chunks lay on these alone."""
     platform = build(load_text(CELL.format(kind=kind, placement=placement)), run)
     core = platform.cell(PanguCell).masters.core
@@ -33,8 +33,8 @@ def ran(kind: str, placement: str = "random", run: int = 0) -> tuple[Ran, int]:
     rows = [core.context.locations.servers(chunk) for chunk in range(640)]
     names = core.context.view.names
     done = platform.run()
-    struck = {str(name) for name in done.facts.columns("faults.started")["target"]}
-    return done, sum({names[server] for server in row} <= struck for row in rows)
+    affected = {str(name) for name in done.facts.columns("faults.started")["target"]}
+    return done, sum({names[server] for server in row} <= affected for row in rows)
 
 
 @pytest.mark.slow

@@ -10,10 +10,10 @@ from cell_bench import CellBench
 
 from feitian_sim.kernel.metric import AtLeast, most
 from feitian_sim.scenario import Loaded, load_text
-from feitian_sim.scenario.platform.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import RunResult, build
 
 
-def ran(text: str) -> tuple[Ran, list[bool]]:
+def ran(text: str) -> tuple[RunResult, list[bool]]:
     """A run, and whether each of its expectations held."""
     loaded: Loaded = load_text(text)
     done = build(loaded).run()
@@ -87,7 +87,7 @@ def test_an_outage_that_lasts_to_the_end_is_a_pause():
         assert metrics["pangu.operations_open_count"] == 8
 
 
-def test_what_is_under_way_when_a_healthy_run_ends_spoils_nothing():
+def test_what_is_in_flight_when_a_healthy_run_ends_spoils_nothing():
     text = OUTAGE.replace("{kind: FAULT, target: {role: pangu.chunkserver, mode: all}}", "")
     done, held = ran(text.replace("duration: 2m", "duration: 5s").replace("value: 1s", "value: 1ms"))
     assert done.metrics["pangu.operations_open_count"] > 0
@@ -155,7 +155,7 @@ def test_moves_and_drains_are_unfinished_when_their_master_is_gone():
     assert "pangu.chunk_repair_after_detection_s.open" not in metrics
 
 
-def test_the_next_master_begins_its_own_moves():
+def test_the_next_master_starts_its_own_moves():
     done, _ = ran(MASTERLESS.replace("RESTART", "1s").replace("duration: 3m", "duration: 15m"))
     assert done.metrics["pangu.move_s.count"] > 10
     assert done.metrics["pangu.servers_joining_count"] == 0

@@ -12,17 +12,17 @@ from feitian_sim.pangu.facts import ChunkTold
 
 def test_a_replica_that_is_too_short_or_damaged_or_old_is_none():
     bench = CellBench()
-    told = []
-    bench.sim.facts.subscribe(ChunkTold.kind, lambda _, fact: told.append(fact))
+    reported = []
+    bench.sim.facts.subscribe(ChunkTold.kind, lambda _, fact: reported.append(fact))
     bench.do(bench.client().write_file("/f", 64 * MIB))
     chunk = bench.chunks("/f")[0]
     names = [bench.machine(server).name for server in bench.holders(chunk)]
-    stores = [bench.cell.keepers[server].store for server in bench.holders(chunk)]
+    stores = [bench.cell.local_replicas[server].store for server in bench.holders(chunk)]
 
     def holders() -> list[str]:
-        told.clear()
-        bench.cell.truth.tell_chunks()
-        (fact,) = [one for one in told if one.chunk == chunk]
+        reported.clear()
+        bench.cell.truth.emit_chunks()
+        (fact,) = [one for one in reported if one.chunk == chunk]
         assert sorted(fact.believed.split()) == sorted(names)
         assert fact.promised
         return sorted(fact.holders.split())

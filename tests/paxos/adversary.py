@@ -64,7 +64,7 @@ class Group(Battlefield):
         self.cut_chance, self.pause_chance, self.change_chance, self.disk_chance = cuts, pauses, changes, disks
         self.call_chance = calls
         self._next_value = 0
-        self.later(self.stream.integer(100 * MILLISECOND), self._strike)
+        self.later(self.stream.integer(100 * MILLISECOND), self._inject)
 
     @property
     def reached(self) -> dict[str, int]:
@@ -73,8 +73,8 @@ class Group(Battlefield):
 
     # What else goes wrong
 
-    def _strike(self) -> None:
-        self.later(self.stream.integer(300 * MILLISECOND // self._haste), self._strike)
+    def _inject(self) -> None:
+        self.later(self.stream.integer(300 * MILLISECOND // self._haste), self._inject)
         numbers = list(self.members)
         victim = self.members[numbers[self.stream.integer(len(numbers))]]
         if self.chance(self.cut_chance):
@@ -134,7 +134,7 @@ class Group(Battlefield):
         else:
             return
         ticket = ("change", self.now, leader.number)
-        self.checks.asked(wanted)
+        self.checks.requested(wanted)
         leader.pending[ticket] = None
         self._do(leader, leader.replica.change_members(ticket, tuple(sorted(wanted)), leader.clock(self.now)))
 

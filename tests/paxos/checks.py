@@ -32,7 +32,7 @@ class Checks:
         self.blanks: dict[int, None] = {}
         self._leaders: dict[Any, int] = {}
         # Members proposed since they last changed.
-        self._asked: list[tuple[int, ...]] = []
+        self._requested: list[tuple[int, ...]] = []
         self._accepted: dict[tuple[int, Any], Any] = {}
 
     def reach(self, what: str) -> None:
@@ -73,12 +73,12 @@ class Checks:
         # Configurations have at least three members, and each of them at most one that cannot vote.
         newest = self._members_at(1 << 62)
         known = [member.replica.members for member in self._group.members.values() if member.replica is not None]
-        members = {number for some in (newest, *known, *self._asked) for number in some}
+        members = {number for some in (newest, *known, *self._requested) for number in some}
         return victim.number in newest and not any(number in self.blanks for number in members)
 
-    def asked(self, members: tuple[int, ...]) -> None:
+    def requested(self, members: tuple[int, ...]) -> None:
         """These are proposed as the members."""
-        self._asked.append(members)
+        self._requested.append(members)
 
     def _members_at(self, slot: int) -> tuple[int, ...]:
         """The members who choose a slot."""
@@ -94,7 +94,7 @@ class Checks:
         member.applied = effect.slot
         value = effect.value
         if isinstance(value, Members) and effect.slot not in self.chosen:
-            self._asked.clear()
+            self._requested.clear()
         if self.chosen.setdefault(effect.slot, value) != value:
             raise Violation(f"slot {effect.slot}: {self.chosen[effect.slot]} and {value}")
         if isinstance(value, Members):

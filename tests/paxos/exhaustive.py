@@ -146,8 +146,8 @@ class Search:
                 for kept in range(3):
                     self._step(found, state, number, ("crashes", kept), crashes=state.crashes - 1)
             if state.proposals:
-                asked, others = state.proposals[0], state.proposals[1:]
-                self._step(found, state, number, ("is asked", asked), proposals=others)
+                requested, others = state.proposals[0], state.proposals[1:]
+                self._step(found, state, number, ("is asked", requested), proposals=others)
         return found
 
     def _step(self, found: list[State], state: State, number: int, event: tuple[Any, ...], **less: Any) -> None:

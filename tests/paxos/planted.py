@@ -122,14 +122,14 @@ def _keeps_what_waits(patch: Patch) -> None:
 
 
 def _no_barrier(patch: Patch) -> None:
-    def go_on(self: Leadership, now_ns: int) -> None:
+    def advance(self: Leadership, now_ns: int) -> None:
         while len(self._rounds) < self._context.config.window:
             batch = self._next_batch()
             if not batch:
                 return
             self._send_round(batch, now_ns)
 
-    patch.setattr(Leadership, "go_on", go_on)
+    patch.setattr(Leadership, "advance", advance)
 
 
 def _freed_by_anybody(patch: Patch) -> None:
@@ -140,10 +140,10 @@ def _freed_by_anybody(patch: Patch) -> None:
 
 
 def _no_pre_vote(patch: Patch) -> None:
-    def begin(self: Campaign) -> None:
+    def start(self: Campaign) -> None:
         self._prepare()
 
-    patch.setattr(Campaign, "begin", begin)
+    patch.setattr(Campaign, "start", start)
     patch.setattr(Role, "is_bound", lambda self, sender, chosen, now_ns: False)
 
 

@@ -78,7 +78,7 @@ class Stage:
         assert replica is not None, f"{number} is down"
         return replica
 
-    def tell(self, line: str) -> None:
+    def notify(self, line: str) -> None:
         """A line between the lines."""
         self.lines += ["", f"# {line}"]
 
@@ -94,7 +94,7 @@ class Stage:
         self._act(f"{number} wakes")
         self._do(number, self.replica(number).woken(self.now, uniform))
 
-    def stand(self, number: int, uniform: float = 0.5) -> None:
+    def join_election(self, number: int, uniform: float = 0.5) -> None:
         """A member waits as long as it bears, and stands for election."""
         for _ in range(4):
             due_ns = self.replica(number).next_wake_ns
@@ -273,8 +273,8 @@ class Stage:
                     self._line(number, "needs no earlier record")
 
     def _applied(self, actor: Actor, effect: Apply) -> None:
-        told = f", told to {effect.ticket}" if effect.ticket is not None else ""
-        self._line(actor.number, f"applies {effect.slot} = {_value(effect.value)}{told}")
+        text = f", told to {effect.ticket}" if effect.ticket is not None else ""
+        self._line(actor.number, f"applies {effect.slot} = {_value(effect.value)}{text}")
         assert self.chosen.setdefault(effect.slot, effect.value) == effect.value, f"two values in slot {effect.slot}"
         actor.applied.append((effect.slot, effect.value))
 

@@ -29,7 +29,7 @@ def stable_leader() -> Stage:
     """A leader has two commands chosen, batched with what comes meanwhile, and everybody applies them."""
     stage = Stage(config=PaxosConfig(window=1))
     stage.propose(0, "a")
-    stage.tell("while a is under way, b and c wait: they leave together")
+    stage.notify("while a is under way, b and c wait: they leave together")
     stage.propose(0, "b")
     stage.propose(0, "c")
     stage.settle()
@@ -43,7 +43,7 @@ def a_leader_counts_itself_when_it_is_durable() -> Stage:
     stage.deliver(0, 1)
     stage.sync(1)
     stage.deliver(1, 0)
-    stage.tell("1 has accepted, and 0 itself not yet")
+    stage.notify("1 has accepted, and 0 itself not yet")
     assert stage.replica(0).chosen == 1
     stage.sync(0)
     assert stage.replica(0).chosen == 2
@@ -55,7 +55,7 @@ def crash_between_write_and_sync() -> Stage:
     stage = Stage()
     stage.propose(0, "a")
     stage.deliver(0, 1)
-    stage.tell("1 has written a, and says nothing before the sync")
+    stage.notify("1 has written a, and says nothing before the sync")
     assert not [one for one in stage.wire if one[0] == 1]
     stage.crash(1)
     stage.restart(1)
@@ -73,7 +73,7 @@ def an_election_after_the_leader_is_gone() -> Stage:
     stage.sync(1)
     stage.crash(0)
     stage.lose(sender=0)
-    stage.stand(2)
+    stage.join_election(2)
     stage.settle(0)
     assert stage.replica(2).is_leader
     return stage
@@ -85,17 +85,17 @@ def duelling_candidates() -> Stage:
     stage.wait(200)
     for number in (0, 1):
         stage.wake(number)
-    stage.tell("everybody grants both pre-votes: that binds nobody")
+    stage.notify("everybody grants both pre-votes: that binds nobody")
     for sender, to in ((0, 2), (1, 2), (2, 0), (2, 1)):
         stage.deliver(sender, to)
     stage.sync(0)
     stage.sync(1)
-    stage.tell("2 promises 0 first, then 1 with the higher ballot")
+    stage.notify("2 promises 0 first, then 1 with the higher ballot")
     stage.deliver(0, 2, kind=Prepare)
     stage.sync(2)
     stage.deliver(1, 2, kind=Prepare)
     stage.sync(2)
-    stage.tell("the rest arrives: 1 refuses 0, and 0 promises 1 before it hears that 2 had promised")
+    stage.notify("the rest arrives: 1 refuses 0, and 0 promises 1 before it hears that 2 had promised")
     stage.settle()
     assert [stage.replica(number).is_leader for number in (0, 1, 2)] == [False, True, False]
     return stage
@@ -109,7 +109,7 @@ def a_refusal_waits_for_the_disk() -> Stage:
         stage.wake(number)
     for sender, to in ((0, 2), (1, 2), (2, 0), (2, 1)):
         stage.deliver(sender, to)
-    stage.tell("1 has promised itself the higher ballot, and its disk hangs")
+    stage.notify("1 has promised itself the higher ballot, and its disk hangs")
     stage.sync(0)
     stage.deliver(0, 1, kind=Prepare)
     assert not [one for one in stage.wire if isinstance(one[2], Refused)]
@@ -125,7 +125,7 @@ def a_hole_is_filled() -> Stage:
     stage = Stage()
     stage.propose(0, "a")
     stage.propose(0, "b")
-    stage.tell("a reaches nobody, b reaches 2")
+    stage.notify("a reaches nobody, b reaches 2")
     lost = list(stage.wire)[:3]
     for one in lost:
         stage.wire.remove(one)
@@ -133,7 +133,7 @@ def a_hole_is_filled() -> Stage:
     stage.sync(2)
     stage.crash(0)
     stage.lose()
-    stage.stand(2)
+    stage.join_election(2)
     stage.settle(0)
     return stage
 
@@ -142,13 +142,13 @@ def reading_under_a_lease() -> Stage:
     """Under the lease a read costs no message; without it, a round; and no read is answered by one who was deposed."""
     stage = Stage()
     stage.read(0, "read 1")
-    stage.tell("nobody answers for longer than the lease: the read waits for a round")
+    stage.notify("nobody answers for longer than the lease: the read waits for a round")
     stage.wait(116)
     stage.read(0, "read 2")
     stage.read(0, "read 3")
     stage.deliver(0, 1, kind=Heartbeat)
     stage.deliver(1, 0, kind=HeartbeatSeen)
-    stage.tell("the lease is renewed from when the round was sent")
+    stage.notify("the lease is renewed from when the round was sent")
     stage.read(0, "read 4")
     stage.wait(200)
     stage.read(0, "read 5")
@@ -163,7 +163,7 @@ def a_bound_member_helps_nobody_else() -> Stage:
     stage.wait(100)
     stage.campaign(2)
     stage.settle()
-    stage.tell("2 is bound itself; as soon as it is free it asks, and 1 is free too")
+    stage.notify("2 is bound itself; as soon as it is free it asks, and 1 is free too")
     stage.wait(20)
     stage.wake(2)
     stage.settle(0)
@@ -191,7 +191,7 @@ def a_deposed_leader_says_what_is_lost() -> Stage:
     """It hears of a higher ballot: what waits, queued or under way, has no known outcome."""
     stage = Stage(config=PaxosConfig(window=1))
     stage.wait(200)
-    stage.stand(1)
+    stage.join_election(1)
     stage.settle(0)
     stage.propose(0, "a")
     stage.propose(0, "b")
@@ -224,7 +224,7 @@ def a_restart_waits_for_a_lease() -> Stage:
     stage.deliver(0, 2, kind=Heartbeat)
     stage.deliver(2, 0, kind=HeartbeatSeen)
     stage.lose()
-    stage.tell("0 holds a lease by 2 alone, which forgets it; 1 has heard nothing for long")
+    stage.notify("0 holds a lease by 2 alone, which forgets it; 1 has heard nothing for long")
     stage.crash(2)
     stage.restart(2)
     stage.wake(1)
@@ -238,22 +238,22 @@ def a_ballot_is_used_once() -> Stage:
     """A candidate asks for promises when its own is durable: after a crash it would use the same ballot again."""
     stage = Stage()
     stage.crash(0)
-    stage.stand(1)
+    stage.join_election(1)
     stage.deliver(1, 2)
     stage.deliver(2, 1)
-    stage.tell("1 has written its promise, and asks nobody yet")
+    stage.notify("1 has written its promise, and asks nobody yet")
     assert not [one for one in stage.wire if isinstance(one[2], Prepare)]
     stage.crash(1)
     stage.lose()
     stage.restart(1)
-    stage.stand(1)
+    stage.join_election(1)
     stage.deliver(1, 2)
     stage.deliver(2, 1)
     stage.sync(1)
-    stage.tell("now it has asked, and the next time its ballot is another")
+    stage.notify("now it has asked, and the next time its ballot is another")
     stage.crash(1)
     stage.restart(1)
-    stage.stand(1)
+    stage.join_election(1)
     stage.settle(0)
     assert stage.replica(1).is_leader
     assert stage.replica(1).ballot.round == 3
@@ -278,7 +278,7 @@ def a_late_word_of_an_old_leader() -> Stage:
     stage = Stage(5)
     stage.beats(0, 120)
     stage.resign(0)
-    stage.tell("the word to 4 is late; meanwhile 1 leads by the promises of 2 and 3, and 4 hears its heartbeats only")
+    stage.notify("the word to 4 is late; meanwhile 1 leads by the promises of 2 and 3, and 4 hears its heartbeats only")
     late = next(one for one in stage.wire if one[1] == 4)
     stage.wire.remove(late)
     stage.settle()
@@ -291,7 +291,7 @@ def a_late_word_of_an_old_leader() -> Stage:
             stage.deliver(1, number)
             stage.deliver(number, 1, kind=HeartbeatSeen)
         stage.lose()
-    stage.tell("1 holds a lease by 2 and 4; the late word frees 4 from 0, which it does not follow")
+    stage.notify("1 holds a lease by 2 and 4; the late word frees 4 from 0, which it does not follow")
     stage.wire.append(late)
     stage.settle()
     stage.campaign(3)
@@ -316,7 +316,7 @@ def learning_while_leading() -> Stage:
     stage.wire.remove(late)
     stage.crash(0)
     stage.lose()
-    stage.stand(2)
+    stage.join_election(2)
     stage.settle(0)
     assert stage.replica(2).is_leader
     stage.wire.append((1, 2, late[2]))

@@ -28,7 +28,7 @@ def a_snapshot_is_installed() -> Stage:
     for value in ("a", "b"):
         stage.propose(0, value)
         stage.settle(2)
-    stage.tell("the log is cut when the snapshot is durable, not before")
+    stage.notify("the log is cut when the snapshot is durable, not before")
     assert stage.replica(0).base == 0
     stage.save(0)
     stage.save(1)
@@ -41,7 +41,7 @@ def a_snapshot_is_installed() -> Stage:
     stage.deliver(0, 2, kind=Heartbeat)
     stage.deliver(2, 0, kind=Fetch)
     stage.deliver(0, 2, kind=Install)
-    stage.tell("2 neither applies nor stands before the snapshot is durable")
+    stage.notify("2 neither applies nor stands before the snapshot is durable")
     assert stage.replica(2).next_wake_ns is None
     stage.save(2)
     stage.settle()
@@ -59,14 +59,14 @@ def a_member_is_added() -> Stage:
     stage.settle()
     stage.campaign(1)
     stage.settle(2)
-    stage.tell("1 leads by the promise of 0; 2 has heard nothing of it")
+    stage.notify("1 leads by the promise of 0; 2 has heard nothing of it")
     stage.change(1, 0, 1, 2, 3)
     stage.propose(1, "behind the change")
     stage.deliver(1, 0)
     stage.sync(0)
     stage.sync(1)
     stage.deliver(0, 1)
-    stage.tell("chosen; nothing is proposed behind it before a quorum of the four has promised the ballot")
+    stage.notify("chosen; nothing is proposed behind it before a quorum of the four has promised the ballot")
     assert stage.replica(1).members == (0, 1, 2, 3)
     assert not any(isinstance(one[2], Accept) and one[2].first == 4 for one in stage.wire)
     stage.settle()
@@ -82,18 +82,18 @@ def a_member_is_removed() -> Stage:
     stage.change(0, 0, 1)
     stage.settle()
     assert stage.replica(2).next_wake_ns is None
-    stage.tell("one that was not told asks, and is told now")
-    stage = _not_told(stage)
+    stage.notify("one that was not told asks, and is told now")
+    stage = _not_notified(stage)
     return stage
 
 
-def _not_told(before: Stage) -> Stage:
+def _not_notified(before: Stage) -> Stage:
     stage = Stage()
     stage.lines = before.lines
-    stage.tell("another group")
+    stage.notify("another group")
     stage.change(0, 0, 1)
     stage.settle(2)
-    stage.stand(2)
+    stage.join_election(2)
     stage.settle()
     assert stage.replica(2).next_wake_ns is None
     return stage
@@ -104,7 +104,7 @@ def the_leader_removes_itself() -> Stage:
     stage = Stage()
     stage.change(0, 1, 2)
     stage.settle()
-    stage.stand(1, 0.01)
+    stage.join_election(1, 0.01)
     stage.settle()
     assert stage.replica(1).is_leader
     return stage
@@ -114,13 +114,13 @@ def a_change_needs_an_entry_of_the_own_ballot() -> Stage:
     """Before its own no-op is chosen a leader changes nobody, nor two things at once."""
     stage = Stage(first_leader=None)
     stage.wait(200)
-    stage.stand(0)
+    stage.join_election(0)
     for _ in range(2):
         stage.deliver(0, 1)
         stage.sync(1)
         stage.deliver(1, 0)
         stage.sync(0)
-    stage.tell("0 leads, and its no-op is under way")
+    stage.notify("0 leads, and its no-op is under way")
     stage.change(0, 0, 1)
     stage.settle()
     stage.change(0, 0, 1)
@@ -142,7 +142,7 @@ def a_lost_disk() -> Stage:
     stage.crash(2)
     stage.restart(2)
     assert not stage.replica(2).is_voter
-    stage.tell("with 1 silent there is no quorum, though 2 hears everything")
+    stage.notify("with 1 silent there is no quorum, though 2 hears everything")
     stage.propose(0, "b")
     stage.settle(1)
     assert stage.replica(0).chosen == 2

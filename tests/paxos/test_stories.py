@@ -19,7 +19,7 @@ def test_every_transcript_has_its_story() -> None:
     assert {path.stem for path in FOLDER.iterdir()} == {story.__name__ for story in STORIES}
 
 
-def test_who_is_told_to_stand_keeps_trying_until_it_leads() -> None:
+def test_who_is_instructed_to_stand_keeps_trying_until_it_leads() -> None:
     config = Stage().config.model_copy(update={"self_elect": False})
     stage = Stage(config=config)
     stage.beats(0, 120)
@@ -30,15 +30,15 @@ def test_who_is_told_to_stand_keeps_trying_until_it_leads() -> None:
     stage.beats(0, 60)
     stage.resign(0)
     stage.settle()
-    stage.stand(1)
+    stage.join_election(1)
     stage.lose()
-    stage.stand(1)
+    stage.join_election(1)
     stage.settle()
     assert stage.replica(1).is_leader
     assert [stage.replica(number).next_wake_ns for number in (0, 2)] == [None, None]
 
 
-def test_a_journal_without_its_beginning_belongs_to_a_lost_disk() -> None:
+def test_a_journal_without_its_start_belongs_to_a_lost_disk() -> None:
     stage = Stage()
     stage.propose(0, "a")
     stage.settle()

@@ -91,7 +91,7 @@ class Bench:
             self.results[command] = result
             self.at[command] = self.sim.now
 
-        self.logs[number].propose(command, 100, chosen, lambda why: self.lost.__setitem__(command, why))
+        self.logs[number].propose(command, 100, chosen, lambda reason: self.lost.__setitem__(command, reason))
 
     @property
     def leader(self) -> int | None:

@@ -98,7 +98,7 @@ def test_a_tail_that_a_crash_tore_off_is_normal(seed: int) -> None:
 
 
 @pytest.mark.parametrize("member", [0, 2])
-def test_a_member_whose_sync_fails_begins_again_from_what_is_durable(member: int) -> None:
+def test_a_member_whose_sync_fails_starts_again_from_what_is_durable(member: int) -> None:
     bench = Damaged()
     bench.disk(member).trouble.failing_syncs = 1
     for number in range(10, 20):

@@ -23,13 +23,13 @@ def worst_overlap_ns(leader_ppm: int, others_ppm: int) -> int:
         ppm = others_ppm if number else leader_ppm
         if ppm:
             bench.logs[number].machine.clock.set_rate(TRUE_RATE_PPB + 1000 * ppm)
-    worst_ns, looked = -SECOND, 0
+    worst_ns, checked = -SECOND, 0
     for _ in range(1000):
         bench.run(0.001)
         leader = bench.logs[0]
         if not leader.is_leader or leader.lease_until_ns <= leader.machine.clock.monotonic_ns:
             continue
-        looked += 1
+        checked += 1
         end_ns = leader.machine.clock.until(leader.lease_until_ns)
         assert end_ns is not None
         free_ns = []
@@ -40,7 +40,7 @@ def worst_overlap_ns(leader_ppm: int, others_ppm: int) -> int:
             free_ns.append(until_ns)
         # Three of the four others make a majority without the leader.
         worst_ns = max(worst_ns, end_ns - sorted(free_ns)[2])
-    assert looked > 900
+    assert checked > 900
     return worst_ns
 
 
@@ -96,8 +96,8 @@ def test_a_frozen_follower_never_stands_and_stands_after_its_time_when_it_goes_a
     assert bench.leader is None
     bench.logs[1].machine.clock.set_rate(TRUE_RATE_PPB)
     bench.logs[2].machine.clock.set_rate(TRUE_RATE_PPB)
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.run(3)
     assert bench.leader in (1, 2)
     config, (at_ns, _) = bench.config, bench.facts[-1]
-    assert at_ns - began_ns > config.election_timeout - config.heartbeat - MILLISECOND
+    assert at_ns - started_ns > config.election_timeout - config.heartbeat - MILLISECOND

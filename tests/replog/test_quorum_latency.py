@@ -27,10 +27,10 @@ def test_the_time_to_choose_is_that_of_the_middle_disk(size: int) -> None:
     for number in range(_APPENDS):
         for disk, draw in zip(disks, draws[number], strict=True):
             disk.slow_factor = 1.0 + float(draw)
-        began_ns = bench.sim.now
+        started_ns = bench.sim.now
         bench.propose(0, number)
         bench.run(0.2)
-        took.append((bench.at[number] - began_ns) / SECOND)
+        took.append((bench.at[number] - started_ns) / SECOND)
     middle = size // 2 + 1
     # One by one: what is left are messages and processors, well below a millisecond.
     expected = base_s * (1.0 + np.sort(draws, axis=1)[:, middle - 1])

@@ -98,7 +98,7 @@ def test_an_idle_group_costs_no_events() -> None:
     assert bench.sim.event_count - before < 10
 
 
-def test_the_next_command_tells_what_was_chosen_and_after_the_last_a_heartbeat() -> None:
+def test_the_next_command_reports_what_was_chosen_and_after_the_last_a_heartbeat() -> None:
     bench = Bench(config=ReplogConfig.model_validate({"announce_after": "1s"}))
     bench.run(1)
     heartbeats = bench.kuafu.method_of(Heartbeat)
@@ -157,12 +157,12 @@ def test_a_read_that_is_asked_while_commands_are_applied_sees_all_that_are_chose
     apply, before = state.apply, log.applied
     seen: list[tuple[int, int]] = []
 
-    def look() -> None:
+    def check() -> None:
         seen.append((len(state.commands), log.applied - before))
 
     def applied(index: int, command: str) -> int:
         result = apply(index, command)
-        log.read(look, lambda why: pytest.fail(why))
+        log.read(check, lambda reason: pytest.fail(reason))
         return result
 
     state.apply = applied  # type: ignore[method-assign]

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 #: On a busy machine a test waits, and does not fail.
-PATIENCE_MS = 180_000
+TIMEOUT_MS = 180_000
 
 
 def chromium_path() -> str | None:
@@ -27,9 +27,9 @@ def chromium() -> Iterator[Any]:
     if chromium_path() is None:
         pytest.skip("no Chromium is installed: apt-get install chromium")
     api = pytest.importorskip("playwright.sync_api")
-    api.expect.set_options(timeout=PATIENCE_MS / 3)
+    api.expect.set_options(timeout=TIMEOUT_MS / 3)
     with api.sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=chromium_path(), timeout=PATIENCE_MS)
+        browser = playwright.chromium.launch(executable_path=chromium_path(), timeout=TIMEOUT_MS)
         try:
             yield browser
         finally:
@@ -40,7 +40,7 @@ def chromium() -> Iterator[Any]:
 def tab(browser: Any, *, expected_error: str = "", **options: Any) -> Iterator[Any]:
     """A page of a laptop's size. An error or a warning in the browser's console fails the test."""
     page = browser.new_page(viewport={"width": 1440, "height": 900}, **options)
-    page.set_default_timeout(PATIENCE_MS)
+    page.set_default_timeout(TIMEOUT_MS)
     errors: list[str] = []
     page.on("console", lambda message: errors.append(message.text) if message.type in ("error", "warning") else None)
     page.on("pageerror", lambda error: errors.append(error.stack or error.message))
@@ -102,9 +102,9 @@ class TraceProcessor:
         self._client = TraceProcessorRpc(self, self._protos)
         data = trace.read_bytes()
         for at in range(0, len(data), self._PIECE_BYTES):
-            reply = self._ask("TPM_APPEND_TRACE_DATA", append_trace_data=data[at : at + self._PIECE_BYTES])
+            reply = self._request("TPM_APPEND_TRACE_DATA", append_trace_data=data[at : at + self._PIECE_BYTES])
             assert not reply.append_result.error
-        self._ask("TPM_FINALIZE_TRACE_DATA")
+        self._request("TPM_FINALIZE_TRACE_DATA")
 
     def query(self, sql: str) -> list[tuple[Any, ...]]:
         """The rows of a query."""
@@ -124,7 +124,7 @@ class TraceProcessor:
         data, self._received = self._received[:count], self._received[count:]
         return data
 
-    def _ask(self, request: str, **fields: Any) -> Any:
+    def _request(self, request: str, **fields: Any) -> Any:
         stream = self._protos.TraceProcessorRpcStream()
         stream.msg.add(request=request, **fields)
         self.send(stream.SerializeToString())

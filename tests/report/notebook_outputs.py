@@ -10,7 +10,7 @@ from typing import Any
 
 FOLDER = Path(__file__).resolve().parents[2] / "notebooks"
 PATHS = sorted(FOLDER.glob("*.ipynb"))
-_MOST_SECONDS = 600
+_MAX_SECONDS = 600
 
 
 def executed(path: Path) -> Any:
@@ -20,7 +20,7 @@ def executed(path: Path) -> Any:
 
     notebook = nbformat.read(path, as_version=4)
     surroundings = {"metadata": {"path": str(path.parent)}}
-    NotebookClient(notebook, timeout=_MOST_SECONDS, record_timing=False, resources=surroundings).execute()
+    NotebookClient(notebook, timeout=_MAX_SECONDS, record_timing=False, resources=surroundings).execute()
     return notebook
 
 

@@ -13,13 +13,13 @@ from matplotlib.lines import Line2D
 from feitian_sim.cli.main import invoke
 from feitian_sim.report import comparison
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Sheet
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder
 from feitian_sim.report.figures import FIGURES, SUBJECTS
 from feitian_sim.report.gallery import gallery
 from feitian_sim.report.html import page
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import BLUE, Look
+from feitian_sim.report.style import BLUE, SeriesStyle
 
 CELL = """
 name: cell
@@ -61,11 +61,11 @@ def test_figures_of_a_run_and_of_a_comparison_keep_the_rules(one_run: Path, tmp_
     options = ["--vary=pangu.replicas=2,3", "--runs=2", "--no-figures", "-q", "-o", str(tmp_path)]
     invoke(["compare", str(tmp_path / "cell.yaml"), *options])
     (folder,) = tmp_path.glob("*-compare")
-    evidence = Evidence(one_run)
-    shown, of_comparison = gallery(evidence), comparison.drawings(folder)
+    data = RunData(one_run)
+    shown, of_comparison = gallery(data), comparison.drawings(folder)
     assert {"latency", "recovery-curves", "burst-curves"} <= {drawing.name for drawing in of_comparison}
     assert [text for drawing in (*shown.drawings, *of_comparison) for text in violations(drawing)] == []
-    opened, _, folded = page(evidence, shown).partition("<details><summary>More figures")
+    opened, _, folded = page(data, shown).partition("<details><summary>More figures")
     assert (opened.count("<figure"), folded.count("<figure")) == (6, len(shown.drawings) - 6)
     assert re.findall(r'<figure id="figure-([\w-]+)"', opened)[0] == "recovery"
 
@@ -79,11 +79,11 @@ def test_figures_of_a_run_and_of_a_comparison_keep_the_rules(one_run: Path, tmp_
     ],
 )
 def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], limits: tuple[float, float]) -> None:
-    sheet = Sheet([1.0])
-    panel = sheet.panel("a", Scale(1.0, ""), scale, "a")
-    panel.line("a", Series(np.array([0.0, 1.0]), np.array(values)), Look(BLUE))
+    builder = FigureBuilder([1.0])
+    panel = builder.panel("a", Scale(1.0, ""), scale, "a")
+    panel.line("a", Series(np.array([0.0, 1.0]), np.array(values)), SeriesStyle(BLUE))
     panel.axes.margins(y=0.05)
-    assert sheet.finish("a", "", "").axes[0].get_ylim() == pytest.approx(limits)
+    assert builder.finish("a", "", "").axes[0].get_ylim() == pytest.approx(limits)
 
 
 def test_every_figure_has_one_subject() -> None:

@@ -16,13 +16,13 @@ from feitian_sim.report import Drawing, Plots, render
 from feitian_sim.report.figure_builder import CSV_HEADER
 from feitian_sim.report.figures import FIGURES
 from feitian_sim.report.gallery import gallery
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN, CYCLE, FORMATS, PAGE_IN
 
 
 @pytest.fixture(scope="module")
 def drawings(one_run: Path) -> dict[str, Drawing]:
-    return {drawing.name: drawing for drawing in gallery(Evidence(one_run)).drawings}
+    return {drawing.name: drawing for drawing in gallery(RunData(one_run)).drawings}
 
 
 def rows(drawing: Drawing) -> list[dict[str, str]]:
@@ -126,16 +126,16 @@ def test_legends_do_not_cover_data(drawings: dict[str, Drawing]) -> None:
 
 
 def test_series_differ_without_colour() -> None:
-    assert len({str(look.dash) + str(look.width) for look in CYCLE}) == len(CYCLE)
+    assert len({str(series_style.dash) + str(series_style.width) for series_style in CYCLE}) == len(CYCLE)
 
 
 def test_a_page_wide_figure(one_run: Path) -> None:
     assert Plots(one_run).recovery(width_in=PAGE_IN).figure.get_size_inches()[0] == PAGE_IN
 
 
-def test_the_twin_can_be_left_out(one_run: Path) -> None:
-    with_twin, without = (Plots(one_run).draw("throughput", twin=twin).csv() for twin in (True, False))
-    assert "read, no fault" in with_twin
+def test_the_baseline_can_be_left_out(one_run: Path) -> None:
+    with_baseline, without = (Plots(one_run).draw("throughput", twin=twin).csv() for twin in (True, False))
+    assert "read, no fault" in with_baseline
     assert "no fault" not in without
 
 
@@ -147,22 +147,22 @@ def test_runs_become_bands(five_runs: Path) -> None:
 
 
 def test_a_figure_without_data_says_why(quiet_run: Path) -> None:
-    shown = gallery(Evidence(quiet_run))
+    shown = gallery(RunData(quiet_run))
     assert shown.drawings == ()
     assert set(shown.omitted) == set(FIGURES)
     with pytest.raises(ScenarioError, match="nothing was repaired"):
         Plots(quiet_run).repair()
 
 
-def test_an_unknown_figure_is_refused_with_the_names(one_run: Path) -> None:
+def test_an_unknown_figure_is_rejected_with_the_names(one_run: Path) -> None:
     with pytest.raises(ScenarioError, match="figures: recovery, throughput"):
         Plots(one_run).draw("pie")
 
 
-def write_facts(run: Path, kind: str, values: dict[str, object], rows_told: int = 1) -> None:
+def write_facts(run: Path, kind: str, values: dict[str, object], rows_emitted: int = 1) -> None:
     """Write a table of facts; a single value stands for a whole column."""
     columns = {
-        name: np.full(rows_told, value, dtype=object if isinstance(value, str) else None)
+        name: np.full(rows_emitted, value, dtype=object if isinstance(value, str) else None)
         for name, value in values.items()
     }
     write_columns(run / "facts" / f"{kind}.parquet", columns)
@@ -183,8 +183,8 @@ def test_many_kinds_of_faults_take_few_rows_and_no_name_is_cut(tmp_path: Path) -
     folder = write_results(tmp_path / "storm", twin=False)
     kinds = ["network-partition"] * 3 + [f"a-very-special-fault-{number}" for number in range(12)]
     names, started_s = np.array(kinds, dtype=object), np.linspace(100.0, 900.0, len(kinds))
-    struck = {"time_s": started_s, "fault": names, "kind": names, "target": "r3/m1,r3/m2 | r0,r1,r2,r4,r5,r6"}
-    write_facts(folder / "runs" / "base" / "run=0000", "faults.started", struck, len(kinds))
+    affected = {"time_s": started_s, "fault": names, "kind": names, "target": "r3/m1,r3/m2 | r0,r1,r2,r4,r5,r6"}
+    write_facts(folder / "runs" / "base" / "run=0000", "faults.started", affected, len(kinds))
     drawing = Plots(folder).draw("throughput")
     assert_nothing_sticks_out(drawing)
     (legend,) = drawing.figure.legends
@@ -219,10 +219,10 @@ def test_power_is_the_growth_of_energy(drawings: dict[str, Drawing]) -> None:
 def test_each_kind_of_machine_has_a_colour_of_its_own_before_and_after(drawings: dict[str, Drawing]) -> None:
     legend = drawings["disk-use"].axes[0].get_legend()
     assert legend is not None
-    looks = {
+    styles = {
         words.get_text().partition(":")[0]: (line.get_color(), line.get_marker())
         for words, line in zip(legend.get_texts(), legend.legend_handles, strict=True)
     }
-    colours, markers = ({key: looks[key][place] for key in looks if ", " in key} for place in (0, 1))
+    colours, markers = ({key: styles[key][place] for key in styles if ", " in key} for place in (0, 1))
     assert colours["before, old"] == colours["after, old"] != colours["before, new"] == colours["after, new"]
     assert markers["before, old"] == markers["before, new"] != markers["after, old"] == markers["after, new"]

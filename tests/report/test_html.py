@@ -15,9 +15,9 @@ from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.report import report
 from feitian_sim.report.gallery import gallery
 from feitian_sim.report.html import page
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 
-MOST_BYTES = 5_000_000
+MAX_BYTES = 5_000_000
 VOID = ("meta", "link", "br", "hr", "img", "input")
 
 
@@ -49,8 +49,8 @@ class Reader(HTMLParser):
 
 @pytest.fixture(scope="module")
 def text(one_run: Path) -> str:
-    evidence = Evidence(one_run)
-    return page(evidence, gallery(evidence))
+    data = RunData(one_run)
+    return page(data, gallery(data))
 
 
 @pytest.fixture(scope="module")
@@ -65,7 +65,7 @@ def test_the_page_names_no_other_place(text: str, read: Reader) -> None:
     assert "http" not in text
     assert "url(" not in re.sub(r"url\(#[^)]+\)", "", text)
     assert all(link.startswith("#") for link in read.links)
-    assert len(text.encode()) < MOST_BYTES
+    assert len(text.encode()) < MAX_BYTES
 
 
 @pytest.mark.slow
@@ -79,7 +79,7 @@ def test_elements_are_closed(read: Reader) -> None:
 
 
 def test_every_number_of_the_summary_is_there_with_its_definition(text: str, one_run: Path) -> None:
-    for quantity in Evidence(one_run).quantities:
+    for quantity in RunData(one_run).quantities:
         assert quantity.metric in text
         assert quantity.definition.replace("'", "&#39;") in text
     assert "18.3 min to 22 min" in text
@@ -98,8 +98,8 @@ def test_not_known_is_not_failed(tmp_path: Path, failed: int, words: str) -> Non
     summary = json.loads(path.read_text(encoding="utf-8"))
     summary["expectations"][1] |= {"at_least": True, "runs_held": 0, "runs_failed": failed}
     path.write_text(json.dumps(summary), encoding="utf-8")
-    evidence = Evidence(folder)
-    assert re.findall(r">(PASS|FAILED|UNKNOWN)<", page(evidence, gallery(evidence))) == [words, "PASS"]
+    data = RunData(folder)
+    assert re.findall(r">(PASS|FAILED|UNKNOWN)<", page(data, gallery(data))) == [words, "PASS"]
 
 
 def test_what_users_wrote_is_escaped(text: str) -> None:
@@ -113,20 +113,20 @@ def test_how_to_repeat_it(text: str) -> None:
     assert "simpy 4.1" in text
 
 
-def test_conditions_and_phases_are_told(text: str) -> None:
+def test_conditions_and_phases_are_reported(text: str) -> None:
     assert "the first 1 min of each run are left out" in text
     assert "no chunk misses a replica any more" in text
 
 
 def test_figures_that_are_missing_are_named_with_the_reason(quiet_run: Path) -> None:
-    evidence = Evidence(quiet_run)
-    assert "repair (nothing was repaired)" in page(evidence, gallery(evidence))
+    data = RunData(quiet_run)
+    assert "repair (nothing was repaired)" in page(data, gallery(data))
 
 
 @pytest.mark.slow
 def test_the_page_twice_is_the_same_bytes(one_run: Path, text: str) -> None:
-    evidence = Evidence(one_run)
-    assert page(evidence, gallery(evidence)) == text
+    data = RunData(one_run)
+    assert page(data, gallery(data)) == text
 
 
 def test_report_writes_figures_and_page(quiet_run: Path) -> None:
@@ -134,6 +134,6 @@ def test_report_writes_figures_and_page(quiet_run: Path) -> None:
     assert not list(quiet_run.glob(".*"))
 
 
-def test_a_folder_that_is_no_result_is_refused(tmp_path: Path) -> None:
+def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(EnvironmentRefusal, match="not a complete results folder"):
         report(tmp_path)

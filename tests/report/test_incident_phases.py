@@ -9,7 +9,7 @@ from synthetic_results import DETECTED_S, END_S, FAULT_S, RESTORED_S
 
 from feitian_sim.experiments.answer.phases import fault_windows, phases
 from feitian_sim.kernel.metric import Column, Tables
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 
 
 def tables(**kinds: dict[str, Column]) -> Tables:
@@ -23,9 +23,9 @@ def started(kind: str, *times_s: float, target: str = "r0/m0/d0") -> dict[str, C
 
 
 def test_the_phases_of_a_rack_loss_in_order(one_run: Path) -> None:
-    told = phases(Evidence(one_run).runs[0], 3600.0)
-    assert [phase.name for phase in told] == ["fault", "detected", "repairing", "restored"]
-    times_s = {phase.name: phase.time_s for phase in told}
+    reported = phases(RunData(one_run).runs[0], 3600.0)
+    assert [phase.name for phase in reported] == ["fault", "detected", "repairing", "restored"]
+    times_s = {phase.name: phase.time_s for phase in reported}
     assert times_s["fault"] == FAULT_S
     assert times_s["detected"] == DETECTED_S
     assert DETECTED_S < times_s["repairing"] < DETECTED_S + 10
@@ -33,7 +33,7 @@ def test_the_phases_of_a_rack_loss_in_order(one_run: Path) -> None:
 
 
 def test_a_fault_window_ends_with_the_fault(one_run: Path) -> None:
-    (window,) = fault_windows(Evidence(one_run).runs[0], 3600.0)
+    (window,) = fault_windows(RunData(one_run).runs[0], 3600.0)
     assert (window.kind, window.target, window.start_s, window.end_s) == ("rack-power-loss", "r3", FAULT_S, END_S)
 
 
@@ -59,15 +59,15 @@ def test_redundancy_that_never_came_back_is_not_called_restored() -> None:
     assert "restored" not in [phase.name for phase in phases(run, 100.0)]
 
 
-def test_each_fault_begins_the_story_anew() -> None:
+def test_each_fault_starts_the_story_again() -> None:
     redundancy = {
         "time_s": np.arange(0.0, 100.0, 10.0),
         "missing": np.ones(10, int),
         "chunks": np.array([0, 5, 5, 0, 0, 0, 7, 7, 0, 0]),
     }
     run = tables(faults_started=started("machine-crash", 8.0, 58.0), pangu_redundancy=redundancy)
-    told = [(phase.name, phase.time_s) for phase in phases(run, 100.0)]
-    assert told == [("fault", 8.0), ("restored", 30.0), ("fault", 58.0), ("restored", 80.0)]
+    reported = [(phase.name, phase.time_s) for phase in phases(run, 100.0)]
+    assert reported == [("fault", 8.0), ("restored", 30.0), ("fault", 58.0), ("restored", 80.0)]
 
 
 def test_nothing_is_detected_after_all_is_restored() -> None:
@@ -85,8 +85,8 @@ def test_a_repair_follows_its_detection_by_pangu() -> None:
         pangu_server_dead={"time_s": np.array([20.0])},
         pangu_repair={"time_s": np.array([13.0, 30.0]), "started_s": np.array([12.0, 21.0])},
     )
-    told = [(phase.name, phase.time_s) for phase in phases(run, 100.0)]
-    assert told == [("fault", 10.0), ("detected", 20.0), ("repairing", 21.0), ("restored", 30.0)]
+    reported = [(phase.name, phase.time_s) for phase in phases(run, 100.0)]
+    assert reported == [("fault", 10.0), ("detected", 20.0), ("repairing", 21.0), ("restored", 30.0)]
 
 
 def test_many_faults_are_no_story() -> None:

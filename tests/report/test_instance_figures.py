@@ -11,14 +11,14 @@ from synthetic_jobs import FAULT_S, texts, write_job_results
 from feitian_sim.kernel.tables import write_columns
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN
 
 _SAMPLED = ("hosts", "used_hosts", "instances", "cores", "sold_cores", "memory_bytes", "sold_memory_bytes")
 _STRANDED = ("stranded_cores", "stranded_memory_bytes")
 
 
-def results(folder: Path, migrations: int, samples: int = 100) -> Evidence:
+def results(folder: Path, migrations: int, samples: int = 100) -> RunData:
     """A run in which two instances are down from the fault on for 20 s, and instances with 1 GB were moved."""
     write_job_results(folder, tasks=4)
     facts = folder / "runs" / "base" / "run=0000" / "facts"
@@ -38,7 +38,7 @@ def results(folder: Path, migrations: int, samples: int = 100) -> Evidence:
         write_columns(facts / "ecs.migrated.parquet", moved)
         rounds = {"instance": names, "start_s": start_s, "time_s": start_s + 10}
         write_columns(facts / "ecs.migration_round.parquet", rounds | sizes)
-    return Evidence(folder)
+    return RunData(folder)
 
 
 def series(drawing: Drawing, panel: str, name: str) -> list[tuple[float, float | None]]:
@@ -46,9 +46,9 @@ def series(drawing: Drawing, panel: str, name: str) -> list[tuple[float, float |
     return [(row[2], row[4]) for row in drawing.rows if row[:2] == (panel, name)]
 
 
-def drawn(name: str, evidence: Evidence) -> Drawing:
+def drawn(name: str, data: RunData) -> Drawing:
     """A figure that is not left out."""
-    drawing = FIGURES[name](evidence, COLUMN_IN, True)
+    drawing = FIGURES[name](data, COLUMN_IN, True)
     assert isinstance(drawing, Drawing), drawing
     return drawing
 
@@ -78,6 +78,6 @@ def test_rounds_of_migrations(tmp_path: Path, migrations: int) -> None:
 
 def test_a_run_with_next_to_nothing(tmp_path: Path) -> None:
     """One sample is a figure; no migration is none."""
-    evidence = results(tmp_path / "run", 0, samples=1)
-    drawn("instances", evidence)
-    assert isinstance(FIGURES["migrations"](evidence, COLUMN_IN, True), Omitted)
+    data = results(tmp_path / "run", 0, samples=1)
+    drawn("instances", data)
+    assert isinstance(FIGURES["migrations"](data, COLUMN_IN, True), Omitted)

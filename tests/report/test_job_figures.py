@@ -18,20 +18,20 @@ from feitian_sim.report.figures.completion import shares
 from feitian_sim.report.figures.dag import layered
 from feitian_sim.report.figures.gantt import lanes, some_machines
 from feitian_sim.report.figures.jobs import ShownTask, critical_path, most_eventful_job, tasks_of
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN
 
 NAMES = ("resources", "job-queue", "completion", "job-gantt", "job-dag", "quota", "decisions", "service")
 
 
 @pytest.fixture(scope="module")
-def evidence(tmp_path_factory: pytest.TempPathFactory) -> Evidence:
+def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
     """Results with jobs; one job has two hundred tasks."""
-    return Evidence(write_job_results(tmp_path_factory.mktemp("jobs"), tasks=200))
+    return RunData(write_job_results(tmp_path_factory.mktemp("jobs"), tasks=200))
 
 
 @pytest.fixture(scope="module")
-def drawings(evidence: Evidence) -> dict[str, Drawing]:
+def drawings(evidence: RunData) -> dict[str, Drawing]:
     """Every figure of jobs."""
     drawn = {name: FIGURES[name](evidence, COLUMN_IN, True) for name in NAMES}
     return {name: drawing for name, drawing in drawn.items() if isinstance(drawing, Drawing)}
@@ -54,7 +54,7 @@ def test_every_figure_of_jobs_is_drawn_and_none_without_data(drawings: dict[str,
     for path in (empty / "runs" / "base" / "run=0000" / "facts").glob("fuxi.*"):
         path.unlink()
     for name in NAMES:
-        drawn = FIGURES[name](Evidence(empty), COLUMN_IN, True)
+        drawn = FIGURES[name](RunData(empty), COLUMN_IN, True)
         assert isinstance(drawn, Omitted), name
         assert "there is no fuxi." in drawn.reason
 
@@ -76,7 +76,7 @@ def test_nothing_of_the_job_figures_sticks_out_or_is_covered(drawings: dict[str,
 
 
 @pytest.mark.slow
-def test_the_same_jobs_give_the_same_bytes(evidence: Evidence) -> None:
+def test_the_same_jobs_give_the_same_bytes(evidence: RunData) -> None:
     """Layouts and orders do not depend on anything but the facts."""
     for name in ("job-gantt", "job-dag"):
         first, second = (FIGURES[name](evidence, COLUMN_IN, True) for _ in range(2))
@@ -105,7 +105,7 @@ def test_requests_beyond_the_machines_are_shown_or_said(drawings: dict[str, Draw
     path = folder / "runs" / "base" / "run=0000" / "facts" / "fuxi.usage.parquet"
     usage = read_columns(path)
     write_columns(path, usage | {"wanted": usage["capacity"] * 20})
-    drawing = FIGURES["resources"](Evidence(folder), COLUMN_IN, True)
+    drawing = FIGURES["resources"](RunData(folder), COLUMN_IN, True)
     assert isinstance(drawing, Drawing)
     assert "requested: up to 2,000 %" in drawing.axes[0].texts[0].get_text()
 
@@ -136,7 +136,7 @@ def test_requests_to_a_service_and_its_partitions_are_what_the_facts_say(drawing
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["tables", "objects"])
-def test_operations_of_clients_are_what_the_facts_say(evidence: Evidence, name: str) -> None:
+def test_operations_of_clients_are_what_the_facts_say(evidence: RunData, name: str) -> None:
     """Every operation is counted once, by its kind or as an error; the latency is of those that succeeded."""
     drawing = FIGURES[name](evidence, COLUMN_IN, True)
     assert isinstance(drawing, Drawing)
@@ -159,7 +159,7 @@ def test_a_queue_without_any_job_is_no_figure(tmp_path: Path) -> None:
     path = folder / "runs" / "base" / "run=0000" / "facts" / "fuxi.queue.parquet"
     queue = read_columns(path)
     write_columns(path, {name: values if name == "time_s" else np.zeros_like(values) for name, values in queue.items()})
-    assert isinstance(FIGURES["job-queue"](Evidence(folder), COLUMN_IN, True), Omitted)
+    assert isinstance(FIGURES["job-queue"](RunData(folder), COLUMN_IN, True), Omitted)
 
 
 def test_a_service_that_answers_nobody_is_shown(tmp_path: Path) -> None:
@@ -168,13 +168,13 @@ def test_a_service_that_answers_nobody_is_shown(tmp_path: Path) -> None:
     path = folder / "runs" / "base" / "run=0000" / "facts" / "fuxi.service_request.parquet"
     requests = read_columns(path)
     write_columns(path, {**requests, "ok": np.zeros(len(requests["ok"]), dtype=bool)})
-    drawn = FIGURES["service"](Evidence(folder), COLUMN_IN, True)
+    drawn = FIGURES["service"](RunData(folder), COLUMN_IN, True)
     assert isinstance(drawn, Drawing)
     assert sum(rate for _, rate in rows(drawn, "rate")["failed"]) > 0
     assert not rows(drawn, "request")
 
 
-def test_the_gantt_chart_marks_what_went_wrong(evidence: Evidence, drawings: dict[str, Drawing]) -> None:
+def test_the_gantt_chart_marks_what_went_wrong(evidence: RunData, drawings: dict[str, Drawing]) -> None:
     """The most eventful job is shown with every one of its attempts."""
     assert most_eventful_job(evidence.runs[0]) == BIG
     shown = rows(drawings["job-gantt"], "machines")
@@ -191,11 +191,11 @@ def test_what_had_not_ended_is_drawn_to_the_end_of_the_run(tmp_path: Path) -> No
     ended = read_columns(facts / "fuxi.instance_ended.parquet")
     one = {name: column[ended["job"] == BIG][:1] for name, column in ended.items() if name not in ("ok", "why")}
     write_columns(facts / "fuxi.instance_open.parquet", one | {"time_s": np.array([DURATION_S])})
-    drawn = FIGURES["job-gantt"](Evidence(folder), COLUMN_IN, True)
+    drawn = FIGURES["job-gantt"](RunData(folder), COLUMN_IN, True)
     assert isinstance(drawn, Drawing)
     assert [x for x, _ in rows(drawn, "machines")["had not ended"]] == [DURATION_S]
     (facts / "fuxi.task_ended.parquet").unlink()
-    graph = FIGURES["job-dag"](Evidence(folder), COLUMN_IN, True)
+    graph = FIGURES["job-dag"](RunData(folder), COLUMN_IN, True)
     assert isinstance(graph, Drawing)
     assert "0 s in all" not in graph.caption
 
@@ -210,13 +210,13 @@ def test_jobs_that_had_not_ended_leave_the_curve_below_all() -> None:
 def test_what_runs_at_the_same_time_on_a_machine_lies_in_rows_of_its_own() -> None:
     """As few rows as there can be, machine by machine in natural order."""
     machines = ["r0/m10", "r0/m2", "r0/m2", "r0/m2"]
-    began, ended = np.array([0.0, 0.0, 1.0, 5.0]), np.array([9.0, 4.0, 6.0, 7.0])
-    found, starts = lanes(machines, began, ended)
+    started, ended = np.array([0.0, 0.0, 1.0, 5.0]), np.array([9.0, 4.0, 6.0, 7.0])
+    found, starts = lanes(machines, started, ended)
     assert found.tolist() == [2, 0, 1, 0]
     assert starts == [("r0/m2", 0, 2), ("r0/m10", 2, 1)]
 
 
-def test_the_graph_shows_every_task_right_of_what_it_waits_for(evidence: Evidence, drawings: dict[str, Drawing]) -> None:
+def test_the_graph_shows_every_task_right_of_what_it_waits_for(evidence: RunData, drawings: dict[str, Drawing]) -> None:
     """Two hundred tasks, no two at one place, each deeper than its parents."""
     tasks = tasks_of(evidence.runs[0], WIDE)
     places = layered(tasks)
@@ -251,11 +251,11 @@ def test_slowdown_is_over_the_critical_path_of_the_job(drawings: dict[str, Drawi
 def test_jobs_that_hardly_wait_have_an_axis_that_can_be_read(tmp_path: Path) -> None:
     """Their slowdowns differ by less than a thousandth."""
     facts = write_job_results(tmp_path) / "runs" / "base" / "run=0000" / "facts"
-    ended = Evidence(tmp_path).runs[0].columns("fuxi.app_ended")
+    ended = RunData(tmp_path).runs[0].columns("fuxi.app_ended")
     critical_s = ended["ran_s"] * np.linspace(0.9995, 1, len(ended["ran_s"]))
     critical = {"time_s": ended["time_s"], "job": ended["app"], "critical_s": critical_s}
     write_columns(facts / "fuxi.job_ended.parquet", critical)
-    drawing = FIGURES["completion"](Evidence(tmp_path), COLUMN_IN, True)
+    drawing = FIGURES["completion"](RunData(tmp_path), COLUMN_IN, True)
     assert isinstance(drawing, Drawing)
     low, high = drawing.axes[1].get_xlim()
     assert high - low == pytest.approx(0.1, rel=0.01)

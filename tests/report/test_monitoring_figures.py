@@ -16,7 +16,7 @@ from feitian_sim.kernel.metric import measure, measure_kinds
 from feitian_sim.kernel.tables import write_columns
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN, PAGE_IN
 from feitian_sim.shennong.metrics import METRICS
 
@@ -91,20 +91,20 @@ def write_monitored(folder: Path) -> Path:
     (folder / "manifest.json").write_text(json.dumps({"name": "monitored", "status": "finished"}), encoding="utf-8")
     (folder / "scenario.resolved.yaml").write_text("{name: monitored, duration: 6h}", encoding="utf-8")
     (folder / "summary.json").write_text("{}", encoding="utf-8")
-    tables = Evidence(folder).runs[0]
+    tables = RunData(folder).runs[0]
     found = over_runs([measure(METRICS, tables) | measure_kinds(METRICS, tables)], units_of(METRICS))
     (folder / "summary.json").write_text(json.dumps({"metrics": [metric_row(one) for one in found]}), encoding="utf-8")
     return folder
 
 
 @pytest.fixture(scope="module")
-def evidence(tmp_path_factory: pytest.TempPathFactory) -> Evidence:
+def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
     """The results of a monitored run."""
-    return Evidence(write_monitored(tmp_path_factory.mktemp("monitored")))
+    return RunData(write_monitored(tmp_path_factory.mktemp("monitored")))
 
 
-def drawn(evidence: Evidence, name: str, width_in: float = COLUMN_IN) -> Drawing:
-    found = FIGURES[name](evidence, width_in, True)
+def drawn(data: RunData, name: str, width_in: float = COLUMN_IN) -> Drawing:
+    found = FIGURES[name](data, width_in, True)
     assert isinstance(found, Drawing), found
     return found
 
@@ -113,7 +113,7 @@ def rows(drawing: Drawing, panel: str) -> list[dict[str, str]]:
     return [row for row in csv.DictReader(io.StringIO(drawing.csv())) if row["panel"] == panel]
 
 
-def test_every_alarm_and_every_fault_has_its_bar(evidence: Evidence) -> None:
+def test_every_alarm_and_every_fault_has_its_bar(evidence: RunData) -> None:
     drawing = drawn(evidence, "alarms")
     values = {row.metric: row.value for row in evidence.quantities}
     bars = rows(drawing, "alarms")
@@ -126,7 +126,7 @@ def test_every_alarm_and_every_fault_has_its_bar(evidence: Evidence) -> None:
     assert noticed / len(faults) == pytest.approx(values["shennong.recall_ratio"])
 
 
-def test_detection_has_a_row_for_each_kind_of_fault(evidence: Evidence) -> None:
+def test_detection_has_a_row_for_each_kind_of_fault(evidence: RunData) -> None:
     shown = {row["series"]: float(row["x"]) for row in rows(drawn(evidence, "detection", PAGE_IN), "faults noticed")}
     assert list(shown) == ["all faults", *(kind for kind, *_ in KINDS)]
     values = {row.metric: row.value for row in evidence.quantities}
@@ -134,7 +134,7 @@ def test_detection_has_a_row_for_each_kind_of_fault(evidence: Evidence) -> None:
 
 
 @pytest.mark.slow
-def test_nothing_of_the_figures_is_cut_off(evidence: Evidence) -> None:
+def test_nothing_of_the_figures_is_cut_off(evidence: RunData) -> None:
     for name, width_in in (("alarms", COLUMN_IN), ("detection", PAGE_IN)):
         drawing = drawn(evidence, name, width_in)
         drawing.image("png")
@@ -145,6 +145,6 @@ def test_nothing_of_the_figures_is_cut_off(evidence: Evidence) -> None:
 
 def test_without_monitoring_there_is_no_figure(one_run: Path) -> None:
     for name in ("alarms", "detection"):
-        found = FIGURES[name](Evidence(one_run), COLUMN_IN, True)
+        found = FIGURES[name](RunData(one_run), COLUMN_IN, True)
         assert isinstance(found, Omitted)
         assert "there is no shennong.watched" in found.reason

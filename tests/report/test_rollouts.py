@@ -15,14 +15,14 @@ from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES
 from feitian_sim.report.gallery import Gallery
 from feitian_sim.report.html import page
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN
 
 ROLE = "pangu.chunkserver"
 MACHINES = ("r0/m0", "r0/m1", "r1/m0", "r1/m1")
 
 
-def _begun(time_s: float, rollout: int, version: str) -> dict[str, Any]:
+def _started(time_s: float, rollout: int, version: str) -> dict[str, Any]:
     return {"time_s": time_s, "rollout": rollout, "what": "upgrade", "versions": f"pangu {version}", "batches": 2}
 
 
@@ -41,14 +41,14 @@ def _gate(time_s: float, rollout: int, place: int, reason: str = "") -> dict[str
     return {"time_s": time_s, "rollout": rollout, "place": place, "verdict": verdict, "reason": reason}
 
 
-def _ended(time_s: float, rollout: int, began_s: float, outcome: str, hit: int, reason: str) -> dict[str, Any]:
-    found = {"time_s": time_s, "rollout": rollout, "what": "upgrade", "outcome": outcome, "began_s": began_s}
+def _ended(time_s: float, rollout: int, started_s: float, outcome: str, hit: int, reason: str) -> dict[str, Any]:
+    found = {"time_s": time_s, "rollout": rollout, "what": "upgrade", "outcome": outcome, "began_s": started_s}
     return found | {"machines_hit": hit, "reason": reason}
 
 
 FACTS = {
     "dayu.role_listed": [{"time_s": 0.0, "role": ROLE, "version": "1.0", "processes": 4}],
-    "dayu.rollout_begun": [_begun(60, 1, "1.1"), _begun(300, 2, "1.2")],
+    "dayu.rollout_begun": [_started(60, 1, "1.1"), _started(300, 2, "1.2")],
     "dayu.batch_ordered": [
         _batch(60, 1, 0, "1.1", "r0/m0"),
         _batch(100, 1, 0, "1.0", "r0/m0", is_back=True),
@@ -73,7 +73,7 @@ FACTS = {
 
 
 @pytest.fixture(scope="module")
-def evidence(tmp_path_factory: pytest.TempPathFactory) -> Evidence:
+def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
     """The results of a run of ten minutes with the two rollouts."""
     folder: Path = tmp_path_factory.mktemp("rolled")
     run = folder / "runs" / "base" / "run=0000"
@@ -87,10 +87,10 @@ def evidence(tmp_path_factory: pytest.TempPathFactory) -> Evidence:
     (folder / "manifest.json").write_text(json.dumps({"name": "rolled", "status": "finished"}), encoding="utf-8")
     (folder / "scenario.resolved.yaml").write_text("{name: rolled, duration: 10m}", encoding="utf-8")
     (folder / "summary.json").write_text("{}", encoding="utf-8")
-    return Evidence(folder)
+    return RunData(folder)
 
 
-def test_a_batch_says_how_many_got_the_version_and_when(evidence: Evidence) -> None:
+def test_a_batch_says_how_many_got_the_version_and_when(evidence: RunData) -> None:
     bad, good = rollouts_of(evidence.runs[0])
     assert [(one.version, one.is_back, one.got_s) for one in bad.batches] == [("1.1", False, 62), ("1.0", True, 102)]
     canary, rest = good.batches
@@ -99,14 +99,14 @@ def test_a_batch_says_how_many_got_the_version_and_when(evidence: Evidence) -> N
     assert rest.got_s == 342
 
 
-def test_the_page_has_a_table_of_each_rollout(evidence: Evidence) -> None:
+def test_the_page_has_a_table_of_each_rollout(evidence: RunData) -> None:
     text = page(evidence, Gallery((), {}))
     assert "<b>pangu 1.1</b>, begun at 1 min: rolled-back after 42 s, because of errors at r0/m0" in text
     assert "<td>2 passed</td>" in text
     assert "3 of 4, 1 away" in text
 
 
-def test_the_figure_counts_the_processes_in_each_version(evidence: Evidence) -> None:
+def test_the_figure_counts_the_processes_in_each_version(evidence: RunData) -> None:
     drawing = FIGURES["rollout"](evidence, COLUMN_IN, True)
     assert isinstance(drawing, Drawing)
     found = {(label, x): y for panel, label, x, _, y, *_ in drawing.rows if panel == "versions"}
@@ -118,5 +118,5 @@ def test_the_figure_counts_the_processes_in_each_version(evidence: Evidence) -> 
 
 
 def test_without_a_rollout_there_is_no_figure(one_run: Path) -> None:
-    found = FIGURES["rollout"](Evidence(one_run), COLUMN_IN, True)
+    found = FIGURES["rollout"](RunData(one_run), COLUMN_IN, True)
     assert isinstance(found, Omitted)

@@ -6,12 +6,12 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import CallError
-from feitian_sim.runtime.order_queue import OrderQueue
+from feitian_sim.runtime.order_queue import CommandQueue
 
 
 def test_each_order_is_sent_until_it_is_answered_and_only_then_the_next() -> None:
     sim = Simulation(seed=1)
-    queue = OrderQueue(sim.owner("operator"), SECOND)
+    queue = CommandQueue(sim.owner("operator"), SECOND)
     log: list[str] = []
     errors = {"a": ["timeout", "reset"], "b": ["denied"], "c": []}
 

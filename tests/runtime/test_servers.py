@@ -64,7 +64,7 @@ class Bench:
     def process(self, machine: str) -> ServerProcess:
         return ServerProcess(self.kuafu, self.guard, self.datacenter.machine(machine), "test.server", PORT)
 
-    def ask(self, process: ServerProcess) -> object:
+    def query(self, process: ServerProcess) -> object:
         """Call once; the answer, or the kind of the error."""
         ended: list[object] = []
         self.client.call(process.address, Ping(), SECOND, ended.append, lambda error: ended.append(error.text))
@@ -80,11 +80,11 @@ def test_a_server_serves_again_after_a_restart() -> None:
     process.serve(Ping, lambda call: call.reply(Pong(len(starts))), NEED)
     process.on_start.append(lambda: starts.append(process.owner.name))
     process.daemon.start()
-    assert bench.ask(process) == Pong(1)
+    assert bench.query(process) == Pong(1)
     process.daemon.kill()
     assert not process.alive
     process.daemon.start()
-    assert bench.ask(process) == Pong(2)
+    assert bench.query(process) == Pong(2)
     assert starts == ["test.server@r1/m0#1", "test.server@r1/m0#2"]
 
 
@@ -95,16 +95,16 @@ def test_only_the_elected_server_serves() -> None:
     first, second = (Service(bench.process(machine), election) for machine in ("r1/m0", "r1/m1"))
     first.daemon.start()
     second.daemon.start()
-    assert bench.ask(first.process) == Pong(1)
-    assert bench.ask(second.process) == "not the leader"
+    assert bench.query(first.process) == Pong(1)
+    assert bench.query(second.process) == "not the leader"
     first.step_down()
     assert first.ends == [1]
-    assert bench.ask(first.process) == "not the leader"
-    assert bench.ask(second.process) == Pong(1)
+    assert bench.query(first.process) == "not the leader"
+    assert bench.query(second.process) == Pong(1)
     second.daemon.kill()
     assert (second.term, second.ends) == (None, [1])
     bench.sim.run_until(bench.sim.now + 10 * SECOND)
-    assert bench.ask(first.process) == Pong(2)
+    assert bench.query(first.process) == Pong(2)
 
 
 def _sent_at(bench: Bench, *, answered_at_s: int, **options: object) -> list[int]:

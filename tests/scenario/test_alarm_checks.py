@@ -135,14 +135,14 @@ from feitian_sim.shennong.rules.rule import Rule
 class Twice(Rule):
     factor: float = 2
 
-    def judge(self):
+    def evaluator(self):
         return self
 
     def scores(self, seen):
         return self.factor * seen.values[0]
 
 class Other:
-    def judge(self):
+    def evaluator(self):
         return self
 """
 

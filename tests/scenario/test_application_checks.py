@@ -48,7 +48,7 @@ def test_what_is_wrong(old: str, new: str, message: str):
     assert len(found.value.problems) == 1
 
 
-def test_a_release_that_never_begins():
+def test_a_release_that_never_starts():
     text = TEXT.replace("STEP", STEP).replace("OPTION", "releases: [{at: 1h, version: '1.0'}]")
     (warning,) = load_text(text).warnings
     assert "the simulation is over by then: it lasts 1m" in str(warning)

@@ -142,11 +142,11 @@ WITHOUT_MARK = {
 }
 
 
-def broken(old: str, new: str, words: str) -> tuple[str, tuple[int, int]]:
+def broken(old: str, new: str, message: str) -> tuple[str, tuple[int, int]]:
     assert GOOD.count(old) == 1, f"{old!r} is not unique"
     text = GOOD.replace(old, new)
     if "▸" not in text:
-        return text, WITHOUT_MARK[words]
+        return text, WITHOUT_MARK[message]
     before = text[: text.index("▸")]
     return text.replace("▸", ""), (before.count("\n") + 1, len(before) - before.rfind("\n"))
 
@@ -226,7 +226,7 @@ def test_all_problems_of_a_file_are_shown_at_once_and_in_order() -> None:
         ({"  racks: 4": "  racks: 4\n  sharing: null", "clients: 4": "clients: 4\n    class: online"}, ["load[1].class"]),
     ],
 )
-def test_only_and_all_mistakes_are_told(changes: dict[str, str], keys: list[str]) -> None:
+def test_only_and_all_mistakes_are_reported(changes: dict[str, str], keys: list[str]) -> None:
     text = GOOD
     for old, new in changes.items():
         text = text.replace(old, new)

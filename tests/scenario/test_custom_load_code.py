@@ -171,7 +171,7 @@ def test_a_program_reads_a_part_of_its_files(tmp_path: Path) -> None:
         (_TASKS.replace("own.py:NAME", "own.Name"), r"own\.yaml:15:\d+: .*program is file\.py:Class"),
     ],
 )
-def test_a_wrong_class_is_refused_with_its_place(tmp_path: Path, job: str, message: str) -> None:
+def test_a_wrong_class_is_rejected_with_its_place(tmp_path: Path, job: str, message: str) -> None:
     """Before anything is built, where the scenario names it."""
     with pytest.raises(ScenarioProblems, match=message):
         load(_files(tmp_path, job))
@@ -185,7 +185,7 @@ def test_a_wrong_class_is_refused_with_its_place(tmp_path: Path, job: str, messa
         ("own.py:Circle", r"own\.py:56: Circle\.describe: .*(circle|cycle)"),
     ],
 )
-def test_what_a_program_says_is_used_or_refused(tmp_path: Path, job: str, message: str) -> None:
+def test_what_a_program_says_is_used_or_rejected(tmp_path: Path, job: str, message: str) -> None:
     """A number that is none, or a graph that is none, is an error with file and line."""
     loaded = load(_files(tmp_path, job))
     if not message:

@@ -84,13 +84,13 @@ def text(**parts: str) -> str:
         ({"RELEASE": "parameters: {repair: {delay: 5 parsecs}}"}, "7:68: repair.delay: "),
     ],
 )
-def test_what_dayu_would_refuse(parts: dict[str, str], message: str):
+def test_what_dayu_would_reject(parts: dict[str, str], message: str):
     with pytest.raises(ScenarioProblems) as found:
         load_text(text(**parts))
     assert f"scenario:{message}" in str(found.value)
 
 
-def test_an_order_that_is_refused_unless_the_rollout_before_ends_early():
+def test_an_order_that_is_rejected_unless_the_rollout_before_ends_early():
     loaded = load_text(text(ORDER="kind: upgrade, at: 10m, versions: {nuwa: '1.1'}"))
     assert "12:27: Dayu refuses this unless" in "\n".join(map(str, loaded.warnings))
 

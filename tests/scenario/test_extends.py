@@ -46,7 +46,7 @@ def test_another_kind_replaces_the_whole_mapping(folder: Path) -> None:
     assert source.data["cluster"] == {"racks": 20, "network": {"kind": "fat-tree", "k": 8}}
 
 
-def test_a_cycle_is_refused(folder: Path) -> None:
+def test_a_cycle_is_rejected(folder: Path) -> None:
     (folder / "a.yaml").write_text("extends: b.yaml\n")
     (folder / "b.yaml").write_text("name: b\nextends: a.yaml\n")
     with pytest.raises(ScenarioProblems, match=r"b.yaml:2:10: a.yaml extends itself, through a.yaml -> b.yaml"):

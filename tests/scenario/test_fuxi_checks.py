@@ -31,10 +31,10 @@ cluster: {racks: 1, machines_per_rack: 4, machine: {cores: 2, disks: 1, memory: 
         ("{schedule: {groups: [{name: a, minimum: 70%}, {name: b, minimum: 40%}]}}", "add up to 110% of the cluster"),
     ],
 )
-def test_what_cannot_work_is_refused(fuxi: str, said: str):
-    with pytest.raises(ScenarioError) as refused:
+def test_what_cannot_work_is_rejected(fuxi: str, said: str):
+    with pytest.raises(ScenarioError) as rejected:
         load_text(f"{BASE}fuxi: {fuxi}\n")
-    assert said in str(refused.value)
+    assert said in str(rejected.value)
 
 
 _JOB = """\
@@ -93,10 +93,10 @@ load:
     ],
 )
 def test_what_is_wrong_with_a_job_is_said_once_and_where_it_stands(task: str, said: str):
-    with pytest.raises(ScenarioError) as refused:
+    with pytest.raises(ScenarioError) as rejected:
         load_text(f"{BASE}{_JOB.format(task=task)}")
-    assert said in str(refused.value)
-    assert len(str(refused.value).splitlines()) == 1
+    assert said in str(rejected.value)
+    assert len(str(rejected.value).splitlines()) == 1
 
 
 def test_a_worker_of_a_shape_is_no_larger_than_a_machine():
@@ -119,11 +119,11 @@ def test_a_worker_of_a_shape_is_no_larger_than_a_machine():
 def test_a_package_that_is_not_declared_is_named_with_the_nearest_that_is(load: str):
     cell = "pangu: {}\nfuxi: {application_master: {memory: 100MB}, packages: {wordcount: {size: 1MB}}}\n"
     text = f"{BASE.replace('racks: 1', 'racks: 4').replace('8GiB', '32GiB')}{cell}load:\n- {load}\n"
-    with pytest.raises(ScenarioError) as refused:
+    with pytest.raises(ScenarioError) as rejected:
         load_text(text)
     where = f"7:{text.splitlines()[6].index('wordcout') + 1}"
-    assert f"{where}: there is no package 'wordcout'; did you mean wordcount? (packages" in str(refused.value)
-    assert len(str(refused.value).splitlines()) == 1
+    assert f"{where}: there is no package 'wordcout'; did you mean wordcount? (packages" in str(rejected.value)
+    assert len(str(rejected.value).splitlines()) == 1
     load_text(text.replace("wordcout", "wordcount"))
     load_text(text.replace("wordcout", "/apps/w"))
 

@@ -30,7 +30,7 @@ def all_keys() -> Iterator[Explanation]:
 
 
 @pytest.mark.slow
-def test_every_key_is_explained_in_words() -> None:
+def test_every_key_is_explained_as_text() -> None:
     found = list(all_keys())
     assert len(found) > 1000
     assert [one.key for one in found if PYTHON.search(str(one))] == []
@@ -38,7 +38,7 @@ def test_every_key_is_explained_in_words() -> None:
 
 
 @pytest.mark.slow
-def test_every_fact_policy_fault_load_and_metric_is_explained_in_words() -> None:
+def test_every_fact_policy_fault_load_and_metric_is_explained_as_text() -> None:
     ids = [name for table in CHOICES.values() for name in table]
     for name in (*fact_kinds(), *ids, *keys("faults"), *keys("load"), *library().ids()):
         for found in meanings(name):

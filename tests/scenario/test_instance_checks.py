@@ -53,7 +53,7 @@ def test_what_is_wrong(ecs: str, load: str, message: str):
     assert len(found.value.problems) == 1
 
 
-def test_processors_may_be_sold_more_than_once():
+def test_cpus_may_be_sold_more_than_once():
     text = TEXT.replace("LOAD", "flavours: {g-2xlarge: 1}")
     with pytest.raises(ScenarioProblems, match="no host can bear g-2xlarge"):
         load_text(text.replace("ECS", "hosts: {count: 8}"))

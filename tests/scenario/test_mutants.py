@@ -52,7 +52,7 @@ def outcome(text: str) -> tuple[Loaded | None, tuple[Problem, ...]]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("odd", ODD, ids=[repr(odd)[:20] for odd in ODD])
-def test_any_value_anywhere_is_taken_or_refused_with_a_line(odd: Any) -> None:
+def test_any_value_anywhere_is_taken_or_rejected_with_a_line(odd: Any) -> None:
     data = parse(TEXT, "s.yaml")[0].data
     for path in paths(data):
         mutant = copy.deepcopy(data)

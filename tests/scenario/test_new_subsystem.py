@@ -49,13 +49,13 @@ def test_in_the_platforms_own_table_it_needs_no_other_line(monkeypatch: pytest.M
     assert "echo" in scenario_schema()["properties"]
 
 
-def test_its_leader_is_replaced_and_its_invariant_judged() -> None:
+def test_its_leader_is_replaced_and_its_invariant_evaluated() -> None:
     platform = build(load_text(SCENARIO, subsystems=TABLE))
     leader = platform.context.leaders["echo.server"]
     first = leader()
     ran = platform.run()
-    struck = ran.facts.columns("faults.started")["target"].tolist()
-    assert struck[0] == f"echo.server@{first}"
+    affected = ran.facts.columns("faults.started")["target"].tolist()
+    assert affected[0] == f"echo.server@{first}"
     assert leader() is not None
     assert platform.checker is not None
     assert platform.checker.evaluated["ECHO1"] == ran.metrics["echo.answers_count"]
@@ -66,7 +66,7 @@ def test_its_lint_rule_rejects_a_scenario() -> None:
         load_text(SCENARIO.replace("session: 2s", "servers: 7"), subsystems=TABLE)
 
 
-def test_unknown_keys_and_missing_subsystems_are_refused_at_their_place() -> None:
+def test_unknown_keys_and_missing_subsystems_are_rejected_at_their_place() -> None:
     with pytest.raises(ScenarioError, match=r"scenario:4:8: unknown key 'sesion'.*did you mean 'session'"):
         load_text(SCENARIO.replace("session", "sesion"), subsystems=TABLE)
     with pytest.raises(ScenarioError, match="this load needs echo: add the echo section"):

@@ -50,7 +50,7 @@ def test_any_key_can_be_set(override: str, key: tuple[Any, ...], value: Any) -> 
         ("a={b: 1, b: 2}", "--set a: 'b' is given twice"),
     ],
 )
-def test_what_cannot_be_set_is_refused(override: str, message: str) -> None:
+def test_what_cannot_be_set_is_rejected(override: str, message: str) -> None:
     source, _ = parse(TEXT, "s.yaml")
     problems = apply(source, [override, "cluster.racks=9"])
     assert [message in str(problem) for problem in problems] == [True]

@@ -37,7 +37,7 @@ def folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def refusal(reference: str, folder: Path) -> str:
+def rejection_reason(reference: str, folder: Path) -> str:
     with pytest.raises(ScenarioProblems) as caught:
         load_class(reference, folder, HERE)
     return str(caught.value)
@@ -104,13 +104,13 @@ def test_what_raises_later_is_blamed_on_its_line(folder: Path) -> None:
         ),
     ],
 )
-def test_a_bad_file_is_refused_with_its_line(tmp_path: Path, text: str, message: str) -> None:
+def test_a_bad_file_is_rejected_with_its_line(tmp_path: Path, text: str, message: str) -> None:
     (tmp_path / "bad.py").write_text(text)
-    assert message in refusal("bad.py:Mine", tmp_path)
+    assert message in rejection_reason("bad.py:Mine", tmp_path)
 
 
-def test_a_missing_file_is_refused_at_the_scenario(folder: Path) -> None:
-    assert "s.yaml:3:14: there is no file nine.py in" in refusal("nine.py:MostFree", folder)
-    assert "did you mean mine.py?" in refusal("nine.py:MostFree", folder)
+def test_a_missing_file_is_rejected_at_the_scenario(folder: Path) -> None:
+    assert "s.yaml:3:14: there is no file nine.py in" in rejection_reason("nine.py:MostFree", folder)
+    assert "did you mean mine.py?" in rejection_reason("nine.py:MostFree", folder)
     (folder / "latin.py").write_bytes(b"# \xe9\n")
-    assert "latin.py is not UTF-8" in refusal("latin.py:A", folder)
+    assert "latin.py is not UTF-8" in rejection_reason("latin.py:A", folder)

@@ -59,7 +59,7 @@ def _loaded(tmp_path, schedule):
         ("    groups: [{name: a}, {name: a}]", r"two quota groups 'a'"),
     ],
 )
-def test_a_mistake_is_refused_with_its_place(tmp_path, schedule, words):
+def test_a_mistake_is_rejected_with_its_place(tmp_path, schedule, words):
     (tmp_path / "own.py").write_text(OWN)
     with pytest.raises(ScenarioError, match=words):
         _loaded(tmp_path, schedule)

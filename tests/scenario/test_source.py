@@ -16,7 +16,7 @@ def write(folder: Path, text: str | bytes, name: str = "s.yaml") -> Path:
     return path
 
 
-def refusal(path: Path) -> str:
+def rejection_reason(path: Path) -> str:
     with pytest.raises(ScenarioProblems) as caught:
         read(path, path.name)
     return str(caught.value)
@@ -57,48 +57,51 @@ def test_anchors_and_merge_keys_are_expanded() -> None:
     assert not problems
 
 
-def test_keys_beginning_with_x_are_places_for_anchors(tmp_path: Path) -> None:
+def test_keys_start_with_x_are_places_for_anchors(tmp_path: Path) -> None:
     source, _ = read(write(tmp_path, "x-m: &m {disks: 12}\na: *m\n"))
     assert source.data == {"a": {"disks": 12}}
 
 
 @pytest.mark.slow
-def test_an_alias_bomb_is_refused(tmp_path: Path) -> None:
+def test_an_alias_bomb_is_rejected(tmp_path: Path) -> None:
     lines = ["x-a: &a [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]"]
     for old, new in zip("abcdefgh", "bcdefghi", strict=True):
         lines.append(f"x-{new}: &{new} [{', '.join([f'*{old}'] * 10)}]")
-    assert "more than 100000 values, aliases (*name) expanded" in refusal(write(tmp_path, "\n".join(lines)))
+    assert "more than 100000 values, aliases (*name) expanded" in rejection_reason(write(tmp_path, "\n".join(lines)))
 
 
-def test_a_merge_key_bomb_is_refused(tmp_path: Path) -> None:
+def test_a_merge_key_bomb_is_rejected(tmp_path: Path) -> None:
     lines = ["x-a: &a {k: 1}"]
     for old, new in zip("abcdefgh", "bcdefghi", strict=True):
         lines.append(f"x-{new}: &{new} {{<<: [{', '.join([f'*{old}'] * 10)}], {new}: 1}}")
-    assert "aliases" in refusal(write(tmp_path, "\n".join(lines)))
+    assert "aliases" in rejection_reason(write(tmp_path, "\n".join(lines)))
 
 
-def test_an_alias_of_itself_is_refused(tmp_path: Path) -> None:
-    assert refusal(write(tmp_path, "a: &a [1, *a]\n")) == "s.yaml:1:4: an alias (*name) contains itself"
-    assert "contains itself" in refusal(write(tmp_path, "a: &a\n  <<: *a\n"))
+def test_an_alias_of_itself_is_rejected(tmp_path: Path) -> None:
+    assert rejection_reason(write(tmp_path, "a: &a [1, *a]\n")) == "s.yaml:1:4: an alias (*name) contains itself"
+    assert "contains itself" in rejection_reason(write(tmp_path, "a: &a\n  <<: *a\n"))
 
 
-def test_deep_nesting_is_refused(tmp_path: Path) -> None:
-    assert "nested deeper than 60 levels" in refusal(write(tmp_path, "a: " + "[" * 5000))
+def test_deep_nesting_is_rejected(tmp_path: Path) -> None:
+    assert "nested deeper than 60 levels" in rejection_reason(write(tmp_path, "a: " + "[" * 5000))
     levels = ["x-0: &l0 1"] + [f"x-{n}: &l{n} [[[[[[[[[*l{n - 1}]]]]]]]]]" for n in range(1, 40)]
-    assert "nest deeper than 120 levels" in refusal(write(tmp_path, "\n".join(levels)))
+    assert "nest deeper than 120 levels" in rejection_reason(write(tmp_path, "\n".join(levels)))
 
 
-def test_a_large_file_is_refused_before_it_is_read(tmp_path: Path) -> None:
+def test_a_large_file_is_rejected_before_it_is_read(tmp_path: Path) -> None:
     path = tmp_path / "big.yaml"
     with path.open("wb") as file:
         file.truncate(100 * 10**6)
-    assert refusal(path) == "big.yaml: the file has 95.4 MiB; a scenario has at most 1 MiB (large inputs are traces)"
+    assert (
+        rejection_reason(path)
+        == "big.yaml: the file has 95.4 MiB; a scenario has at most 1 MiB (large inputs are traces)"
+    )
 
 
-def test_not_utf_8_is_refused_at_its_place(tmp_path: Path) -> None:
+def test_not_utf_8_is_rejected_at_its_place(tmp_path: Path) -> None:
     message = "s.yaml:2:6: the file is not UTF-8 (byte 0xe9): save it as UTF-8"
-    assert refusal(write(tmp_path, "é: 1\nb: 'é".encode() + b"\xe9'\n")) == message
-    assert "not UTF-8" in refusal(write(tmp_path, "a: 1\n".encode("utf-16")))
+    assert rejection_reason(write(tmp_path, "é: 1\nb: 'é".encode() + b"\xe9'\n")) == message
+    assert "not UTF-8" in rejection_reason(write(tmp_path, "a: 1\n".encode("utf-16")))
 
 
 def test_a_byte_order_mark_is_no_harm(tmp_path: Path) -> None:
@@ -123,17 +126,17 @@ def test_a_byte_order_mark_is_no_harm(tmp_path: Path) -> None:
         ("a: 1\nb: \x07\n", "s.yaml:2:4: character U+0007 is not allowed in YAML"),
     ],
 )
-def test_what_is_not_a_scenario_is_refused_at_its_place(tmp_path: Path, text: str, message: str) -> None:
-    assert message in refusal(write(tmp_path, text))
+def test_what_is_not_a_scenario_is_rejected_at_its_place(tmp_path: Path, text: str, message: str) -> None:
+    assert message in rejection_reason(write(tmp_path, text))
 
 
 def test_a_missing_file_names_the_nearest(tmp_path: Path) -> None:
     write(tmp_path, "a: 1", "quickstart.yaml")
-    assert "did you mean" in refusal(tmp_path / "quikstart.yaml")
-    assert "there is no such file" in refusal(tmp_path / "none" / "quikstart.yaml")
-    assert "folder" in refusal(tmp_path)
+    assert "did you mean" in rejection_reason(tmp_path / "quikstart.yaml")
+    assert "there is no such file" in rejection_reason(tmp_path / "none" / "quikstart.yaml")
+    assert "folder" in rejection_reason(tmp_path)
 
 
-def test_tags_and_odd_keys_are_reported_and_the_reading_goes_on() -> None:
+def test_tags_and_odd_keys_are_reported_and_the_reading_continues() -> None:
     _, problems = parse("a: !!python/object 1\nb: !x {c: 1}\n? [1]\n: 2\nd: !!int x\n", "t")
     assert [(at.position.line, at.position.column) for at in problems] == [(1, 4), (2, 4), (3, 3), (5, 4)]

@@ -61,9 +61,9 @@ def test_quota_groups_that_are_too_small_are_warned_of(group: str, said: str) ->
 def test_a_job_that_no_quota_group_admits_is_an_error(groups: str, group: str, said: str) -> None:
     """A refused job does not count as failed: ``fuxi.jobs_failed_count == 0`` would hold without it."""
     rest = jobs(f"{{schedule: {{groups: {groups}}}}}", "clients: 1").replace("name: j,", f"name: j, group: {group},")
-    with pytest.raises(ScenarioError) as refused:
+    with pytest.raises(ScenarioError) as rejected:
         load_text(BASE + rest)
-    assert f"6:42: would be refused: {said}" in str(refused.value)
+    assert f"6:42: would be refused: {said}" in str(rejected.value)
 
 
 def service(count: int, cpu: float, more: str = "") -> str:

@@ -71,7 +71,7 @@ load: [{kind: ycsb, clients: 1, LOAD}]
         ),
     ],
 )
-def test_a_wrong_section_is_refused_with_its_line(dataset: str, ots: str, load: str, message: str) -> None:
+def test_a_wrong_section_is_rejected_with_its_line(dataset: str, ots: str, load: str, message: str) -> None:
     """And with what would be right."""
     text = TEXT.replace("DATASET", dataset).replace("OTS", ots).replace("LOAD", load)
     with pytest.raises(ScenarioProblems) as caught:

@@ -49,7 +49,7 @@ def test_samples_are_taken_at_the_start_at_every_interval_and_at_the_end() -> No
     assert sorted(set(ran.facts.columns("hardware.disk_use")["time_s"].tolist())) == [0.0, 100.0]
 
 
-def test_the_event_digest_is_there_when_asked_for() -> None:
+def test_the_event_digest_is_there_when_requested() -> None:
     assert build(queue()).run().event_digest == ""
     first, again = (build(queue(), event_hash=True).run() for _ in range(2))
     assert first.event_digest == again.event_digest != ""
@@ -103,7 +103,7 @@ def test_options_of_an_own_policy_are_its_fields(tmp_path: Path) -> None:
         own(tmp_path, "{kind: 'mine.py:Mine', widht: 5}")
 
 
-def test_a_class_that_is_no_policy_is_refused(tmp_path: Path) -> None:
+def test_a_class_that_is_no_policy_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "other.py").write_text("class Other:\n    pass\n")
     with pytest.raises(
         ScenarioError, match=r"it has no prepare, place, place_many, satisfied; extend feitian_sim\.pangu"
@@ -111,7 +111,7 @@ def test_a_class_that_is_no_policy_is_refused(tmp_path: Path) -> None:
         own(tmp_path, "other.py:Other")
 
 
-def test_a_rebalancer_that_does_not_say_what_to_move_is_refused(tmp_path: Path) -> None:
+def test_a_rebalancer_that_does_not_say_what_to_move_is_rejected(tmp_path: Path) -> None:
     text = "from feitian_sim.pangu.rebalance import Rebalancer\n\n\nclass Idle(Rebalancer):\n    pass\n"
     (tmp_path / "idle.py").write_text(text)
     with pytest.raises(ScenarioError, match=r"idle\.py:4\) does not fit pangu\.rebalance: it has no plan; define it"):

@@ -11,7 +11,7 @@ import pytest
 from shennong_subjects import machines, processes, seen
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.shennong.alarms import Alarm, AlarmBook
+from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator
 from feitian_sim.shennong.rules.absence import AbsenceRule
 from feitian_sim.shennong.rules.rule import Rule, Seen, Subjects
 from feitian_sim.shennong.rules.threshold import ThresholdRule
@@ -25,7 +25,7 @@ def threshold(name: str, **options: Any) -> ThresholdRule:
     return ThresholdRule(**{"kind": "threshold", "name": name, "metric": "machine.load", **keys})
 
 
-class PlainBook:
+class PlainEvaluator:
     """Alarms by their definition: every subject, one after the other, with its whole history."""
 
     def __init__(self, rules: Sequence[Rule]) -> None:
@@ -60,8 +60,8 @@ class PlainBook:
                     yield *key, "resolved", *self.fired.pop(key)
                 continue
             since_ns = self._pending.setdefault(key, now_ns)
-            is_told = any(not math.isnan(seen.values[0][row]) for row in rows)
-            if key in self.fired or not is_told or now_ns - since_ns < rule.for_:
+            is_reported = any(not math.isnan(seen.values[0][row]) for row in rows)
+            if key in self.fired or not is_reported or now_ns - since_ns < rule.for_:
                 continue
             if self._is_silenced(rule, part, of, rows[0]):
                 self._pending[key] = now_ns
@@ -110,8 +110,8 @@ RULES = [
 @pytest.mark.parametrize("seed", range(8))
 def test_alarms_are_those_of_the_definition(seed: int) -> None:
     draws = np.random.default_rng(seed)
-    book, plain = AlarmBook(RULES), PlainBook(RULES)
-    told = 0
+    evaluator, plain = AlarmEvaluator(RULES), PlainEvaluator(RULES)
+    reported = 0
     values = {rule.name: draws.random(12) for rule in RULES}
     for now_ns in range(STEP_NS, 150 * STEP_NS, STEP_NS):
         views = {}
@@ -121,44 +121,44 @@ def test_alarms_are_those_of_the_definition(seed: int) -> None:
             column = np.where(draws.random(12) < 0.2, np.nan, values[rule.name])
             subjects = PROCESSES if rule.name in ("inner", "roles") else MACHINES
             views[rule.name] = seen(now_ns, subjects, column)
-        changed = book.evaluate(now_ns, views)
+        changed = evaluator.evaluate(now_ns, views)
         found = [(one.rule, one.subject, one.state, one.since_ns, one.fired_ns) for one in changed]
         assert found == list(plain.evaluate(now_ns, views))
-        assert {(one.rule, one.subject) for one in book.firing} == set(plain.fired)
-        told += len(found)
-    assert told > 500
+        assert {(one.rule, one.subject) for one in evaluator.firing} == set(plain.fired)
+        reported += len(found)
+    assert reported > 500
 
 
-def test_alarms_from_before_go_on_until_their_condition_has_ended() -> None:
+def test_alarms_from_before_continue_until_their_condition_has_ended() -> None:
     """They are not raised again. Of a subject without a score nothing is known until its rule forgets it."""
     rule = threshold("high", above=0.7, for_="1m", stale_after="30s")
     names = MACHINES.names
     kept = [Alarm("high", subject, "firing", 1, 2, 0.9) for subject in (*names[:3], "r9/m9")]
-    book = AlarmBook([rule], kept)
-    assert book.firing == tuple(kept)
+    evaluator = AlarmEvaluator([rule], kept)
+    assert evaluator.firing == tuple(kept)
 
     def evaluate(now_ns: int, *values: float) -> list[tuple[str, str, int]]:
         column = [*values, *[0.0] * (len(names) - len(values))]
-        changed = book.evaluate(now_ns, {"high": seen(now_ns, MACHINES, column)})
+        changed = evaluator.evaluate(now_ns, {"high": seen(now_ns, MACHINES, column)})
         return [(alarm.subject, alarm.state, alarm.fired_ns) for alarm in changed]
 
     assert evaluate(100 * SECOND, 0.8, 0.1, math.nan, 0.8) == [(names[1], "resolved", 2)]
     assert evaluate(129 * SECOND, 0.8, 0.1, math.nan, 0.8) == []
     assert evaluate(130 * SECOND, 0.8, 0.1, math.nan, 0.8) == [(names[2], "resolved", 2), ("r9/m9", "resolved", 2)]
     assert evaluate(160 * SECOND, 0.8, 0.1, math.nan, 0.8) == [(names[3], "firing", 160 * SECOND)]
-    assert [alarm.subject for alarm in book.firing] == [names[0], names[3]]
+    assert [alarm.subject for alarm in evaluator.firing] == [names[0], names[3]]
 
 
 def test_a_silent_machine_is_not_raised_again_by_the_next_monitor() -> None:
     """A monitor that has never heard of a machine cannot tell that it is back."""
     rule = AbsenceRule(kind="absence", name="lost", metric="process.up", above="30s")
-    first, (name, *_) = AlarmBook([rule]), MACHINES.names
-    heard_ns = [SECOND] + [50 * SECOND] * 11
-    (fired,) = first.evaluate(50 * SECOND, {"lost": seen(50 * SECOND, MACHINES, [0.0] * 12, heard_ns=heard_ns)})
+    first, (name, *_) = AlarmEvaluator([rule]), MACHINES.names
+    last_seen_ns = [SECOND] + [50 * SECOND] * 11
+    (fired,) = first.evaluate(50 * SECOND, {"lost": seen(50 * SECOND, MACHINES, [0.0] * 12, last_seen_ns=last_seen_ns)})
     assert (fired.subject, fired.value) == (name, 49)
-    second = AlarmBook([rule], first.firing)
+    second = AlarmEvaluator([rule], first.firing)
     for now_ns in range(60 * SECOND, 200 * SECOND, STEP_NS):
-        view = seen(now_ns, MACHINES, [0.0] * 12, heard_ns=[0] + [now_ns] * 11)
+        view = seen(now_ns, MACHINES, [0.0] * 12, last_seen_ns=[0] + [now_ns] * 11)
         assert second.evaluate(now_ns, {"lost": view}) == []
-    view = seen(200 * SECOND, MACHINES, [0.0] * 12, heard_ns=[200 * SECOND] * 12)
+    view = seen(200 * SECOND, MACHINES, [0.0] * 12, last_seen_ns=[200 * SECOND] * 12)
     assert [alarm.state for alarm in second.evaluate(200 * SECOND, {"lost": view})] == ["resolved"]

@@ -35,14 +35,14 @@ KINDS = ("alarm_fired", "alarm_resolved", "diagnosed", "master_serving", "regist
 def _platform(faults: str, duration: str = "20s") -> tuple[Platform, list[tuple[float, Any]]]:
     """A platform that is ready to run, and the facts of Shennong that it will tell, with their seconds."""
     platform = build(load_text(TEXT.replace("FAULTS", faults).replace("DURATION", duration)))
-    told: list[tuple[float, Any]] = []
+    reported: list[tuple[float, Any]] = []
     for kind in KINDS:
-        platform.sim.facts.subscribe(f"shennong.{kind}", lambda now, fact: told.append((now / SECOND, fact)))
-    return platform, told
+        platform.sim.facts.subscribe(f"shennong.{kind}", lambda now, fact: reported.append((now / SECOND, fact)))
+    return platform, reported
 
 
-def _of(told: list[tuple[float, Any]], kind: str) -> list[tuple[float, Any]]:
-    return [(time_s, fact) for time_s, fact in told if fact.kind == f"shennong.{kind}"]
+def _of(reported: list[tuple[float, Any]], kind: str) -> list[tuple[float, Any]]:
+    return [(time_s, fact) for time_s, fact in reported if fact.kind == f"shennong.{kind}"]
 
 
 def test_s1_the_inspector_reads_the_figures_of_a_machine_and_of_each_process() -> None:
@@ -58,15 +58,15 @@ def test_s1_the_inspector_reads_the_figures_of_a_machine_and_of_each_process() -
     assert sum(cores) == pytest.approx(busy[0] * agent.machine.cpu.cores)
 
 
-def test_s2_an_agent_registers_and_sends_what_was_asked_for_and_nothing_else() -> None:
-    platform, told = _platform(
+def test_s2_an_agent_registers_and_sends_what_was_requested_and_nothing_else() -> None:
+    platform, reported = _platform(
         "[{kind: process-kill, at: 5s, restart_after: 2s, target: {role: shennong.agent, machine: r1/m0}}]"
     )
     platform.run()
-    back = [time_s for time_s, fact in _of(told, "registered") if fact.machine == "r1/m0"]
+    back = [time_s for time_s, fact in _of(reported, "registered") if fact.machine == "r1/m0"]
     assert len(back) == 1
     assert 7 < back[0] < 8
-    sent = [fact for _, fact in _of(told, "samples_sent") if fact.machine == "r2/m5"]
+    sent = [fact for _, fact in _of(reported, "samples_sent") if fact.machine == "r2/m5"]
     # One note a second for the rules, and one in two seconds for the analysis.
     assert {
         name: sum(one.subscriber == name for one in sent) for name in dict.fromkeys(one.subscriber for one in sent)
@@ -77,11 +77,13 @@ def test_s2_an_agent_registers_and_sends_what_was_asked_for_and_nothing_else() -
 
 
 def test_s3_another_master_has_every_subscription_once() -> None:
-    platform, told = _platform("[{kind: machine-crash, at: 5s, duration: 1m, target: {leader: shennong.master}}]", "30s")
+    platform, reported = _platform(
+        "[{kind: machine-crash, at: 5s, duration: 1m, target: {leader: shennong.master}}]", "30s"
+    )
     platform.run()
-    [(_, serving)] = _of(told, "master_serving")
+    [(_, serving)] = _of(reported, "master_serving")
     assert serving.subscriptions == 2
-    followed = {fact.machine: fact.subscriptions for _, fact in _of(told, "followed") if fact.epoch == serving.epoch}
+    followed = {fact.machine: fact.subscriptions for _, fact in _of(reported, "followed") if fact.epoch == serving.epoch}
     # All but the one that is lost.
     assert len(followed) == 17
     assert set(followed.values()) == {"shennong.monitor/1s,shennong.analysis"}
@@ -92,10 +94,10 @@ def test_s4_an_alarm_is_pending_then_fires_and_ends_also_when_the_monitor_is_ano
   - {kind: process-kill, at: 4s, restart_after: 20s, target: {role: zhongkui.agent, machine: r1/m0}}
   - {kind: machine-crash, at: 10s, duration: 1m, target: {leader: shennong.monitor}}
 """
-    platform, told = _platform(faults, "40s")
+    platform, reported = _platform(faults, "40s")
     platform.run()
-    fired = [(time_s, fact) for time_s, fact in _of(told, "alarm_fired") if fact.rule == "down"]
-    ended = [(time_s, fact) for time_s, fact in _of(told, "alarm_resolved") if fact.rule == "down"]
+    fired = [(time_s, fact) for time_s, fact in _of(reported, "alarm_fired") if fact.rule == "down"]
+    ended = [(time_s, fact) for time_s, fact in _of(reported, "alarm_resolved") if fact.rule == "down"]
     assert [fact.subject for _, fact in fired] == ["zhongkui.agent@r1/m0"] == [fact.subject for _, fact in ended]
     # Judged each second, and held for two.
     assert fired[0][0] == pytest.approx(6.8, abs=0.2)
@@ -103,22 +105,22 @@ def test_s4_an_alarm_is_pending_then_fires_and_ends_also_when_the_monitor_is_ano
     assert 24 < ended[0][0] < 26
 
 
-def _ask(platform: Platform, asked: AskFigure) -> Callable[[], Any]:
+def _request(platform: Platform, requested: AskFigure) -> Callable[[], Any]:
     machine = platform.datacenter.client_machines[0]
     endpoint = platform.kuafu.endpoint(platform.sim.owner("user"), machine, 9000, platform.identities.user("ann"))
     leader = next(one for one in platform.cell(ShennongCell).analyses if one.term is not None)
     answers: list[Any] = []
     address = f"tcp://{leader.machine.name}:{ANALYSIS_PORT}"
-    endpoint.call(address, asked, SECOND, answers.append, answers.append)
+    endpoint.call(address, requested, SECOND, answers.append, answers.append)
     return lambda: answers[0]
 
 
 def test_s5_the_analysis_answers_with_totals_over_time_and_names_the_part_at_fault() -> None:
-    platform, told = _platform("[{kind: rack-power-loss, at: 8s, duration: 1m, target: {rack: r2}}]", "30s")
+    platform, reported = _platform("[{kind: rack-power-loss, at: 8s, duration: 1m, target: {rack: r2}}]", "30s")
     platform.run()
-    named = [fact for _, fact in _of(told, "diagnosed") if fact.rank == 1]
+    named = [fact for _, fact in _of(reported, "diagnosed") if fact.rank == 1]
     assert named[-1].part == "r2"
-    answer = _ask(platform, AskFigure("disk.used_ratio", "largest", until_ns=7 * SECOND, top=3))
+    answer = _request(platform, AskFigure("disk.used_ratio", "largest", until_ns=7 * SECOND, top=3))
     platform.sim.run_until(platform.sim.now + SECOND)
     found = answer()
     assert isinstance(found, FigureOverTime)

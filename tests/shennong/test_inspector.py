@@ -13,8 +13,8 @@ from feitian_sim.kernel import MILLISECOND, SECOND, Simulation
 from feitian_sim.kernel.units import MB
 from feitian_sim.kuafu import IncomingCall, Kuafu, Need
 from feitian_sim.runtime.server_process import ServerProcess
-from feitian_sim.shennong.figures import FIGURES
 from feitian_sim.shennong.inspector import Inspector, Reader
+from feitian_sim.shennong.metric_catalogue import METRICS
 
 NEED = Need("call", "test://echo")
 DISK = {
@@ -41,9 +41,9 @@ def daemon(machine: Machine, role: str) -> Daemon:
     return made
 
 
-def readers(machine: Machine, *figures: str) -> list[Reader]:
+def readers(machine: Machine, *metrics: str) -> list[Reader]:
     inspector = Inspector(machine)
-    return [inspector.reader(figure) for figure in figures]
+    return [inspector.reader(metric) for metric in metrics]
 
 
 def read(sim: Simulation, *of: Reader) -> list[list[float]]:
@@ -55,12 +55,12 @@ def test_every_figure_of_the_table_is_read_for_each_of_its_subjects(sim: Simulat
     daemon(machine, "a.server")
     daemon(machine, "b.server")
     inspector = Inspector(machine)
-    subjects = {figure: inspector.subjects(figure) for figure in FIGURES}
+    subjects = {metric: inspector.subjects(metric) for metric in METRICS}
     assert subjects["machine.cpu_wait_s"] == ("r0/m1",)
     assert subjects["disk.busy_ratio"] == ("r0/m1/d0", "r0/m1/d1")
     assert subjects["process.up"] == ("a.server@r0/m1", "b.server@r0/m1")
-    for figure, names in subjects.items():
-        assert len(inspector.reader(figure).read(0)) == len(names), figure
+    for metric_name, names in subjects.items():
+        assert len(inspector.reader(metric_name).read(0)) == len(names), metric_name
 
 
 @pytest.mark.parametrize(("cores", "load"), [(1, 0.6), (3, 0.8)])
@@ -132,8 +132,8 @@ def test_a_disk_is_busy_for_its_requests_and_its_transfers(sim: Simulation) -> N
     center = measured(sim, sharing=None)
     disk, target = center.disk("r0/m0/d0"), center.disk("r1/m0/d1")
     process = daemon(disk.machine, "server")
-    figures = ("disk.busy_ratio", "disk.latency_s", "disk.bytes_per_s", "process.disk_bytes_per_s")
-    of_disk = readers(disk.machine, *figures)
+    metrics = ("disk.busy_ratio", "disk.latency_s", "disk.bytes_per_s", "process.disk_bytes_per_s")
+    of_disk = readers(disk.machine, *metrics)
     for _ in range(4):
         disk.read(MB, process.owner, lambda: None)
     sim.run_until(SECOND)
@@ -221,12 +221,12 @@ def test_answers_failures_and_bytes_of_a_process(sim: Simulation) -> None:
     for number in range(10):
         sim.call_at(number * 100 * MILLISECOND, call, server.address)
     sim.run_until(SECOND)
-    answer, sent, card = read(sim, *at_server)
+    answer, sent, nic = read(sim, *at_server)
     assert answer[place] == pytest.approx(0.02)
     assert sent[place] == 10_000
     assert errors.read(sim.now)[place] == 0
     # And half of a handshake.
-    assert card == [pytest.approx(10_000, abs=100)]
+    assert nic == [pytest.approx(10_000, abs=100)]
     failed, none, resent = read(sim, *at_caller)
     assert failed[here] == 0
     assert math.isnan(none[here])
@@ -263,7 +263,7 @@ def test_numbers_that_a_process_gives(sim: Simulation) -> None:
     daemon(machine, "silent")
     process = daemon(machine, "server")
     queue = [1, 2, 3]
-    process.give("server.queue_count", lambda: len(queue))
+    process.export("server.queue_count", lambda: len(queue))
     inspector = Inspector(machine)
     assert inspector.subjects("server.queue_count") == ("server@r0/m0",)
     assert inspector.subjects("server.other_count") == ()

@@ -12,7 +12,7 @@ from feitian_sim.experiments.validation.recorded_alarms import counted_samples
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import load
 from feitian_sim.scenario.validation_config import RecordedSeries
-from feitian_sim.shennong.alarms import AlarmBook
+from feitian_sim.shennong.alarms import AlarmEvaluator
 from feitian_sim.shennong.rules import RULES
 
 
@@ -58,8 +58,8 @@ def test_fail_slow_disks_are_found_by_what_is_expected_at_their_load() -> None:
             "expected": {"above": 1.5, "load": "disk.bytes_per_s", "for": "45s"},
         }.items()
     }
-    judges = {kind: rule.judge() for kind, rule in rules.items()}
-    book, found = AlarmBook([rules["expected"]]), set()
+    evaluators = {kind: rule.evaluator() for kind, rule in rules.items()}
+    evaluator, found = AlarmEvaluator([rules["expected"]]), set()
     scores: dict[str, list[np.ndarray]] = {kind: [] for kind in rules}
     for number in range(1, 21):
         now_ns, hour = number * 15 * SECOND, 0.5 + 0.45 * np.sin(number / 20 * 2 * np.pi)
@@ -67,8 +67,8 @@ def test_fail_slow_disks_are_found_by_what_is_expected_at_their_load() -> None:
         latency = 5e-3 / (1 - load) * np.exp(0.15 * draws.standard_normal(count)) * slower
         for kind, rule in rules.items():
             view = seen(now_ns, subjects, *(latency, load * 150e6)[: len(rule.figures)])
-            scores[kind].append(judges[kind].scores(view))
-        found |= {alarm.subject for alarm in book.evaluate(now_ns, {"expected": view}) if alarm.state == "firing"}
+            scores[kind].append(evaluators[kind].scores(view))
+        found |= {alarm.subject for alarm in evaluator.evaluate(now_ns, {"expected": view}) if alarm.state == "firing"}
     recall = {}
     for kind, columns in scores.items():
         # The largest limit that is passed for 45 s, which are four samples.

@@ -13,9 +13,9 @@ from feitian_sim.shennong.messages import Samples, Subscription, Wanted
 from feitian_sim.shennong.series import Reporting, SeriesTable
 
 
-def subjects_on(machine: int, figure: str) -> Sequence[str]:
+def subjects_on(machine: int, metric: str) -> Sequence[str]:
     """Machine 0 has one disk, machine 1 has two."""
-    return [f"r0/m{machine}/d{disk}" for disk in range(machine + 1)] if figure.startswith("disk") else [f"r0/m{machine}"]
+    return [f"r0/m{machine}/d{disk}" for disk in range(machine + 1)] if metric.startswith("disk") else [f"r0/m{machine}"]
 
 
 def test_a_second_figure_is_that_of_the_subject_or_of_its_machine() -> None:
@@ -36,9 +36,9 @@ def test_nothing_is_expected_of_what_is_out_of_service() -> None:
     reporting = Reporting([("r0/m0", "r0"), ("r0/m1", "r0")], subjects_on)
     table = SeriesTable(Subscription("one", "tcp://r0/m0:1", SECOND, (wanted,)), reporting)
     table.excuse(reporting.positions([]), 5 * SECOND)
-    assert table.seen((wanted,), 9 * SECOND).heard_ns.tolist() == [0, 0]
+    assert table.seen((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 0]
     table.excuse(reporting.positions(["r0/m1"]), 5 * SECOND)
-    assert table.seen((wanted,), 9 * SECOND).heard_ns.tolist() == [0, 5 * SECOND]
+    assert table.seen((wanted,), 9 * SECOND).last_seen_ns.tolist() == [0, 5 * SECOND]
 
 
 def test_the_numbers_that_servers_give_are_known() -> None:

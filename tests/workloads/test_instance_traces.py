@@ -55,7 +55,7 @@ def test_inference_services_have_anti_affinity(tmp_path: Path) -> None:
     assert reading.account.dropped == {"deleted before it was created": 1}
 
 
-def test_pods_ask_for_a_share_of_a_gpu_or_for_whole_ones(tmp_path: Path) -> None:
+def test_pods_request_a_share_of_a_gpu_or_for_whole_ones(tmp_path: Path) -> None:
     """Also those that were never scheduled are requests."""
     first, second = read(tmp_path, "alibaba-gpu", PODS).requests
     assert (first.gpu_thousandths, first.lifetime_ns) == (220, 4 * SECOND)

@@ -37,7 +37,7 @@ def load(**fields: Any) -> Any:
         ({"clients": 1, "class": "urgent"}, "'online', 'normal' or 'background'"),
     ],
 )
-def test_loads_that_make_no_sense_are_refused(fields: dict[str, Any], says: str) -> None:
+def test_loads_that_make_no_sense_are_rejected(fields: dict[str, Any], says: str) -> None:
     with pytest.raises(ValidationError, match=says):
         load(kind="write", file_size="1MiB", **fields)
 

@@ -47,7 +47,7 @@ def test_a_bad_row_says_where_what_and_what_would_be_right(tmp_path: Path, row: 
     assert says in str(caught.value)
 
 
-def test_all_bad_rows_are_told_at_once(tmp_path: Path) -> None:
+def test_all_bad_rows_are_reported_at_once(tmp_path: Path) -> None:
     path = tmp_path / "f.csv"
     path.write_text(HEADER + "x,0,0,1,5\n" * 15)
     with pytest.raises(ScenarioError) as caught:
@@ -62,7 +62,7 @@ def test_missing_columns_are_named(tmp_path: Path) -> None:
         read_flows(tmp_path / "f.csv", 4)
 
 
-def test_a_trace_without_flows_is_refused(tmp_path: Path) -> None:
+def test_a_trace_without_flows_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "f.csv").write_text(HEADER)
     with pytest.raises(ScenarioError, match="there are no flows"):
         read_flows(tmp_path / "f.csv", 4)

@@ -57,9 +57,9 @@ def _replayed(sim: Simulation, folder: Path, **fields: str) -> list[float]:
     return list(tables.columns("hardware.flow")["start_s"].tolist())
 
 
-def test_flows_that_all_begin_after_the_end_are_refused(tmp_path: Path, sim: Simulation) -> None:
+def test_flows_that_all_start_after_the_end_are_rejected(tmp_path: Path, sim: Simulation) -> None:
     """With their number, their span, the length of the run and the remedy."""
-    with pytest.raises(ScenarioError) as refused:
+    with pytest.raises(ScenarioError) as rejected:
         _replayed(sim, tmp_path)
     for part in (
         "f.csv: none of its 2 flows",
@@ -67,7 +67,7 @@ def test_flows_that_all_begin_after_the_end_are_refused(tmp_path: Path, sim: Sim
         "of a run of 1h",
         "offset: 1115818603s",
     ):
-        assert part in str(refused.value)
+        assert part in str(rejected.value)
 
 
 def test_the_offset_is_the_time_of_the_trace_at_which_the_load_starts(tmp_path: Path, sim: Simulation) -> None:
@@ -88,8 +88,8 @@ def test_flows_that_had_not_ended_and_flows_that_failed_are_measured(tmp_path: P
     sim.run_until(100 * SECOND)
     for probe in sim.final_probes:
         probe()
-    for told in sim.unfinished.told():
-        sim.emit(told)
+    for reported in sim.unfinished.told():
+        sim.emit(reported)
     values = measure(METRICS, Tables(tables.columns, duration_s=100.0))
     assert (values["hardware.flow_s.count"], values["hardware.flow_s.open"]) == (1, 1)
     assert (values["hardware.flow_s.max"], most(values["hardware.flow_s.max"])) == (100, inf)

@@ -12,7 +12,7 @@ from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kuafu import Verdict
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.platform.wiring import Platform, Ran
+from feitian_sim.scenario.platform.wiring import Platform, RunResult
 
 HEAD = """\
 name: services
@@ -27,7 +27,7 @@ def platform(body: str, duration: str = "20s", racks: int = 4, **options: Any) -
     return build(load_text(HEAD.format(duration=duration, racks=racks) + body, **options))
 
 
-def rows(ran: Ran, kind: str) -> list[dict[str, Any]]:
+def rows(ran: RunResult, kind: str) -> list[dict[str, Any]]:
     columns = ran.facts.columns(kind)
     if not columns:
         return []
@@ -62,9 +62,9 @@ def test_connections_that_are_counted_are_those_that_are_simulated(proxies: bool
 
 @pytest.mark.slow
 def test_with_proxies_a_machine_has_no_more_connections_than_there_are_other_machines() -> None:
-    most = platform(CHATTER, "5s").run().metrics["kuafu.machine_connections_max_count"]
+    maximum = platform(CHATTER, "5s").run().metrics["kuafu.machine_connections_max_count"]
     direct = platform("kuafu: {proxies: false}\n" + CHATTER, "5s").run().metrics["kuafu.machine_connections_max_count"]
-    assert most <= 19 < direct
+    assert maximum <= 19 < direct
 
 
 DISCOVERY = """\
@@ -176,12 +176,12 @@ def test_two_of_five_cost_nothing_and_three_stop_writes_and_lose_nothing(killed:
 
 
 @pytest.mark.slow
-def test_the_leader_of_a_role_is_struck_whoever_it_is() -> None:
+def test_the_leader_of_a_role_is_affected_whoever_it_is() -> None:
     faults = "faults: [{kind: process-kill, every: 5s, restart_after: 2s, target: {leader: nuwa.server}}]\n"
     ran = platform(MIX + faults, "22s", racks=5).run()
-    struck = [row["target"] for row in rows(ran, "faults.started")]
-    assert len(struck) == 4
-    assert len(set(struck)) > 1
+    affected = [row["target"] for row in rows(ran, "faults.started")]
+    assert len(affected) == 4
+    assert len(set(affected)) > 1
     assert ran.metrics["replog.elections_count"] >= 4
     assert ran.metrics["nuwa.acknowledged_lost_count"] == 0
 
@@ -201,7 +201,7 @@ load:
 """
 
 
-def holdings(ran: Ran) -> dict[str, list[tuple[float, float, int]]]:
+def holdings(ran: RunResult) -> dict[str, list[tuple[float, float, int]]]:
     found: dict[str, list[tuple[float, float, int]]] = {}
     for row in rows(ran, "nuwa.lock_held"):
         found.setdefault(str(row["lock"]), []).append((row["start_s"], row["time_s"], int(row["token"])))
@@ -221,8 +221,8 @@ def test_n6_a_lock_has_one_holder_at_a_time_and_its_tokens_grow(faults: str) -> 
     spans = holdings(ran)
     assert sum(map(len, spans.values())) > 50
     for held in spans.values():
-        for (_, ended, token), (began, _, next_token) in pairwise(held):
-            assert began >= ended
+        for (_, ended, token), (started, _, next_token) in pairwise(held):
+            assert started >= ended
             assert next_token > token
     touched = rows(ran, "nuwa.resource_touched")
     assert sum(bool(one["accepted"]) for one in touched) > 200
@@ -276,7 +276,7 @@ EXPECTED = {
 }
 
 
-def test_z3_every_attempt_is_refused_for_its_reason_and_users_do_not_notice() -> None:
+def test_z3_every_attempt_is_rejected_for_its_reason_and_users_do_not_notice() -> None:
     ran = platform(ATTACK, "40s").run()
     attempts = rows(ran, "zhongkui.attempt")
     found = {(row["attempt"], row["refused"]) for row in attempts}
@@ -312,7 +312,7 @@ def test_what_a_sleeping_judge_lets_through_is_counted(monkeypatch: pytest.Monke
         ("kuafu: {proxies: false}\nfaults: [{kind: process-kill, at: 1s, target: {role: kuafu.proxy}}]\n", "kuafu.proxy"),
     ],
 )
-def test_bad_loads_are_refused_with_their_place(body: str, words: str) -> None:
+def test_bad_loads_are_rejected_with_their_place(body: str, words: str) -> None:
     with pytest.raises(ScenarioError, match=words):
         load_text(HEAD.format(duration="10s", racks=2) + body)
 

@@ -132,7 +132,7 @@ def test_window_sample_and_limit_account_for_every_row(tmp_path: Path) -> None:
     assert 60 < len(small) < 140
 
 
-def test_without_a_start_the_window_begins_with_the_first_job(tmp_path: Path) -> None:
+def test_without_a_start_the_window_starts_with_the_first_job(tmp_path: Path) -> None:
     """Traces count their seconds from anywhere."""
     rows = "203040,j_1,M1,1,100,0.2,1\n203050,j_2,M1,1,100,0.2,1\n203100,j_3,M1,1,100,0.2,1\n"
     reading = read(tmp_path, "alibaba-hour", rows, Selection(length_ns=60 * SECOND))
@@ -158,10 +158,10 @@ def test_without_a_start_the_window_begins_with_the_first_job(tmp_path: Path) ->
 )  # fmt: skip
 def test_a_bad_row_is_named_by_file_and_line(tmp_path: Path, kind: str, content: str, line: int, what: str) -> None:
     """The message says which file, which line, what was found, and how to go on."""
-    with pytest.raises(ScenarioError, match="on_bad_row: drop") as refused:
+    with pytest.raises(ScenarioError, match="on_bad_row: drop") as rejected:
         read(tmp_path, kind, content)
-    assert f"trace.csv:{line}: " in str(refused.value)
-    assert what in str(refused.value)
+    assert f"trace.csv:{line}: " in str(rejected.value)
+    assert what in str(rejected.value)
 
 
 def test_going_on_drops_bad_rows_and_counts_them(tmp_path: Path) -> None:
@@ -172,7 +172,7 @@ def test_going_on_drops_bad_rows_and_counts_them(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_cut_gzip_file_is_refused_or_read_as_far_as_it_goes(tmp_path: Path) -> None:
+def test_a_cut_gzip_file_is_rejected_or_read_as_far_as_it_goes(tmp_path: Path) -> None:
     """A download that broke off does not pass for a whole file."""
     rows = "".join(f"{n},j_{n},M1,{n * 7919 % 1000},100,0.2,1\n" for n in range(20_000))
     whole = gzip.compress(rows.encode(), mtime=0)
@@ -185,7 +185,7 @@ def test_a_cut_gzip_file_is_refused_or_read_as_far_as_it_goes(tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("kind", sorted(FORMATS))
-def test_an_empty_trace_is_refused_even_when_going_on(tmp_path: Path, kind: str) -> None:
+def test_an_empty_trace_is_rejected_even_when_going_on(tmp_path: Path, kind: str) -> None:
     """There is nothing to go on with."""
     with pytest.raises(ScenarioError, match=r"trace.csv:1: the trace is empty"):
         read(tmp_path, kind, "", going=True)
@@ -197,10 +197,10 @@ def test_a_trace_of_nothing_but_a_header_is_empty(tmp_path: Path) -> None:
         read(tmp_path, "alibaba-hour", HOUR.partition("\n")[0] + "\n")
 
 
-def test_a_window_with_no_job_in_it_is_refused_with_the_counts(tmp_path: Path) -> None:
+def test_a_window_with_no_job_in_it_is_rejected_with_the_counts(tmp_path: Path) -> None:
     """Nothing would run, and the reason is in the message."""
-    said = r"no job can be used of 3 rows \(3 before the window\): jobs arrive from 0s to 5s .* window.start: 0s"
-    with pytest.raises(ScenarioError, match=said):
+    text = r"no job can be used of 3 rows \(3 before the window\): jobs arrive from 0s to 5s .* window.start: 0s"
+    with pytest.raises(ScenarioError, match=text):
         read(tmp_path, "alibaba-hour", HOUR, Selection(start_ns=3600 * SECOND))
 
 
@@ -221,8 +221,8 @@ def test_a_header_need_not_have_columns_that_are_not_read(
 def test_missing_columns_are_named_at_once_with_the_nearest(tmp_path: Path) -> None:
     """Also the first one, by which a header used to be known."""
     header = NATIVE_HEADER.replace("task_name", "Task Name").replace("status,", "")
-    said = r"no column 'task_name', 'status' .*did you mean 'Task Name' for 'task_name'"
-    with pytest.raises(ScenarioError, match=said):
+    text = r"no column 'task_name', 'status' .*did you mean 'Task Name' for 'task_name'"
+    with pytest.raises(ScenarioError, match=text):
         read(tmp_path, "alibaba-2018", f"{header}\nM1,1,j_1,1,1,2,100,1\n")
 
 
@@ -355,7 +355,9 @@ def test_the_trace_of_2017_has_the_published_counts(data_dir: Path) -> None:
     reading, stats = published(data_dir, "alibaba-2017", "alibaba2017_batch/batch_task_h1.csv.gz")
     known, account = stats["alibaba2017_batch/batch_task_h1.csv.gz"], reading.account
     assert (account.jobs_read, account.rows) == (known["jobs"], known["rows"])
-    dropped = {why.removeprefix("status "): count for why, count in account.dropped.items() if why.startswith("status")}
+    dropped = {
+        reason.removeprefix("status "): count for reason, count in account.dropped.items() if reason.startswith("status")
+    }
     assert dropped == {name: count for name, count in known["status"].items() if name != "Terminated"}
     assert account.kept == known["status"]["Terminated"] - account.dropped.get("ends before it starts", 0)
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments.check.run_trial import judge
-from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.experiments.check.run_trial import evaluate_trial
+from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load, load_text
 from feitian_sim.workloads.wrong_requests.facts import WrongRequestAnswered
@@ -26,11 +26,11 @@ CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
         ("ace", "pages", 4, {"502", "503", "504"}),
     ],
 )
-def test_all_wrong_requests_are_refused_and_leave_nothing(service: str, check: str, seconds: int, others: set[str]):
+def test_all_wrong_requests_are_rejected_and_leave_nothing(service: str, check: str, seconds: int, others: set[str]):
     loaded, answers = load(CHECKS / f"{check}.yaml"), []
     line = {"kind": "invalid-requests", "service": service, "think": "1ms"}
-    found = judge(
-        Arena(loaded),
+    found = evaluate_trial(
+        TrialGenerator(loaded),
         Trial(0, (), (line,), duration=f"{seconds * 1000}ms"),
         lambda sim: sim.facts.subscribe(WrongRequestAnswered, lambda _, fact: answers.append(fact.code)),
     )

@@ -41,7 +41,7 @@ def issued(grant: Grant = FULL, *, key: KeyPair = ROOT, subject: str = "ann", ho
     return signed(unsigned, key)
 
 
-def judged(
+def evaluated(
     capability: Capability,
     *,
     now_ns: int = DAY,
@@ -137,7 +137,7 @@ def test_a_pattern_lies_within_another_exactly_when_all_that_it_covers_is_covere
 @pytest.mark.parametrize(
     "text", ["", "a", "s://", "s:///a", "s://a//b", "s://a/../b", "s://./a", "s://**/a", "s://a/**/b"]
 )
-def test_a_bad_pattern_is_refused(text: str) -> None:
+def test_a_bad_pattern_is_rejected(text: str) -> None:
     with pytest.raises(BadPattern):
         Pattern.parse(text)
 
@@ -147,12 +147,12 @@ def test_a_bad_pattern_is_refused(text: str) -> None:
 
 def test_z2_a_capability_permits_what_it_says_until_it_ends() -> None:
     capability = issued()
-    assert judged(capability) is None
+    assert evaluated(capability) is None
     assert permits(capability.grant, "read", "pangu://cell/a/b") is None
     assert permits(capability.grant, "delete", "pangu://cell/a/b") is Reason.NOT_PERMITTED
     assert permits(capability.grant, "read", "nuwa://cell/a") is Reason.OUTSIDE
-    assert judged(capability, now_ns=7 * DAY + SKEW_NS) is None
-    assert judged(capability, now_ns=7 * DAY + SKEW_NS + 1) is Reason.EXPIRED
+    assert evaluated(capability, now_ns=7 * DAY + SKEW_NS) is None
+    assert evaluated(capability, now_ns=7 * DAY + SKEW_NS + 1) is Reason.EXPIRED
 
 
 GRANTS = st.builds(
@@ -172,7 +172,7 @@ def test_z2_a_chain_that_is_good_permits_no_more_than_each_of_its_links(grants: 
     for number, grant in enumerate(grants[1:]):
         holder, heir = keys[number], keys[number + 1]
         capability = delegated(capability, holder, f"d{number}", f"heir{number}", heir.public, grant)
-    if judged(capability) is not None:
+    if evaluated(capability) is not None:
         return
     for permission in ("read", "write"):
         if permits(capability.grant, permission, resource) is None:
@@ -182,10 +182,10 @@ def test_z2_a_chain_that_is_good_permits_no_more_than_each_of_its_links(grants: 
 # Z3: each reason
 
 
-def test_z3_a_forged_one_is_refused() -> None:
-    assert judged(issued(key=EVE)) is Reason.KEY_UNKNOWN
+def test_z3_a_forged_one_is_rejected() -> None:
+    assert evaluated(issued(key=EVE)) is Reason.KEY_UNKNOWN
     forged = replace(issued(), signature=EVE.sign(issued().body))
-    assert judged(forged) is Reason.FORGED
+    assert evaluated(forged) is Reason.FORGED
 
 
 @pytest.mark.parametrize(
@@ -204,13 +204,13 @@ def test_z3_a_forged_one_is_refused() -> None:
     ],
 )
 def test_z3_an_altered_field_is_noticed_whichever_it_is(change: dict[str, object]) -> None:
-    assert judged(replace(issued(), **change)) is Reason.FORGED  # type: ignore[arg-type]
+    assert evaluated(replace(issued(), **change)) is Reason.FORGED  # type: ignore[arg-type]
 
 
-def test_z3_one_that_has_not_begun_is_refused() -> None:
+def test_z3_one_that_has_not_started_is_rejected() -> None:
     later = issued(Grant.of(FULL.resources, FULL.permissions, 2 * DAY, 7 * DAY))
-    assert judged(later) is Reason.NOT_YET
-    assert judged(later, now_ns=2 * DAY - SKEW_NS) is None
+    assert evaluated(later) is Reason.NOT_YET
+    assert evaluated(later, now_ns=2 * DAY - SKEW_NS) is None
 
 
 @pytest.mark.parametrize(
@@ -222,55 +222,55 @@ def test_z3_one_that_has_not_begun_is_refused() -> None:
         Grant.of(("pangu://cell/**",), ("read",), 0, 8 * DAY),
     ],
 )
-def test_z3_one_that_was_widened_by_delegation_is_refused(wider: Grant) -> None:
-    assert judged(delegated(issued(), ANN, "d", "bob", BOB.public, wider)) is Reason.WIDENED
+def test_z3_one_that_was_widened_by_delegation_is_rejected(wider: Grant) -> None:
+    assert evaluated(delegated(issued(), ANN, "d", "bob", BOB.public, wider)) is Reason.WIDENED
 
 
 def test_z3_only_who_may_delegate_delegates() -> None:
     narrow = Grant.of(FULL.resources, ("read",), 0, 7 * DAY)
-    assert judged(delegated(issued(narrow), ANN, "d", "bob", BOB.public, narrow)) is Reason.WIDENED
+    assert evaluated(delegated(issued(narrow), ANN, "d", "bob", BOB.public, narrow)) is Reason.WIDENED
 
 
-def test_z3_a_link_that_another_than_the_holder_signed_is_refused() -> None:
+def test_z3_a_link_that_another_than_the_holder_signed_is_rejected() -> None:
     narrow = Grant.of(("pangu://cell/a/**",), ("read",), 0, DAY * 2)
-    assert judged(delegated(issued(), ANN, "d", "bob", BOB.public, narrow)) is None
-    assert judged(delegated(issued(), EVE, "d", "bob", BOB.public, narrow)) is Reason.FORGED
+    assert evaluated(delegated(issued(), ANN, "d", "bob", BOB.public, narrow)) is None
+    assert evaluated(delegated(issued(), EVE, "d", "bob", BOB.public, narrow)) is Reason.FORGED
 
 
 def test_z3_a_rotated_out_key_is_good_for_the_overlap_and_no_longer() -> None:
     ring = RING.rotated(BOB.key_id, BOB.public, DAY, 2 * DAY)
-    assert judged(issued(), ring=ring, now_ns=2 * DAY) is None
-    assert judged(issued(), ring=ring, now_ns=3 * DAY + SKEW_NS + 1) is Reason.KEY_OUT
-    assert judged(issued(key=BOB), ring=ring, now_ns=4 * DAY) is None
+    assert evaluated(issued(), ring=ring, now_ns=2 * DAY) is None
+    assert evaluated(issued(), ring=ring, now_ns=3 * DAY + SKEW_NS + 1) is Reason.KEY_OUT
+    assert evaluated(issued(key=BOB), ring=ring, now_ns=4 * DAY) is None
 
 
-def test_z3_what_was_revoked_is_refused_with_all_that_was_narrowed_from_it() -> None:
+def test_z3_what_was_revoked_is_rejected_with_all_that_was_narrowed_from_it() -> None:
     narrow = Grant.of(("pangu://cell/a/**",), ("read",), 0, DAY * 2)
     child = delegated(issued(), ANN, "d", "bob", BOB.public, narrow)
     by_epoch = Revocations().raised("ann")
     by_serial = Revocations().without("c1")
     of_child = Revocations().without("d")
     everybody = Revocations().raised("*")
-    assert judged(child) is None
+    assert evaluated(child) is None
     for revocations in (by_epoch, by_serial, everybody):
-        assert judged(issued(), revocations=revocations) is Reason.REVOKED
-        assert judged(child, revocations=revocations) is Reason.REVOKED
-    assert judged(issued(), revocations=of_child) is None
-    assert judged(child, revocations=of_child) is Reason.REVOKED
-    assert judged(issued(subject="bob"), revocations=by_epoch) is None
+        assert evaluated(issued(), revocations=revocations) is Reason.REVOKED
+        assert evaluated(child, revocations=revocations) is Reason.REVOKED
+    assert evaluated(issued(), revocations=of_child) is None
+    assert evaluated(child, revocations=of_child) is Reason.REVOKED
+    assert evaluated(issued(subject="bob"), revocations=by_epoch) is None
 
 
-def test_z3_one_of_another_cell_is_refused() -> None:
+def test_z3_one_of_another_cell_is_rejected() -> None:
     other = signed(replace(issued(), cell="other"), ROOT)
-    assert judged(other) is Reason.OTHER_CELL
+    assert evaluated(other) is Reason.OTHER_CELL
 
 
-def test_z3_a_chain_that_is_too_long_is_refused() -> None:
+def test_z3_a_chain_that_is_too_long_is_rejected() -> None:
     capability = issued()
     for number in range(LONGEST_CHAIN - 1):
         capability = delegated(capability, ANN, f"d{number}", "ann", ANN.public, FULL)
-    assert judged(capability) is None
-    assert judged(delegated(capability, ANN, "one more", "ann", ANN.public, FULL)) is Reason.TOO_LONG
+    assert evaluated(capability) is None
+    assert evaluated(delegated(capability, ANN, "one more", "ann", ANN.public, FULL)) is Reason.TOO_LONG
 
 
 @pytest.mark.parametrize(
@@ -281,10 +281,10 @@ def test_z3_a_chain_that_is_too_long_is_refused() -> None:
         Grant(("pangu://cell/b", "pangu://cell/a"), ("read",), 0, 7 * DAY),
     ],
 )
-def test_z3_one_that_is_no_capability_is_refused(grant: Grant) -> None:
-    assert judged(issued(grant)) is Reason.MALFORMED
+def test_z3_one_that_is_no_capability_is_rejected(grant: Grant) -> None:
+    assert evaluated(issued(grant)) is Reason.MALFORMED
 
 
 @given(st.binary(min_size=64, max_size=64))
 def test_z3_nobody_guesses_a_signature(guess: bytes) -> None:
-    assert judged(replace(issued(), signature=guess)) is Reason.FORGED
+    assert evaluated(replace(issued(), signature=guess)) is Reason.FORGED

@@ -9,7 +9,7 @@ from feitian_sim.authority.invariants.authorization import (
     NarrowedOnly,
     NothingWithoutRight,
 )
-from feitian_sim.authority.invariants.capabilities import PermissionsAreJustified, RefusalsAreJustified
+from feitian_sim.authority.invariants.capabilities import PermissionsAreJustified, RejectionsAreJustified
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 
@@ -24,5 +24,5 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         EachVerdictIsRecorded(),
         KeysChangeForNobody(),
         permissions,
-        RefusalsAreJustified(permissions),
+        RejectionsAreJustified(permissions),
     ]

@@ -48,7 +48,7 @@ class NothingWithoutRight(Invariant):
             return
         self.evaluated += 1
         if not fact.refused:
-            self.broken(now_ns, f"{fact.load} was let through at {fact.target} with a capability that is {fact.attempt}")
+            self.violate(now_ns, f"{fact.load} was let through at {fact.target} with a capability that is {fact.attempt}")
 
 
 class NarrowedOnly(Invariant):
@@ -66,7 +66,7 @@ class NarrowedOnly(Invariant):
             return
         self.evaluated += 1
         if not fact.refused:
-            self.broken(now_ns, f"{fact.load} was let through at {fact.target} with more than it was given")
+            self.violate(now_ns, f"{fact.load} was let through at {fact.target} with more than it was given")
 
 
 class EverybodyIsVerified(Invariant):
@@ -93,7 +93,7 @@ class EverybodyIsVerified(Invariant):
         key = (fact.machine, fact.subject)
         left = self._allowed[key] = self._allowed.get(key, 0) - fact.checks
         if left < 0:
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.message} of {fact.subject} was handed on at {fact.address} without having been allowed"
             )
 
@@ -128,7 +128,7 @@ class EachVerdictIsRecorded(Invariant):
         self._records += fact.permission != "login"
 
     @on("kuafu.request_judged")
-    def _judged(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
+    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
         self.evaluated += 1
         # A denied message may have passed the first of two checks.
         right = self._denials == 1 if fact.refused else (self._allows, self._denials) == (fact.checks, 0)
@@ -137,13 +137,13 @@ class EachVerdictIsRecorded(Invariant):
             text = (
                 f"a message of {fact.subject} was {what} at {fact.machine} after {fact.checks} checks, and recorded are"
             )
-            self.broken(now_ns, f"{text} {self._allows} allows and {self._denials} denials")
+            self.violate(now_ns, f"{text} {self._allows} allows and {self._denials} denials")
 
     @on("zhongkui.totals")
     def _counted(self, now_ns: int, fact: facts.Totals) -> None:
         self.evaluated += 1
         if fact.checked != self._records:
-            self.broken(now_ns, f"{fact.checked} checks were made, {self._records} are recorded")
+            self.violate(now_ns, f"{fact.checked} checks were made, {self._records} are recorded")
 
 
 @dataclass(slots=True)
@@ -177,7 +177,7 @@ class KeysChangeForNobody(Invariant):
         # Issued capabilities: the key by serial number.
         self._issued: dict[str, str] = {}
         # The latest update version that each machine has received.
-        self._heard: dict[str, int] = {}
+        self._received: dict[str, int] = {}
 
     @on("zhongkui.key_founded")
     def _founded(self, now_ns: int, fact: facts.KeyFounded) -> None:
@@ -205,29 +205,29 @@ class KeysChangeForNobody(Invariant):
         self._issued[fact.serial] = fact.key
         key = self._keys.get(fact.key)
         if key is None or not key.kept:
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.subject} was given {fact.serial}, signed with {fact.key}, which is stored nowhere"
             )
         elif key.has_ended(now_ns):
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.subject} was given {fact.serial}, signed with {fact.key}, which is no longer valid"
             )
 
     @on("zhongkui.news_heard")
-    def _told(self, now_ns: int, fact: facts.NewsHeard) -> None:
-        self._heard[fact.machine] = max(self._heard.get(fact.machine, 0), fact.version)
+    def _on_report(self, now_ns: int, fact: facts.NewsHeard) -> None:
+        self._received[fact.machine] = max(self._received.get(fact.machine, 0), fact.version)
 
     @on("zhongkui.looked_at")
-    def _looked_at(self, now_ns: int, fact: facts.CapabilityLookedAt) -> None:
+    def _on_inspected(self, now_ns: int, fact: facts.CapabilityLookedAt) -> None:
         key = self._keys.get(fact.key)
         # A forged capability may name any key. The keys of real ones are known, from the start and since they were
         # issued.
         if key is None or not key.kept or self._issued.get(fact.serial, fact.key) != fact.key:
             return
         self.evaluated += 1
-        knows = self._heard.get(fact.machine, 0) >= key.version
+        knows = self._received.get(fact.machine, 0) >= key.version
         if fact.reason in _OF_THE_KEY and knows and fact.clock_ns <= key.good_until_ns:
             text = (
                 f"{fact.machine} refused {fact.serial} of {fact.subject} ({fact.reason}), whose key {fact.key} is valid"
             )
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 #: The only resource that needs no capability.
 _RENEWAL = "zhongkui://cell/renewal"
 #: Denial reasons that do not concern the capability, or concern its key (ZG4) or its format.
-_JUDGED_ELSEWHERE = ("challenge-not-answered", "key-unknown", "key-rotated-out", "chain-too-long", "malformed")
+_EVALUATED_ELSEWHERE = ("challenge-not-answered", "key-unknown", "key-rotated-out", "chain-too-long", "malformed")
 #: A name that is in no pattern.
 _ANY = "\0"
 
@@ -147,15 +147,18 @@ class RightsModel:
 
     def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestJudged) -> str:
         """Whether the machine has received the revocation of a link, or the expiry of the key."""
-        kept, heard = self._kept, self.heard.get(fact.machine, 0)
+        kept, received = self._kept, self.heard.get(fact.machine, 0)
         for link in links:
-            if link.serial in kept and kept[link.serial][0].version <= heard:
+            if link.serial in kept and kept[link.serial][0].version <= received:
                 return f"the machine has heard that {link.serial} is revoked"
             for subject in (link.subject, "*"):
-                if subject in kept and sum(change.version <= heard for change in kept[subject]) > link.epoch:
+                if subject in kept and sum(change.version <= received for change in kept[subject]) > link.epoch:
                     return f"the machine knows that the capabilities of {subject} are revoked"
         for change in kept.get(links[0].key, ()):
-            if change.version <= heard and fact.clock_ns > change.asked_ns + self.rules.overlap_ns + self.rules.skew_ns:
+            if (
+                change.version <= received
+                and fact.clock_ns > change.asked_ns + self.rules.overlap_ns + self.rules.skew_ns
+            ):
                 return f"the key {change.key} was replaced at {change.asked_ns} ns, and the overlap is over"
         return ""
 
@@ -220,7 +223,7 @@ class PermissionsAreJustified(Invariant):
         self.model.changed(fact)
 
     @on("zhongkui.news_heard")
-    def _heard(self, now_ns: int, fact: facts.NewsHeard) -> None:
+    def _on_received(self, now_ns: int, fact: facts.NewsHeard) -> None:
         self.model.heard[fact.machine] = max(fact.version, self.model.heard.get(fact.machine, 0))
 
     @on("zhongkui.issued")
@@ -231,20 +234,20 @@ class PermissionsAreJustified(Invariant):
             return
         first, new = (self.model.chain(held[place])[0][0] for place in (0, -1))
         if excess := new.excess_over(first):
-            self.broken(now_ns, f"a renewal gave {fact.subject} {excess}, which it did not have before")
+            self.violate(now_ns, f"a renewal gave {fact.subject} {excess}, which it did not have before")
         if new.expires_ns > now_ns + self.model.rules.lifetime_ns:
-            self.broken(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")
+            self.violate(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")
 
     @on("kuafu.request_judged")
-    def _judged(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
+    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
         if fact.refused:
             return
         self.evaluated += 1
         if objection := self.model.objection(fact):
-            self.broken(now_ns, f"{_request(now_ns, fact)}, and was let through: {objection}")
+            self.violate(now_ns, f"{_request(now_ns, fact)}, and was let through: {objection}")
 
 
-class RefusalsAreJustified(Invariant):
+class RejectionsAreJustified(Invariant):
     """ZG7: checks every denied message. A tolerance with the wrong sign admits no attacker, but locks holders out."""
 
     id = "ZG7"
@@ -258,10 +261,10 @@ class RefusalsAreJustified(Invariant):
         self._model = permissions.model
 
     @on("kuafu.request_judged")
-    def _judged(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
-        if not fact.refused or fact.refused in _JUDGED_ELSEWHERE:
+    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
+        if not fact.refused or fact.refused in _EVALUATED_ELSEWHERE:
             return
         self.evaluated += 1
         is_excused = fact.refused == "revoked" and self._model.may_be_revoked(fact.capability)
         if not is_excused and not self._model.objection(fact):
-            self.broken(now_ns, f"{_request(now_ns, fact)}, and was refused ({fact.refused}) with a valid capability")
+            self.violate(now_ns, f"{_request(now_ns, fact)}, and was refused ({fact.refused}) with a valid capability")

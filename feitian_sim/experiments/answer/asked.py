@@ -13,7 +13,7 @@ from feitian_sim.kernel.metric import Metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: Maximum number of panels that are legible on one page.
-MOST = 6
+MAXIMUM = 6
 #: Subsystems in order of what users notice first, for a scenario whose expectations and axes name none.
 _PARTS = (
     *(system.name for system in reversed(SUBSYSTEMS) if system.is_tenant_service),
@@ -27,7 +27,7 @@ _PARTS = (
 )
 
 
-def asked(
+def requested(
     expected: Iterable[str], axes: Iterable[str], declared: Sequence[Metric], records: Sequence[RunRecord]
 ) -> tuple[str, ...]:
     """Names of the metrics to show: those ``expected``, then those of the subsystems that expectations or axes name."""
@@ -39,7 +39,7 @@ def asked(
     named = [part for part in map(part_of, (*shown, *axes)) if part in parts]
     for part in dict.fromkeys(named or [part for part in _PARTS if part in parts][:1]):
         shown += [name for name in moved if part_of(name) == part]
-    return tuple(shown[:MOST])
+    return tuple(shown[:MAXIMUM])
 
 
 def part_of(name: str) -> str:

@@ -84,8 +84,8 @@ def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
         "repairing": _first(run, ("pangu.repair",), "started_s", known_s, over_s),
         "restored": restored_s,
     }
-    told = [Phase(name, time_s, _MEANINGS[name]) for name, time_s in times.items() if time_s is not None]
-    return sorted(told, key=lambda phase: phase.time_s)
+    reported = [Phase(name, time_s, _MEANINGS[name]) for name, time_s in times.items() if time_s is not None]
+    return sorted(reported, key=lambda phase: phase.time_s)
 
 
 #: Those of Fuxi count only where Pangu noticed nothing: the repairs are Pangu's.

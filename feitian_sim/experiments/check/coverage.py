@@ -40,16 +40,18 @@ class Tally:
 
     def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
         configured = scenario.configured()
-        refusing = [subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.refusals]
-        self._finders = [(subsystem.name, resolved(subsystem.refusals_in)) for subsystem in refusing]
-        refusals = [
+        wrapping_os_errors = [
+            subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.refusals
+        ]
+        self._finders = [(subsystem.name, resolved(subsystem.error_codes_in)) for subsystem in wrapping_os_errors]
+        rejections = [
             *(f"kuafu.{kind}" for kind in get_args(ErrorKind) if kind != _NO_CALL),
             *(f"zhongkui.{reason}" for reason in Reason),
-            *(f"{subsystem.name}.{code}" for subsystem in refusing for code in subsystem.refusals),
+            *(f"{subsystem.name}.{code}" for subsystem in wrapping_os_errors for code in subsystem.refusals),
         ]
         self._counts: Counter[Item] = Counter()
         self._counts.update({("faults", kind): 0 for kind in fault_kinds})
-        self._counts.update({("refusals", name): 0 for name in refusals})
+        self._counts.update({("refusals", name): 0 for name in rejections})
 
     def subscribe(self, facts: FactBus) -> None:
         """Start counting; to be called before the platform is built."""
@@ -70,8 +72,8 @@ class Tally:
         if fact.error:
             self._add("refusals", f"kuafu.{fact.error}")
             return
-        for part, refusals_in in self._finders:
-            for code in refusals_in(fact.answer):
+        for part, error_codes_in in self._finders:
+            for code in error_codes_in(fact.answer):
                 self._add("refusals", f"{part}.{code}")
 
 

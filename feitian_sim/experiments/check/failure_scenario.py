@@ -11,9 +11,9 @@ from typing import Any
 from ruamel.yaml import YAML
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, judge
+from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrunk
-from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.confinement import child, make_folder, write_file
 from feitian_sim.kernel import EnvironmentRefusal, InvariantError, Simulation
 from feitian_sim.scenario import Loaded, load_text
@@ -35,21 +35,21 @@ class Kept:
     facts: tuple[str, ...]
 
 
-def keep(arena: Arena, shrunk: Shrunk, first: Finding, folder: Path) -> Kept:
+def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path) -> Kept:
     """Write the scenario and run it from the file. Raises EnvironmentRefusal for a folder that cannot be written."""
     trial, finding = shrunk.trial, shrunk.finding
-    name = f"{arena.loaded.scenario.name}-{finding.invariant.lower()}-seed-{first.seed}"
+    name = f"{generator.loaded.scenario.name}-{finding.invariant.lower()}-seed-{first.seed}"
     claim = f"Does {finding.invariant} hold: {finding.claim}?"
-    text = text_in_folder(arena.document(trial, name, claim), arena.loaded, folder)
+    text = text_in_folder(generator.document(trial, name, claim), generator.loaded, folder)
     # The same seed gives another failure under another profile or with another content of the scenario.
-    path = child(folder, f"{name}-{arena.profile}-{arena.loaded.config_hash}.yaml")
+    path = child(folder, f"{name}-{generator.profile}-{generator.loaded.config_hash}.yaml")
     try:
         write_file(make_folder(folder), path.name, text)
     except OSError as error:
         raise EnvironmentRefusal(f"{path} cannot be written: {error.strerror}") from None
-    loaded = load_text(text, folder, str(path), data=arena.loaded.data_dirs)
+    loaded = load_text(text, folder, str(path), data=generator.loaded.data_dirs)
     replays = all(replayed(loaded) == finding.invariant for _ in range(2))
-    return Kept(first, shrunk, path, replays, facts_before(arena, trial))
+    return Kept(first, shrunk, path, replays, facts_before(generator, trial))
 
 
 def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> str:
@@ -101,24 +101,24 @@ def replayed(loaded: Loaded) -> str:
     return ""
 
 
-def facts_before(arena: Arena, trial: Trial) -> tuple[str, ...]:
+def facts_before(generator: TrialGenerator, trial: Trial) -> tuple[str, ...]:
     """The last facts before the violation; the run is repeated, because facts are not kept during the search."""
     lines: list[str] = []
-    every_ns = arena.loaded.scenario.sampling_ns
+    every_ns = generator.loaded.scenario.sampling_ns
 
     def note(now_ns: int, fact: Any) -> None:
         if not now_ns % every_ns:
             # Samples would hide what has happened.
             return
-        said = ", ".join(f"{name} {getattr(fact, field)}" for name, field in _fields(fact))
-        lines.append(f"{now_ns / 1e9:12.6f} s  {fact.kind}: {said}")
+        text = ", ".join(f"{name} {getattr(fact, field)}" for name, field in _fields(fact))
+        lines.append(f"{now_ns / 1e9:12.6f} s  {fact.kind}: {text}")
         if len(lines) > 4 * _CONTEXT:
             del lines[: -2 * _CONTEXT]
 
     def listen(sim: Simulation) -> None:
         sim.facts.subscribe("*", note)
 
-    judge(arena, trial, listen)
+    evaluate_trial(generator, trial, listen)
     return tuple(lines[-_CONTEXT:])
 
 

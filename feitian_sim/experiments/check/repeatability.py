@@ -10,33 +10,41 @@ import os
 import subprocess
 import sys
 
-from feitian_sim.experiments.check.run_trial import judge
-from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.check.run_trial import evaluate_trial
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.runs.same_code import environment
 from feitian_sim.scenario import load
 
 _HASH_SEEDS = ("11", "12")
 
 
-def repeated(arena: Arena, seed: int) -> list[str]:
+def repeated(generator: TrialGenerator, seed: int) -> list[str]:
     """The differences between the three runs; empty when all are equal."""
-    trial = arena.trial(seed)
+    trial = generator.trial(seed)
     digests = {
-        "this process": judge(arena, trial).digest,
-        "this process again": judge(arena, trial).digest,
-        "another process": _elsewhere(arena, seed),
+        "this process": evaluate_trial(generator, trial).digest,
+        "this process again": evaluate_trial(generator, trial).digest,
+        "another process": _elsewhere(generator, seed),
     }
     if len({*digests.values()}) == 1:
         return []
-    said = ", ".join(f"{where} {digest[:16]}" for where, digest in digests.items())
-    return [f"seed {seed} gives different digests: {said}; `feitian diff` finds the first event that differs"]
+    text = ", ".join(f"{where} {digest[:16]}" for where, digest in digests.items())
+    return [f"seed {seed} gives different digests: {text}; `feitian diff` finds the first event that differs"]
 
 
-def _elsewhere(arena: Arena, seed: int) -> str:
+def _elsewhere(generator: TrialGenerator, seed: int) -> str:
     # A hash seed other than this process's.
     mine = os.environ.get("PYTHONHASHSEED", "")
     variables = environment() | {"PYTHONHASHSEED": next(hash_seed for hash_seed in _HASH_SEEDS if hash_seed != mine)}
-    command = [sys.executable, "-m", __name__, str(arena.loaded.path), arena.profile, str(seed), *arena.loaded.overrides]
+    command = [
+        sys.executable,
+        "-m",
+        __name__,
+        str(generator.loaded.path),
+        generator.profile,
+        str(seed),
+        *generator.loaded.overrides,
+    ]
     done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
     return done.stdout.strip() if not done.returncode else f"failed: {done.stderr[-200:]}"
 
@@ -44,8 +52,8 @@ def _elsewhere(arena: Arena, seed: int) -> str:
 def main() -> None:
     """Entry point of the other process: print the digest of one seed."""
     path, profile, seed, *overrides = sys.argv[1:]
-    arena = Arena(load(path, overrides), profile)
-    sys.stdout.write(judge(arena, arena.trial(int(seed))).digest)
+    generator = TrialGenerator(load(path, overrides), profile)
+    sys.stdout.write(evaluate_trial(generator, generator.trial(int(seed))).digest)
 
 
 if __name__ == "__main__":

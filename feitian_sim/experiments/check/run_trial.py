@@ -10,14 +10,14 @@ from typing import Any
 
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.experiments.check.coverage import Item, Tally
-from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.scenario.platform.wiring import Platform
 
 #: The invariant that an error in the platform's code violates.
 UNHANDLED = "G5"
 #: Trials between two full garbage collections, which find hardly anything among old objects.
-_LOOK_AT_ALL_EVERY = 200
+_CHECK_ALL_EVERY = 200
 #: The invariant that inconsistent totals violate.
 BOOKS = "G6"
 
@@ -51,27 +51,27 @@ class Finding:
         return f"{self.invariant} ({self.name})" if self.name else self.invariant
 
 
-def judge(arena: Arena, trial: Trial, recorder: Any = None, *, coverage: bool = False) -> Finding:
+def evaluate_trial(generator: TrialGenerator, trial: Trial, recorder: Any = None, *, coverage: bool = False) -> Finding:
     """Run a trial. ``recorder(sim)`` may subscribe to more facts. ``coverage``: count what the trial exercises."""
     # A run is too short for garbage collection to be worth it. It is collected right after, while it is in the cache.
     was_collecting = gc.isenabled()
     gc.disable()
     try:
-        return _judged(arena, trial, recorder, coverage)
+        return _evaluated(generator, trial, recorder, coverage)
     finally:
-        arena.judged += 1
-        gc.collect(2 if not arena.judged % _LOOK_AT_ALL_EVERY else 0)
+        generator.evaluated += 1
+        gc.collect(2 if not generator.evaluated % _CHECK_ALL_EVERY else 0)
         if was_collecting:
             gc.enable()
 
 
-def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Finding:
-    began_s = process_time()
+def _evaluated(generator: TrialGenerator, trial: Trial, recorder: Any, coverage: bool) -> Finding:
+    started_s = process_time()
     platform: Platform | None = None
     wrong: dict[str, Any] = {}
-    tally = Tally(arena.loaded.scenario, arena.fault_kinds) if coverage else None
+    tally = Tally(generator.loaded.scenario, generator.fault_kinds) if coverage else None
     try:
-        platform = Platform(arena.scenario(trial), 0, tables=False, subscribe=tally.subscribe if tally else None)
+        platform = Platform(generator.scenario(trial), 0, tables=False, subscribe=tally.subscribe if tally else None)
         if recorder is not None:
             recorder(platform.sim)
         platform.simulate()
@@ -84,7 +84,7 @@ def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Findin
     except Exception as error:
         wrong = {"invariant": UNHANDLED, "claim": "no error is left unhandled", "text": _place_of(error)}
     if platform is None:
-        return Finding(trial.seed, **wrong, cpu_s=process_time() - began_s)
+        return Finding(trial.seed, **wrong, cpu_s=process_time() - started_s)
     sim, checker = platform.sim, platform.checker
     assert checker is not None
     if wrong and not wrong.get("time_ns"):
@@ -93,10 +93,10 @@ def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Findin
         trial.seed,
         **wrong,
         digest=sim.facts.digest(),
-        evaluated=checker.evaluated_under(arena.fault_kinds),
+        evaluated=checker.evaluated_under(generator.fault_kinds),
         probes=dict(checker.probed),
         events=sim.event_count,
-        cpu_s=process_time() - began_s,
+        cpu_s=process_time() - started_s,
         exercised=tally.with_invariants(checker.applicable) if tally else {},
     )
     if recorder is None:

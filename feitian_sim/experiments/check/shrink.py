@@ -16,8 +16,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
-from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, judge
-from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
+from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario.load_kinds import KINDS
@@ -32,7 +32,7 @@ _MS = 1_000_000
 _OTHER_SEEDS = 10
 #: Up to this number, single messages explain a failure better than a rate of random message faults.
 _FEW = 3
-Judging = Callable[..., Finding]
+Evaluation = Callable[..., Finding]
 
 
 @dataclass
@@ -60,13 +60,18 @@ class Shrinker:
     """Shrinks one failing trial; :attr:`best` is always a trial that fails."""
 
     def __init__(
-        self, arena: Arena, trial: Trial, finding: Finding, budget: int = BUDGET, judging: Judging = judge
+        self,
+        generator: TrialGenerator,
+        trial: Trial,
+        finding: Finding,
+        budget: int = BUDGET,
+        evaluating: Evaluation = evaluate_trial,
     ) -> None:
-        self._arena = arena
-        self._judging = judging
+        self._generator = generator
+        self._evaluating = evaluating
         self._invariant = finding.invariant
         self._left = budget
-        self._told_by_rates: list[Mapping[str, Any]] = []
+        self._reported_by_rates: list[Mapping[str, Any]] = []
         self.best = Shrunk(trial, finding)
 
     def run(self) -> Shrunk:
@@ -109,7 +114,7 @@ class Shrinker:
         self._left -= 1
         self.best.runs += 1
         try:
-            finding = self._judging(self._arena, trial)
+            finding = self._evaluating(self._generator, trial)
         except ScenarioError:
             return False
         if finding.invariant != self._invariant:
@@ -125,7 +130,7 @@ class Shrinker:
         if not any(load.get("kind") in _HISTORIES and not load.get("script") for load in trial.loads):
             return
         steps: dict[str, list[dict[str, Any]]] = {}
-        self._judging(self._arena, trial, lambda sim: _record_operations(sim, steps))
+        self._evaluating(self._generator, trial, lambda sim: _record_operations(sim, steps))
         names = _names(trial.loads)
         loads = tuple(
             {**load, "script": steps.get(name, [])} if load.get("kind") in _HISTORIES else load
@@ -158,17 +163,17 @@ class Shrinker:
     def _deviations(self) -> None:
         """Replace random message faults by the single messages that they affected, if few of them matter."""
         rates = [fault for fault in self.best.trial.faults if fault["kind"] in _MESSAGES]
-        if not rates or rates == self._told_by_rates:
+        if not rates or rates == self._reported_by_rates:
             return
-        self._told_by_rates = rates
+        self._reported_by_rates = rates
         # The number of a message depends on which others are elided, and with a margin that depends on the rates.
         if self.best.trial.margin_ns is not None and not self._try(replace(self.best.trial, margin_ns=None)):
             return
         before = self.best
-        struck: list[dict[str, Any]] = []
-        self._judging(self._arena, before.trial, lambda sim: _record_deviations(sim, struck))
+        affected: list[dict[str, Any]] = []
+        self._evaluating(self._generator, before.trial, lambda sim: _record_deviations(sim, affected))
         others = tuple(fault for fault in before.trial.faults if fault["kind"] not in _MESSAGES)
-        if not self._try(replace(before.trial, faults=(*others, *struck))):
+        if not self._try(replace(before.trial, faults=(*others, *affected))):
             return
         self._faults()
         if self.best.faults > max(before.faults, _FEW):
@@ -196,7 +201,7 @@ class Shrinker:
         if self.best.trial.after is not None and self._invariant not in ("NW15", "NW9L", "NW10L"):
             self._try(replace(self.best.trial, after=None, core=()))
         trial, time_ns = self.best.trial, self.best.finding.time_ns
-        lasts_ms = self._arena.loaded.scenario.duration // _MS
+        lasts_ms = self._generator.loaded.scenario.duration // _MS
         if trial.duration is not None:
             lasts_ms = int(trial.duration.removesuffix("ms"))
         enough_ms = int(time_ns * slack) // _MS + 1
@@ -226,7 +231,7 @@ def _record_operations(sim: Simulation, steps: dict[str, list[dict[str, Any]]]) 
     sim.facts.subscribe("history.invoked", invoked)
 
 
-def _record_deviations(sim: Simulation, struck: list[dict[str, Any]]) -> None:
+def _record_deviations(sim: Simulation, affected: list[dict[str, Any]]) -> None:
     def deviated(_: int, fact: Any) -> None:
         line = {
             "kind": "network-message",
@@ -237,7 +242,7 @@ def _record_deviations(sim: Simulation, struck: list[dict[str, Any]]) -> None:
         }
         if fact.delay_ns:
             line["delay"] = f"{fact.delay_ns}ns"
-        struck.append(line)
+        affected.append(line)
 
     sim.facts.subscribe("faults.deviation", deviated)
 

@@ -68,7 +68,7 @@ class Trial:
     lost_instead: int = 0
 
 
-class Arena:
+class TrialGenerator:
     """A scenario to be checked: draws trials for it, and makes scenarios of them."""
 
     def __init__(self, loaded: Loaded, profile: str | None = None) -> None:
@@ -81,7 +81,7 @@ class Arena:
         #: The remaining invariants, where the timeouts rule out some.
         self._only = self.check.invariants if check.invariants is None else None
         #: Trials run so far in this process.
-        self.judged = 0
+        self.evaluated = 0
         self.profile = profile or check.profile
         if self.profile not in PROFILES:
             raise ScenarioError(f"there is no profile {self.profile!r}{rename_or_suggestion(self.profile, PROFILES)}")
@@ -93,7 +93,7 @@ class Arena:
         if not hosted[PROXY_ROLE]:
             del hosted[PROXY_ROLE]
         self._clients = tuple(machine for machine in where.machines if machine not in where.servers)
-        self.ground = FaultTargets(
+        self.targets = FaultTargets(
             where.servers,
             hosted,
             groups,
@@ -101,7 +101,7 @@ class Arena:
             self._clients,
             crowds,
             _drift_ppm(loaded.scenario),
-            _patience_ms(loaded.scenario),
+            _timeout_ms(loaded.scenario),
             where.switches,
             max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
             _racks_needed(loaded.scenario),
@@ -124,9 +124,9 @@ class Arena:
         """The kinds of faults that this profile and budget can draw on this cluster, in alphabetical order."""
         if self.profile == "none":
             return ()
-        kinds = kinds_of_faults(self.profile, self.ground, self.check.faults_until)
+        kinds = kinds_of_faults(self.profile, self.targets, self.check.faults_until)
         for budget in map(self._budget, self._trades):
-            kinds |= kinds_of_budget(self.ground, budget.down_of, budget.disks_lost)
+            kinds |= kinds_of_budget(self.targets, budget.down_of, budget.disks_lost)
         return tuple(sorted(kinds))
 
     @property
@@ -134,7 +134,7 @@ class Arena:
         """The possible numbers of servers that lose their disks instead of being down."""
         share = (
             self.check.budget.disk_loss_probability
-            if self.ground.has_disks and self._down and self.profile != "none"
+            if self.targets.has_disks and self._down and self.profile != "none"
             else 0
         )
         return range(1 if share == 1 else 0, self._down + 1 if share else 1)
@@ -163,14 +163,14 @@ class Arena:
         if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.disk_loss_probability:
             lost_instead = 1 + trade.integer(self._down)
         budget = self._budget(lost_instead)
-        faults = draw_faults(self.profile, self.ground, stream, until_ns)
+        faults = draw_faults(self.profile, self.targets, stream, until_ns)
         if self.check.keep_faults:
             faults += map(_plain, self.loaded.data.get("faults", ()))
         lost = budget.disks_lost if self.profile != "none" else 0
-        if lost and self.ground.has_disks:
-            faults += draw_losses(self.ground, stream("losses"), until_ns, lost)
+        if lost and self.targets.has_disks:
+            faults += draw_losses(self.targets, stream("losses"), until_ns, lost)
         outside, core = draw_core(
-            self.ground,
+            self.targets,
             stream("core"),
             until_ns,
             budget.down_of,
@@ -179,7 +179,7 @@ class Arena:
             _max_outside(self.loaded.scenario),
         )
         if self.profile == "none":
-            outside, core = [], (*self.ground.servers, *self._clients)
+            outside, core = [], (*self.targets.servers, *self._clients)
         choices, loads = stream("knobs"), self._loads
         knobs = tuple((key, choices.choice(values)[0]) for key, values in self._knobs.items())
         scenario = self._with_knobs(knobs)
@@ -192,7 +192,7 @@ class Arena:
                 for name, line in zip(names, self._loads, strict=True)
                 if name not in dice or dice[name].uniform() < self.check.sometimes[name]
             )
-        elision, margin_ns = stream("elide").uniform(), round(_MARGIN * self.ground.patience_ms) * 1_000_000
+        elision, margin_ns = stream("elide").uniform(), round(_MARGIN * self.targets.timeout_ms) * 1_000_000
         return Trial(
             seed,
             tuple(line for line in faults + outside if _is_valid(line, where)),
@@ -324,7 +324,7 @@ def _racks_needed(scenario: Scenario) -> int:
     )
 
 
-def _patience_ms(scenario: Scenario) -> float:
+def _timeout_ms(scenario: Scenario) -> float:
     """The longest election timeout of the replicated logs, in milliseconds."""
     parts = (scenario.nuwa, scenario.pangu)
     return max((part.log.election_timeout / 1_000_000 for part in parts if part is not None), default=150.0)

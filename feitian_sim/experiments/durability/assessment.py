@@ -34,7 +34,7 @@ from feitian_sim.pangu.durability.cycles import biased_losses
 from feitian_sim.pangu.durability.estimates import Amount, Degenerate, Losses
 from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, Span
 from feitian_sim.pangu.durability.table import PieceTable
-from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES, Finding, best, judged, markov_mttdl_s
+from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES, Finding, best, evaluated, markov_mttdl_s
 from feitian_sim.pangu.durability.waits import Waits, measured_waits, stated_waits
 from feitian_sim.pangu.redundancy import LocalReconstruction
 from feitian_sim.pangu.repair_limits import LIMITS, NO_TARGET
@@ -73,12 +73,12 @@ class Verdict:
 class Assessment:
     """Assessment by the three methods. Raises ScenarioError for a scenario without data, and as the placement does.
 
-    ``tell`` is called with a few words before each longer step. ``runs``: those of a scenario that differs in its faults
-    alone, so that the data is not placed again.
+    ``notify`` is called with a few words before each longer step. ``runs``: those of a scenario that differs in its
+    faults alone, so that the data is not placed again.
     """
 
     def __init__(
-        self, loaded: Loaded, tell: Callable[[str], None] = lambda _: None, runs: BatchedRuns | None = None
+        self, loaded: Loaded, notify: Callable[[str], None] = lambda _: None, runs: BatchedRuns | None = None
     ) -> None:
         scenario, changes = with_lasting_as_lost(loaded.scenario)
         self.scenario = scenario
@@ -87,10 +87,10 @@ class Assessment:
         self.horizon_s = self.horizon_ns / SECOND
         # The sources of a large cluster take long to find, so the memory is checked first.
         check_memory(scenario, _TABLES)
-        self._tell = tell
+        self._emit = notify
         self._stream = Simulation(scenario.seed).stream("durability")
         self.faults = failure_sources(replace(loaded, scenario=scenario), self.horizon_ns, self._stream.child("targets"))
-        tell("placing the data")
+        notify("placing the data")
         self.runs = runs or BatchedRuns(loaded, tables=_TABLES)
         #: Notes for the reader on how the scenario was interpreted.
         self.notes = [*changes, *self.runs.left_out]
@@ -133,7 +133,7 @@ class Assessment:
         found = []
         for run in range(self.scenario.runs):
             raise_if_requested()
-            self._tell(f"run {run + 1} of {self.scenario.runs}")
+            self._emit(f"run {run + 1} of {self.scenario.runs}")
             # One nanosecond more, so that a fault at the very end is included.
             found.append(self.runs.simulate(run, self.scenario.faults, self.horizon_ns + 1, keep_table=run == 0))
         return found
@@ -147,7 +147,7 @@ class Assessment:
         if self.config.repair is not None:
             waits = stated_waits(sources, self.config.repair, scrub_s)
         else:
-            self._tell("measuring repairs")
+            self._emit("measuring repairs")
             # Repairs and new disks make disks unequally full, which slows repairs down: the last table is probed. A probe
             # has the initial machines, so that table cannot be used where operations change them.
             table = self.table if self.scenario.operations else self._last_table
@@ -221,13 +221,13 @@ class Assessment:
         """Apply these methods, and check them against each other."""
         if not self.faults.unfollowed and all(source.effect == "outage" for source in self.faults.sources):
             # "No loss" would reach every target, and say nothing of the cluster.
-            refused = {method: Finding(method, None, "no fault of the scenario destroys data") for method in methods}
-            return Verdict(refused, None, "add disk-fail and machine-loss with their rates")
+            rejected = {method: Finding(method, None, "no fault of the scenario destroys data") for method in methods}
+            return Verdict(rejected, None, "add disk-fail and machine-loss with their rates")
         findings = {method: self._finding(method) for method in methods}
         uses_waits = any(finding.losses is not None for finding in findings.values() if finding.method != "plain")
         # Failures that meet a running repair wait longer than a probe, at each level.
         doubt = self.waits.uncertainty + self._busy_ratio * (self.table.scheme.fewest_fatal - 1) if uses_waits else 0.0
-        findings = judged(findings, self._closed_form(), doubt)
+        findings = evaluated(findings, self._closed_form(), doubt)
         if self._blocked_share >= _NOTABLE and (note := self._blocked_note()) not in self.notes:
             self.notes.append(note)
         wanted = self.config.method
@@ -285,7 +285,7 @@ class Assessment:
             return Finding(method, plain_losses(self.outcomes), left_out=_delays(self.faults.ignored))
         if self.faults.unfollowed:
             return Finding(method, None, f"it cannot follow {', '.join(self.faults.unfollowed)}")
-        self._tell(NAMES[method])
+        self._emit(NAMES[method])
         total, omitted = Losses(), dict[str, None]()
 
         def estimate(span: Span, table: PieceTable, sources: Sequence[Source], waits: Waits, stream: Stream) -> Losses:
@@ -381,9 +381,9 @@ class Assessment:
                 if source.effect == "loss" or source.down_s is None
                 else float(np.diff(TAILED)[source.down_s > known_s].sum())
             )
-            strikes = float(source.strikes.sum()) * len(source.sizes) * repaired
+            injections = float(source.strikes.sum()) * len(source.sizes) * repaired
             # The last piece of a repair waits about twice as long as the mean one.
-            busy_s += strikes * 2 * max(0.0, float(quantiles[0][np.isfinite(quantiles[0])].mean()) - known_s)
+            busy_s += injections * 2 * max(0.0, float(quantiles[0][np.isfinite(quantiles[0])].mean()) - known_s)
         return busy_s / self.horizon_s
 
     def _check_independence(self) -> None:
@@ -391,16 +391,16 @@ class Assessment:
         # Without a spare server, refills that overlap are part of the deficit, as long as they keep up.
         if self._busy_ratio_of(self._unblocked_waits) > _BUSIEST or self._busy_ratio > 1:
             raise Degenerate(f"repairs run {self._busy_ratio:.0%} of the time, so that failures wait for each other")
-        strikes: dict[tuple[float, str], float] = {}
+        injections: dict[tuple[float, str], float] = {}
         for source, quantiles in zip(self.faults.sources, self.waits.quantiles_s, strict=True):
             repaired_s, down_s = float(quantiles[0, -1]), math.inf if source.down_s is None else float(source.down_s[-1])
             lasts_s = down_s if source.effect == "outage" else repaired_s + (0.0 if source.down_s is None else down_s)
             for time_s in source.times_s:
-                strikes[time_s, source.name] = max(lasts_s, strikes.get((time_s, source.name), 0.0))
+                injections[time_s, source.name] = max(lasts_s, injections.get((time_s, source.name), 0.0))
         if all(source.effect == "outage" for source in self.faults.sources if source.times_s):
             return
         end_s, before = -1.0, ""
-        for (time_s, name), lasts_s in sorted(strikes.items()):
+        for (time_s, name), lasts_s in sorted(injections.items()):
             if time_s <= end_s:
                 raise Degenerate(f"{name} strikes at a fixed time while {before} is still being repaired")
             end_s, before = time_s + lasts_s, name
@@ -413,7 +413,7 @@ class Assessment:
         if self._blocked_share:
             # The chain assumes that every repair finds a target.
             return None
-        strikes = sum(float(source.strikes.sum()) for source in sources)
+        injections = sum(float(source.strikes.sum()) for source in sources)
         for source in sources:
             is_steady = np.ptp(source.strikes) <= 1e-9 * source.strikes[0] and (source.member >= 0).all()
             if (
@@ -424,10 +424,10 @@ class Assessment:
                 or not is_steady
             ):
                 return None
-        if not strikes:
+        if not injections:
             return None
         repair_s = repair.time.expected() / SECOND
-        mttdl_s = markov_mttdl_s(scheme, self.horizon_s / strikes, repair_s, is_serial=repair.order == "serial")
+        mttdl_s = markov_mttdl_s(scheme, self.horizon_s / injections, repair_s, is_serial=repair.order == "serial")
         # The chain has no horizon, at whose end cycles are cut off.
         return Amount.exact(self.table.groups * self.horizon_s / mttdl_s).widened(
             scheme.width * repair_s / self.horizon_s

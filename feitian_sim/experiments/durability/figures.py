@@ -73,8 +73,8 @@ OF_RUNS = (
     Figure(
         "durability.usd_per_tb_year", "USD per usable TB and year", "",
         "Price of the cluster in a year over its usable terabytes, with full disks. By cluster.costs: machines and disks "
-        "over their lifetime, and power at half load, as pangu.usd_per_tb_year; plus the repair traffic, scaled to the full "
-        "cluster, if moved_tb_usd is set.",
+        "over their lifetime, and power at half load, as pangu.usd_per_tb_year; plus the repair traffic, scaled to "
+        "the full cluster, if moved_tb_usd is set.",
     ),
 )  # fmt: skip
 FIGURES = (*OF_LOSSES, *OF_RUNS)

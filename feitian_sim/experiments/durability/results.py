@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.durability.words import remarks, table_rows
+from feitian_sim.experiments.durability.formatting import remarks, table_rows
 from feitian_sim.experiments.results.confinement import check_tree
 
 if TYPE_CHECKING:

@@ -19,7 +19,7 @@ from feitian_sim.experiments.durability.assessment import Assessment, checked_ho
 from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
 from feitian_sim.experiments.results import manifest
 from feitian_sim.experiments.results.confinement import text_file, write_file
-from feitian_sim.experiments.results.store import building, refusing
+from feitian_sim.experiments.results.store import building, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs, recorded_dirs
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.run import copy_own_classes
@@ -53,7 +53,7 @@ class Options:
     resolved_overrides: tuple[tuple[str, ...], ...] = ()
 
 
-def assessed(path: Path, options: Options, tell: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
+def assessed(path: Path, options: Options, notify: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
     """The document of a study. Raises ScenarioError for a mistake in any variant, and if every variant fails."""
     base, axes, variants = _variants(path, options)
     done: list[dict[str, Any]] = []
@@ -61,7 +61,7 @@ def assessed(path: Path, options: Options, tell: Callable[[str], None] = lambda 
     for point, loaded in variants:
         label = point.label or loaded.scenario.name
         try:
-            done.append({"label": label, "axes": dict(point.values), **_variant(loaded, label, options.target, tell)})
+            done.append({"label": label, "axes": dict(point.values), **_variant(loaded, label, options.target, notify)})
         except (ScenarioError, SimulatedError) as error:
             failed.append({"label": label, "axes": dict(point.values), "reason": str(error)})
     if not done:
@@ -108,9 +108,9 @@ def _variants(path: Path, options: Options) -> tuple[Loaded, Axes, list[tuple[Po
     return base, axes, variants
 
 
-def _variant(loaded: Loaded, label: str, target: float | None, tell: Callable[[str], None]) -> dict[str, Any]:
+def _variant(loaded: Loaded, label: str, target: float | None, notify: Callable[[str], None]) -> dict[str, Any]:
     try:
-        assessment = Assessment(loaded, lambda words: tell(f"{label}: {words}"))
+        assessment = Assessment(loaded, lambda words: notify(f"{label}: {words}"))
         verdict = assessment.verdict()
     except (ScenarioError, SimulatedError):
         raise
@@ -182,16 +182,16 @@ def _reaches(figures: Mapping[str, Any], answer: Finding | None, target: float) 
 
 def study(
     path: Path, options: Options, output: Path, render: Callable[[Path], Sequence[Path]] | None,
-    tell: Callable[[str], None] = lambda _: None,
+    notify: Callable[[str], None] = lambda _: None,
 ) -> tuple[dict[str, Any], Path]:  # fmt: skip
     """Assess the variants and write the results; returns the document and its folder. Raises as :func:`assessed`."""
-    began = manifest.Began.now()
+    started = manifest.Began.now()
     base, axes, variants = _variants(path, options)
     decides = repr((list(axes.items()), [loaded.config_hash for _, loaded in variants], options.target))
     name = f"{base.scenario.name}-{blake2b(decides.encode(), digest_size=4).hexdigest()}-durability"
     with building(output, name) as folder:
-        document = assessed(path, options, tell)
-        with refusing(folder.final):
+        document = assessed(path, options, notify)
+        with wrapping_os_errors(folder.final):
             write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
             copy_own_classes(tuple(part for _, loaded in variants for part in loaded.policies), folder.path)
             for _, loaded in variants:
@@ -201,7 +201,7 @@ def study(
             if render is not None:
                 render(folder.path)
             written = manifest.document(
-                status="finished", began=began, records=(), name=base.scenario.name, seed=base.scenario.seed,
+                status="finished", began=started, records=(), name=base.scenario.name, seed=base.scenario.seed,
                 runs=base.scenario.runs, axes=document["axes"], config_hash=base.config_hash, inputs=dict(base.inputs),
                 scenario_file=str(path.absolute()), base_dir=str(base.base_dir.absolute()),
                 data_dirs=[str(data_dir.absolute()) for data_dir in options.data],

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from math import log1p
 from typing import Any
 
-from feitian_sim.experiments.estimate.repairs import Repairs, bytes_of, piece_count, strikes
+from feitian_sim.experiments.estimate.repairs import Repairs, bytes_of, injections, piece_count
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
@@ -24,12 +24,12 @@ def batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
     """The pieces that are copied after each fault and drain."""
     sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
     for fault in scenario.faults:
-        names, pieces = _struck(fault, scenario, where, sim)
+        names, pieces = _affected(fault, scenario, where, sim)
         times = _times(fault, scenario.duration / SECOND) / (max(1, names) if fault.trigger == "trace" else 1)
         yield Repairs(*_span(fault, scenario), pieces * times * _copied_ratio(fault, scenario))
     for operation in scenario.operations:
         if operation.kind != "machine-add":
-            yield Repairs(*_span(operation, scenario), _struck(operation, scenario, where, sim)[1])
+            yield Repairs(*_span(operation, scenario), _affected(operation, scenario, where, sim)[1])
 
 
 def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
@@ -40,7 +40,7 @@ def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
     return fault.start / SECOND, min(duration_s, (fault.until or scenario.duration) / SECOND)
 
 
-def _struck(fault: Any, scenario: Scenario, where: Places, sim: Simulation) -> tuple[int, float]:
+def _affected(fault: Any, scenario: Scenario, where: Places, sim: Simulation) -> tuple[int, float]:
     """The targets of a fault or an operation, and the pieces on them."""
     target = getattr(fault, "target", None)
     target = target if isinstance(target, Target) else None
@@ -60,10 +60,10 @@ def _times(fault: Any, duration_s: float) -> float:
     span_s = max(0.0, min(duration_s, (fault.until or duration_s * SECOND) / SECOND) - fault.start / SECOND)
     lifetime = fault.distribution
     if lifetime is None or span_s * SECOND > lifetime.expected():
-        return strikes(fault, span_s)
+        return injections(fault, span_s)
     # The cumulative hazard over the run.
     before, after = (lifetime.share_below(fault.age + time_s * SECOND) for time_s in (0, span_s))
-    return min(log1p(-before) - log1p(-after), 1 + strikes(fault, span_s))
+    return min(log1p(-before) - log1p(-after), 1 + injections(fault, span_s))
 
 
 def _copied_ratio(fault: Any, scenario: Scenario) -> float:

@@ -20,9 +20,9 @@ from feitian_sim.scenario.platform.wiring import build
 #: The part of the pilot run that counts as late: before it, the loads still begin and caches fill.
 OF_LATE = 0.6
 #: The clock is read at least so often in a run that is as long as the scenario says.
-_LOOKS = 2000
+_CHECKS = 2000
 #: Where much happens it is read more often: about once in so many processor seconds.
-_LOOK_EVERY_S = 0.04
+_CHECK_EVERY_S = 0.04
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,36 +51,36 @@ class _Watch:
     def __init__(self, sim: Simulation, duration_ns: int, limit_s: float) -> None:
         self._sim = sim
         self._limit_s = self._left_s = limit_s
-        self._longest_ns = max(1, duration_ns // _LOOKS)
+        self._longest_ns = max(1, duration_ns // _CHECKS)
         self._step_ns = min(self._longest_ns, SECOND // 1000)
         self._clock_s, self._modules, self._bytes = process_time(), len(sys.modules), resident_bytes()
         self.looks = [(0.0, 0.0)]
         #: Growth of memory in the late part.
         self.late_bytes = 0
-        sim.call_later(self._step_ns, self._look_again)
+        sim.call_later(self._step_ns, self._recheck)
 
-    def look(self) -> float:
+    def check(self) -> float:
         """Read the clock; returns the processor seconds since the last look."""
         clock_s, modules, resident = process_time(), len(sys.modules), resident_bytes()
         took_s, spent_s = clock_s - self._clock_s, self.looks[-1][1]
-        if modules > self._modules and took_s > _LOOK_EVERY_S:
+        if modules > self._modules and took_s > _CHECK_EVERY_S:
             # Importing and compiling code happens once, so it is left out of the rate.
-            took_s = _LOOK_EVERY_S
+            took_s = _CHECK_EVERY_S
         elif spent_s > (1 - OF_LATE) * self._limit_s:
             self.late_bytes += resident - self._bytes
         self.looks.append((self._sim.now / SECOND, spent_s + took_s))
         self._clock_s, self._modules, self._bytes = process_time(), modules, resident
         return took_s
 
-    def _look_again(self) -> None:
-        took_s = self.look()
+    def _recheck(self) -> None:
+        took_s = self.check()
         # One long event, such as placing all instances of a trace, says nothing about the rest.
-        self._left_s -= min(took_s, max(self._limit_s / 4, _LOOK_EVERY_S))
+        self._left_s -= min(took_s, max(self._limit_s / 4, _CHECK_EVERY_S))
         if self._left_s < 0:
             raise _Enough
-        fitting_ns = round(self._step_ns * _LOOK_EVERY_S / max(took_s, _LOOK_EVERY_S / 2))
+        fitting_ns = round(self._step_ns * _CHECK_EVERY_S / max(took_s, _CHECK_EVERY_S / 2))
         self._step_ns = max(1, min(fitting_ns, self._longest_ns))
-        self._sim.call_later(self._step_ns, self._look_again)
+        self._sim.call_later(self._step_ns, self._recheck)
 
 
 def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> Pilot:
@@ -88,12 +88,12 @@ def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> P
 
     ``build_twice`` tells the time of building apart from that of loading its code.
     """
-    began_s = process_time()
+    started_s = process_time()
     if build_twice:
         build(loaded).dissolve()
-    first_s = process_time() - began_s
+    first_s = process_time() - started_s
     platform = build(loaded)
-    build_s, built_bytes = process_time() - began_s - first_s, resident_bytes()
+    build_s, built_bytes = process_time() - started_s - first_s, resident_bytes()
     watch = _Watch(platform.sim, loaded.scenario.duration, limit_s)
     try:
         platform.run()
@@ -101,7 +101,7 @@ def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> P
         is_whole = False
     else:
         is_whole = True
-        watch.look()
+        watch.check()
     end_bytes, grown = resident_bytes(), max(0.0, watch.late_bytes / (OF_LATE * limit_s))
     platform.dissolve()
     return Pilot(build_s, tuple(watch.looks), is_whole, built_bytes, end_bytes, grown)
@@ -112,6 +112,6 @@ def resident_bytes() -> int:
     try:
         pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[1])
     except OSError:
-        most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-        return most if sys.platform == "darwin" else most * 1024
+        maximum = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        return maximum if sys.platform == "darwin" else maximum * 1024
     return pages * resource.getpagesize()

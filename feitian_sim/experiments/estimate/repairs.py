@@ -61,9 +61,9 @@ def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[f
     servers = scenario.cluster.server_count
     slots = repair.per_cluster if repair.per_cluster is not None else max(1.0, repair.per_cluster_share * servers)
     per_s = slots / (chunk_bytes * 8 / repair.rate + repair.dispatch_cost / SECOND)
-    begin_s = (fault.at + scenario.pangu.heartbeat.timeout) / SECOND
-    repaired = max(0.0, min(lost, per_s * (duration_s - begin_s)))
-    return begin_s, begin_s + repaired / per_s, repaired
+    start_s = (fault.at + scenario.pangu.heartbeat.timeout) / SECOND
+    repaired = max(0.0, min(lost, per_s * (duration_s - start_s)))
+    return start_s, start_s + repaired / per_s, repaired
 
 
 def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> float:
@@ -80,7 +80,7 @@ def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> flo
     if fault.trigger == "trace":
         # Each row strikes one target. How many there are is not known without reading it.
         return _ROWS * share / max(1, len(names))
-    return share * strikes(fault, scenario.duration / SECOND)
+    return share * injections(fault, scenario.duration / SECOND)
 
 
 def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float:
@@ -95,7 +95,7 @@ def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float
     return sum(servers[name].capacity_bytes for name in names if name in servers)
 
 
-def strikes(fault: Any, duration_s: float) -> float:
+def injections(fault: Any, duration_s: float) -> float:
     """Expected strikes of one target."""
     if fault.every is not None:
         return duration_s / float(fault.every / SECOND)

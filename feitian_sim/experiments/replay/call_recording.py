@@ -46,10 +46,10 @@ class Call:
 
 
 class CallRecording:
-    """The calls made between two times, at most ``most``, and the incarnations of all daemons."""
+    """The calls made between two times, at most ``maximum``, and the incarnations of all daemons."""
 
-    def __init__(self, from_s: float = 0.0, to_s: float = inf, most: float = inf) -> None:
-        self._from_ns, self._to_ns, self._most = from_s * SECOND, to_s * SECOND, most
+    def __init__(self, from_s: float = 0.0, to_s: float = inf, maximum: float = inf) -> None:
+        self._from_ns, self._to_ns, self._maximum = from_s * SECOND, to_s * SECOND, maximum
         #: By number, in order.
         self.calls: dict[int, Call] = {}
         #: By machine, role and incarnation: the version and the span.
@@ -70,7 +70,7 @@ class CallRecording:
     def _made(self, time_ns: int, fact: CallMade) -> None:
         if not self._from_ns <= time_ns <= self._to_ns:
             return
-        if len(self.calls) < self._most:
+        if len(self.calls) < self._maximum:
             self.calls[fact.number] = Call(fact.method, fact.address, Stay(fact.machine, fact.process, time_ns))
         else:
             self.left_out += 1

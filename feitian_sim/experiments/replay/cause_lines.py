@@ -28,8 +28,8 @@ from feitian_sim.kernel.causes import (
 )
 
 #: A step is shown if it took at least this share of the whole; fewer, if there would be more lines than this.
-_SHARE, _LINES_MOST = 0.02, 20
-_NAMES_MOST = 3
+_SHARE, _MAX_LINES = 0.02, 20
+_MAX_NAMES = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +92,7 @@ def folded_lines(hops: Sequence[Hop]) -> list[Line]:
     """The chain folded for reading."""
     whole_ns = hops[0].step.time_ns - hops[-1].step.time_ns
     longest = sorted((hop.took_ns for hop in hops), reverse=True)
-    enough_ns = max(1, int(whole_ns * _SHARE), *longest[_LINES_MOST : _LINES_MOST + 1])
+    enough_ns = max(1, int(whole_ns * _SHARE), *longest[_MAX_LINES : _MAX_LINES + 1])
     last = len(hops) - 1
 
     def is_shown(place: int) -> bool:
@@ -124,18 +124,18 @@ def _counted(hops: Sequence[Hop]) -> list[Line]:
     count = names.total() + moved
     if not count:
         return []
-    kinds = [name if times == 1 else f"{name} ×{times}" for name, times in names.most_common(_NAMES_MOST)]
-    more = ["..."] if len(names) > _NAMES_MOST else []
+    kinds = [name if times == 1 else f"{name} ×{times}" for name, times in names.most_common(_MAX_NAMES)]
+    more = ["..."] if len(names) > _MAX_NAMES else []
     what = "message" if count == 1 else f"{count} messages and transfers" if moved else f"{count} messages"
     took_ns = sum(hop.took_ns for hop in hops)
     return [Line(hops[0].step.time_ns / SECOND, took_ns / SECOND, f"{what}: {', '.join([*kinds, *more])}", count)]
 
 
 def _line(hop: Hop) -> Line:
-    return Line(hop.step.time_ns / SECOND, hop.took_ns / SECOND, words(hop.step), 1, hop.facts)
+    return Line(hop.step.time_ns / SECOND, hop.took_ns / SECOND, format_text(hop.step), 1, hop.facts)
 
 
-def words(step: Step) -> str:
+def format_text(step: Step) -> str:
     """Format a step as text."""
     if step.number == START:
         return "start of the simulation"

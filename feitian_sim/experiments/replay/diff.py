@@ -24,7 +24,7 @@ from feitian_sim.trust import replaying
 
 _AGAIN = "run it again with --events or --event-lines"
 #: Properties that are compared first: key of the manifest, and its name in the remark.
-_TOLD = (
+_REPORTED = (
     ("seed", "seeds"),
     ("runs", "numbers of runs"),
     ("git_sha", "commits of the code"),
@@ -102,11 +102,11 @@ def _lines(
     results: Results, number: int, stored: StoredEvents, window: Window, listener: Listener | None
 ) -> Sequence[EventLine]:
     """The lines of a window and the one before it: as stored, or from a repetition."""
-    begin = max(0, window.first - 1)
+    start = max(0, window.first - 1)
     if stored.has_lines:
-        return stored.lines(begin, window.end)
+        return stored.lines(start, window.end)
     every = stored.checkpoints[0].number if len(stored.checkpoints) > 1 else CHECKPOINT_EVERY
-    repeated = EventRecorder(every, begin, window.end)
+    repeated = EventRecorder(every, start, window.end)
     _repeat(results, number, repeated, listener)
     if repeated.checkpoints != list(stored.checkpoints):
         raise EnvironmentRefusal(
@@ -130,7 +130,7 @@ def _configuration(side: Results) -> tuple[list[str], Any]:
 
 def _remarks(sides: tuple[Results, Results]) -> list[str]:
     found = []
-    for key, words in _TOLD:
+    for key, words in _REPORTED:
         values = [side.manifest.get(key) for side in sides]
         if values[0] != values[1]:
             found.append(f"the {words} differ: {values[0]} and {values[1]}")

@@ -164,7 +164,7 @@ def _only(facts: list[FactLine], other: list[FactLine]) -> FactLine | None:
     return None
 
 
-def event_words(event: EventLine | None) -> str:
+def format_event(event: EventLine | None) -> str:
     """An event in one line."""
     if event is None:
         return "no event: the run had ended"
@@ -174,7 +174,7 @@ def event_words(event: EventLine | None) -> str:
     return f"event {event.number:,} at {seconds(event.time_ns)}  {name.owner or '-'}  {name.handler}{given}{where}"
 
 
-def fact_words(fact: FactLine | None) -> str:
+def format_fact(fact: FactLine | None) -> str:
     """A fact in one line."""
     if fact is None:
         return "no such fact"
@@ -188,15 +188,15 @@ def seconds(time_ns: int) -> str:
     return f"{time_ns // SECOND}.{time_ns % SECOND:09} s"
 
 
-def divergence_words(divergence: Divergence, labels: tuple[str, str] = ("A", "B")) -> list[str]:
+def format_divergence(divergence: Divergence, labels: tuple[str, str] = ("A", "B")) -> list[str]:
     """Text of the last common event, and of the next event of each run."""
     if divergence.number == BEFORE_FIRST:
         return ["they differ before the first event, in what was set up"]
-    common = event_words(divergence.common) if divergence.common else "none: they differ from the first event on"
+    common = format_event(divergence.common) if divergence.common else "none: they differ from the first event on"
     lines = [f"last common event  {common}"]
     if divergence.same_event:
-        return [*lines, f"then in both       {event_words(divergence.first)}", "                   with other facts"]
+        return [*lines, f"then in both       {format_event(divergence.first)}", "                   with other facts"]
     width = max(map(len, labels))
     for label, event in zip(labels, (divergence.first, divergence.second), strict=True):
-        lines.append(f"then in {label:<{width}}  {' ' * max(0, 9 - width)}{event_words(event)}")
+        lines.append(f"then in {label:<{width}}  {' ' * max(0, 9 - width)}{format_event(event)}")
     return lines

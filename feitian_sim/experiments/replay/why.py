@@ -12,9 +12,9 @@ from typing import Any, Literal
 
 import numpy as np
 
-from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, folded_lines, hops_of, words
+from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, folded_lines, format_text, hops_of
 from feitian_sim.experiments.replay.repetition import Made, check_repeated, loaded_again, made
-from feitian_sim.experiments.results.fact_lookup import FactLookup, Told
+from feitian_sim.experiments.results.fact_lookup import FactLookup, RecordedFact
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once
@@ -29,9 +29,9 @@ from feitian_sim.trust import replaying
 Asked = Literal["request", "job", "chunk", "fact"]
 #: Fields that hold the duration of the operation whose end a fact reports.
 _DURATIONS = ("ran_ns", "took_ns", "waited_ns")
-_VALUES_MOST = 4
+_MAX_VALUES = 4
 #: Maximum number of facts shown with one step.
-_FACTS_MOST = 2
+_MAX_FACTS = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +54,7 @@ class Why:
     @property
     def title(self) -> str:
         """The fact as text, with its time."""
-        return f"{fact_words(self.fact, self.fields)}, at {self.time_s:.3f} s" + (
+        return f"{format_fact(self.fact, self.fields)}, at {self.time_s:.3f} s" + (
             f", after {self.lasted_s:.6g} s" if self.lasted_s is not None else ""
         )
 
@@ -78,7 +78,7 @@ class Why:
 
 
 @replaying()
-def why(directory: str | Path, asked: Asked, name: str, run: int = 0, listener: Listener | None = None) -> Why:
+def why(directory: str | Path, requested: Asked, name: str, run: int = 0, listener: Listener | None = None) -> Why:
     """Find the causes of one thing that happened in run number ``run`` of a results folder.
 
     Raises ScenarioError for what did not happen, and EnvironmentRefusal for a run that cannot be repeated.
@@ -86,35 +86,35 @@ def why(directory: str | Path, asked: Asked, name: str, run: int = 0, listener: 
     results = Results(directory)
     stored_run = chosen(results, run)
     lookup = FactLookup(stored_run.folder)
-    if asked == "fact":
-        told = lookup.fact(name)
-    elif asked == "request":
-        told = lookup.request(name)
+    if requested == "fact":
+        reported = lookup.fact(name)
+    elif requested == "request":
+        reported = lookup.request(name)
     else:
-        told = lookup.last_about(asked, name)
+        reported = lookup.last_about(requested, name)
     loaded, causes = loaded_again(results, stored_run.overrides), Causes()
     reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
     done = run_once(loaded, stored_run.number, reporter, 0, causes=causes)
     check_repeated(results, stored_run, done.record.digest)
-    fields = done.facts.row(*told)
-    step = causes.told[told.kind][told.row]
+    fields = done.facts.row(*reported)
+    step = causes.told[reported.kind][reported.row]
     now_ns = causes.times[step]
-    began_ns = _began_ns(fields, now_ns)
+    started_ns = _started_ns(fields, now_ns)
     chains = CauseChains(causes, tuple(load_names(loaded.scenario.load)))
-    if told.kind == Unfinished.kind:
+    if reported.kind == Unfinished.kind:
         # This fact is emitted at the end of the run. What counts is what the operation was last waiting for.
         label = (OPERATION, fields["ends_as"], fields["what"], fields["load"])
         step = chains.last_call_of(label, fields["start_ns"])
-    steps = list(chains.back_from(step, began_ns))
+    steps = list(chains.back_from(step, started_ns))
     return Why(
         results.name,
         results.directory,
         run,
-        f"{told.kind}:{told.row}",
+        f"{reported.kind}:{reported.row}",
         now_ns / SECOND,
         fields,
-        None if began_ns is None else (now_ns - began_ns) / SECOND,
-        tuple(hops_of(steps, _facts_of(causes, done, steps, told))),
+        None if started_ns is None else (now_ns - started_ns) / SECOND,
+        tuple(hops_of(steps, _facts_of(causes, done, steps, reported))),
         _root(steps[-1], results, loaded),
     )
 
@@ -134,35 +134,35 @@ def chosen(results: Results, run: int) -> Made:
     return runs[run]
 
 
-def _began_ns(fields: dict[str, Any], now_ns: int) -> int | None:
+def _started_ns(fields: dict[str, Any], now_ns: int) -> int | None:
     """Start time of the operation whose end the fact reports, or None."""
     if "start_ns" in fields:
         return int(fields["start_ns"])
     return next((now_ns - int(fields[name]) for name in _DURATIONS if name in fields), None)
 
 
-def _facts_of(causes: Causes, done: Done, steps: list[Step], told: Told) -> Callable[[int], tuple[str, ...]]:
+def _facts_of(causes: Causes, done: Done, steps: list[Step], reported: RecordedFact) -> Callable[[int], tuple[str, ...]]:
     """The facts emitted in each step of a chain, as text, except the many about single operations."""
     numbers = np.array([step.number for step in steps[1:]], dtype=np.int32)
     found: dict[int, list[str]] = {}
-    for kind, told_in in causes.told.items():
+    for kind, reported_in in causes.told.items():
         what = causes.facts[kind]
         if what.canonical and not what.is_root and "start_ns" not in what.field_names:
-            for row in np.flatnonzero(np.isin(np.frombuffer(told_in, dtype=np.int32), numbers)).tolist():
-                if (kind, row) != told:
-                    found.setdefault(told_in[row], []).append(fact_words(kind, done.facts.row(kind, row)))
-    return lambda step: tuple(found.get(step, ())[:_FACTS_MOST])
+            for row in np.flatnonzero(np.isin(np.frombuffer(reported_in, dtype=np.int32), numbers)).tolist():
+                if (kind, row) != reported:
+                    found.setdefault(reported_in[row], []).append(format_fact(kind, done.facts.row(kind, row)))
+    return lambda step: tuple(found.get(step, ())[:_MAX_FACTS])
 
 
-def fact_words(kind: str, fields: dict[str, Any]) -> str:
+def format_fact(kind: str, fields: dict[str, Any]) -> str:
     """A fact as short text: its kind, and its first names and numbers."""
     values = [str(value) for name, value in fields.items() if value != "" and not name.endswith("_ns")]
-    return " ".join([kind, *values[:_VALUES_MOST]])
+    return " ".join([kind, *values[:_MAX_VALUES]])
 
 
 def _root(step: Step, results: Results, loaded: Loaded) -> str:
     is_fault = step.label[:2] == (ROOT, FaultStarted.kind)
-    return words(step) + (_line_of(step.label[2], results, loaded) if is_fault else "")
+    return format_text(step) + (_line_of(step.label[2], results, loaded) if is_fault else "")
 
 
 def _line_of(fault: str, results: Results, loaded: Loaded) -> str:

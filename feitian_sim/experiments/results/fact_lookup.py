@@ -20,7 +20,7 @@ from feitian_sim.runtime.lint import shortened, suggestion
 from feitian_sim.runtime.load_requests import has_requests, loads_of
 
 
-class Told(NamedTuple):
+class RecordedFact(NamedTuple):
     """A fact of a run: its kind, and its row in the table of that kind."""
 
     kind: str
@@ -42,7 +42,7 @@ class FactLookup:
         self._folder = run_folder / "facts"
         self._read: dict[str, dict[str, Column]] = {}
 
-    def fact(self, name: str) -> Told:
+    def fact(self, name: str) -> RecordedFact:
         """The fact called ``kind:row``."""
         kind, _, row = name.partition(":")
         if kind not in self._kinds:
@@ -50,9 +50,9 @@ class FactLookup:
         count = len(self._columns(kind)["time_s"])
         if not row.isdigit() or int(row) >= count:
             raise ScenarioError(f"{name} names no fact; there are {kind}:0 to {kind}:{count - 1}")
-        return Told(kind, int(row))
+        return RecordedFact(kind, int(row))
 
-    def request(self, name: str) -> Told:
+    def request(self, name: str) -> RecordedFact:
         """The request called ``load:row``, or ``row`` where only one load has requests."""
         load, _, row = name.rpartition(":")
         loads = self.requests()
@@ -63,7 +63,7 @@ class FactLookup:
             raise ScenarioError(f"no load {load!r} has requests{suggestion(load, [entry.load for entry in loads])}")
         found = [entry for entry in named if row.isdigit() and int(row) in entry.rows]
         if len(found) == 1:
-            return Told(found[0].kind, int(row))
+            return RecordedFact(found[0].kind, int(row))
         if found:
             names = ", ".join(f"{entry.load}:{row}" for entry in found)
             raise ScenarioError(f"request {row}: several loads have one, name one of {names}")
@@ -107,9 +107,9 @@ class FactLookup:
             found.append((f"--job {columns['job'][longest]}", about))
         return found
 
-    def last_about(self, field: str, name: str) -> Told:
+    def last_about(self, field: str, name: str) -> RecordedFact:
         """The last fact with this value in ``field``; of several at one instant, the one that has a duration."""
-        latest: tuple[float, bool, Told] | None = None
+        latest: tuple[float, bool, RecordedFact] | None = None
         known: dict[Any, None] = {}
         for kind, names in self._kinds.items():
             if field not in names:
@@ -120,7 +120,7 @@ class FactLookup:
             rows = np.flatnonzero(texts == name)
             if len(rows):
                 row = int(rows[-1])
-                one = float(columns["time_s"][row]), not names.isdisjoint(("ran_s", "start_s")), Told(kind, row)
+                one = float(columns["time_s"][row]), not names.isdisjoint(("ran_s", "start_s")), RecordedFact(kind, row)
                 latest = one if latest is None else max(latest, one)
         if latest is None:
             there = f"; the run tells of {shortened([str(value) for value in sorted(known)], 8)}" if known else ""

@@ -110,12 +110,12 @@ def machine() -> dict[str, Any]:
         "python": platform.python_version(),
         "implementation": platform.python_implementation(),
         "platform": platform.platform(),
-        "processor": _processor(),
+        "processor": _cpu(),
         "cpus": os.cpu_count(),
     }
 
 
-def _processor() -> str:
+def _cpu() -> str:
     try:
         text = Path("/proc/cpuinfo").read_text(encoding="utf-8")
     except OSError:

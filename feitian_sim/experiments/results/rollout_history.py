@@ -77,8 +77,8 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
     ended = {row["rollout"]: row for row in fact_rows(tables, "dayu.rollout_ended")}
     pauses = {row["rollout"]: row for row in fact_rows(tables, "dayu.pause_changed")}
     found = []
-    for begun in fact_rows(tables, "dayu.rollout_begun"):
-        number = begun["rollout"]
+    for started in fact_rows(tables, "dayu.rollout_begun"):
+        number = started["rollout"]
         end, pause = ended.get(number, {}), pauses.get(number, {})
         batches = _batches(tables, number, end.get("time_s", inf))
         is_paused = not end and pause.get("is_paused", False)
@@ -88,8 +88,8 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
             paused_by = f"the gate, which found {alarms}" if alarms else "the operator's answer at the gate"
         found.append(
             RolloutHistory(
-                versions=_versions(begun["versions"]),
-                began_s=begun["time_s"],
+                versions=_versions(started["versions"]),
+                began_s=started["time_s"],
                 ended_s=end.get("time_s"),
                 outcome=end.get("outcome", "paused" if is_paused else "under way"),
                 reason=end.get("reason", paused_by if is_paused else ""),
@@ -122,13 +122,13 @@ def open_gate(tables: Tables) -> OpenGate | None:
     )
 
 
-def gates_judged(tables: Tables) -> int:
+def gates_evaluated(tables: Tables) -> int:
     """Number of gates that were evaluated."""
     return len({(row["rollout"], row["place"]) for row in fact_rows(tables, "dayu.gate_judged")})
 
 
 def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, ...]:
-    judged = {row["place"]: row for row in fact_rows(tables, "dayu.gate_judged") if row["rollout"] == rollout}
+    evaluated = {row["place"]: row for row in fact_rows(tables, "dayu.gate_judged") if row["rollout"] == rollout}
     waits = {row["place"]: row for row in fact_rows(tables, "dayu.gate_waits") if row["rollout"] == rollout}
     ordered = [row for row in fact_rows(tables, "dayu.batch_ordered") if row["rollout"] == rollout]
     machines = _Machines(tables)
@@ -136,7 +136,7 @@ def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, 
     for row, following in zip(ordered, [*ordered[1:], {"time_s": end_s, "is_back": True}], strict=True):
         # A rollback has no gates.
         place = -1 if row["is_back"] else row["place"]
-        gate = judged.get(place) or waits.get(place) or {}
+        gate = evaluated.get(place) or waits.get(place) or {}
         found.append(
             BatchHistory(
                 role=row["role"],
@@ -181,7 +181,7 @@ class _Machines:
         # A machine that has a package already does not fetch it, and the rollout continues once all online machines have
         # it.
         all_have = role.endswith(PACKAGE) and not following["is_back"]
-        lacking = []
+        missing = []
         for machine in batch["machines"].split():
             installed = [install for install in self._installed.get((machine, role), ()) if install[0] <= until_s]
             had = [self._first.get(role, ""), *(installed_version for _, installed_version in installed)]
@@ -189,11 +189,11 @@ class _Machines:
             if version in (had if role.endswith(PACKAGE) else had[-1:]):
                 got_s = max([got_s, *(time_s for time_s, installed_version in installed if installed_version == version)])
             elif not all_have or away.get(machine, False):
-                lacking.append(machine)
-        got = len(batch["machines"].split()) - len(lacking)
+                missing.append(machine)
+        got = len(batch["machines"].split()) - len(missing)
         return {
             "got": got,
-            "away": sum(away.get(machine, False) for machine in lacking),
+            "away": sum(away.get(machine, False) for machine in missing),
             "got_s": got_s if got else None,
         }
 

@@ -21,7 +21,7 @@ from feitian_sim.experiments.results.signals import deferred
 from feitian_sim.kernel import EnvironmentRefusal
 
 #: Minimum free disk space for a run: enough for a small run with its figures.
-FREE_BYTES_LEAST = 16 << 20
+MIN_FREE_BYTES = 16 << 20
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
@@ -40,7 +40,7 @@ class Building:
         #: Where the folder was moved to; None until then.
         self.placed: Path | None = None
 
-    def begin(self, *, take_up: bool = False) -> None:
+    def start(self, *, take_up: bool = False) -> None:
         """Create the hidden folder, or with ``take_up`` continue with the present one of the same result."""
         if self._replaced.exists():
             # A process was killed between the two renames: the older result is still valid unless there is a newer one.
@@ -62,7 +62,7 @@ class Building:
 
     def commit(self) -> Path:
         """Move the complete folder into place, replacing an older result of the same name."""
-        with refusing(self.final), deferred():
+        with wrapping_os_errors(self.final), deferred():
             _move_whole(self._root, self.path.name, self.final.name, self._replaced.name)
             self.placed = self.final
             remove(self._root, self.interrupted.name)
@@ -70,7 +70,7 @@ class Building:
 
     def keep_interrupted(self) -> Path:
         """Move the finished runs to a folder that cannot be taken for a complete result."""
-        with refusing(self.interrupted), deferred():
+        with wrapping_os_errors(self.interrupted), deferred():
             remove(self._root, self.interrupted.name)
             move(self._root, self.path.name, self.interrupted.name)
             self.placed = self.interrupted
@@ -93,13 +93,13 @@ def building(root: Path, folder_name: str, *, take_up: bool = False, keeping: bo
     root = root.absolute()
     final = child(root, folder_name)
     made = Building(final)
-    with refusing(final):
+    with wrapping_os_errors(final):
         probe(root)
         lock = FolderLock(root / f".{folder_name}.lock")
         lock.acquire(final)
     try:
-        with refusing(final):
-            made.begin(take_up=take_up)
+        with wrapping_os_errors(final):
+            made.start(take_up=take_up)
         yield made
     finally:
         try:
@@ -117,29 +117,29 @@ def probe(root: Path) -> None:
     trial = make_folder(root, f".writable-{os.getpid()}", exist_ok=False)
     remove(root, trial.name)
     free_bytes = shutil.disk_usage(root).free
-    if free_bytes < FREE_BYTES_LEAST:
+    if free_bytes < MIN_FREE_BYTES:
         raise EnvironmentRefusal(
-            f"the disk of {root} is full: {free_bytes >> 20} MiB free, {FREE_BYTES_LEAST >> 20} MiB needed at least; "
+            f"the disk of {root} is full: {free_bytes >> 20} MiB free, {MIN_FREE_BYTES >> 20} MiB needed at least; "
             "free some space, or choose another folder with -o DIR"
         )
 
 
 @contextmanager
-def refusing(folder: Path) -> Iterator[None]:
+def wrapping_os_errors(folder: Path) -> Iterator[None]:
     """Turn errors of the file system while ``folder`` is written into EnvironmentRefusal with a clear message."""
     try:
         yield
     except OSError as error:
         if not _from_files(error):
             raise
-        raise EnvironmentRefusal(_words(error, folder)) from error
+        raise EnvironmentRefusal(_format(error, folder)) from error
 
 
 def _from_files(error: OSError) -> bool:
     return error.errno is not None or "No space left" in str(error)
 
 
-def _words(error: OSError, folder: Path) -> str:
+def _format(error: OSError, folder: Path) -> str:
     if error.errno in _FULL or "No space left" in str(error):
         return (
             f"the disk is full: {folder} could not be written, and no part of it was kept; "

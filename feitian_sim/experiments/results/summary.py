@@ -71,7 +71,7 @@ class Summary:
         }
 
 
-def judged(expectations: Sequence[Expectation], records: Sequence[RunRecord]) -> tuple[Verdict, ...]:
+def evaluated(expectations: Sequence[Expectation], records: Sequence[RunRecord]) -> tuple[Verdict, ...]:
     """Evaluate each expectation on every run."""
     return tuple(_verdict(expectation, records) for expectation in expectations)
 

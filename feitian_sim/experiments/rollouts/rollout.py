@@ -24,11 +24,11 @@ from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.rollout_history import (
     OpenGate,
     RolloutHistory,
-    gates_judged,
+    gates_evaluated,
     open_gate,
     rollouts_of,
 )
-from feitian_sim.experiments.results.store import probe, refusing
+from feitian_sim.experiments.results.store import probe, wrapping_os_errors
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.experiments.runs.run import Experiment, Options, Render, run_loaded
 from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError
@@ -129,10 +129,10 @@ def apply(
     render: Render | None,
     listener: Listener | None,
     *,
-    ask: bool,
+    request: bool,
     seen: str | None = None,
 ) -> Steered:
-    """Run the scenario with its rollouts; with ``ask``, up to the first gate without an answer.
+    """Run the scenario with its rollouts; with ``request``, up to the first gate without an answer.
 
     ``answers`` are added to those in the folder. Nothing is simulated if a gate is open and there is no new answer.
     ``seen``: the digest of the run that they answer. They are rejected if the rollout has advanced since.
@@ -144,13 +144,13 @@ def apply(
         if seen is not None and (kept is None or kept.digest != seen):
             raise EnvironmentRefusal(f"{folder} has changed since you saw it, and your answer was not used: look again")
         if kept is None or not (kept.is_steered or (kept.is_paused and answers)):
-            kept = _begun(loaded, ask)
+            kept = _started(loaded, request)
         elif kept.gate is None and answers:
             _check_same(folder, kept, loaded)
             kept, answers = _with_order(source, kept, answers[0]), answers[1:]
         else:
             _check_same(folder, kept, loaded)
-            if kept.gate is not None and not ask:
+            if kept.gate is not None and not request:
                 raise EnvironmentRefusal(f"a gate is open: continue with --step, or remove {folder} to begin anew")
             if kept.gate is not None and not answers:
                 return Steered(folder, kept)
@@ -162,7 +162,7 @@ def taken_up(source: Source, render: Render | None, listener: Listener | None) -
     folder = _folder(source, source.load())
     if (folder / _KEPT).exists() and ((kept := _read(folder)).is_steered or kept.is_paused):
         return kept_at(source)
-    return apply(source, (), render, listener, ask=True)
+    return apply(source, (), render, listener, request=True)
 
 
 def offered_answers(kept: Kept) -> dict[Answer, str]:
@@ -170,7 +170,7 @@ def offered_answers(kept: Kept) -> dict[Answer, str]:
     last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
     if last is None:
         return {}
-    back = _no_way_back(kept, last)
+    back = _no_rollback(kept, last)
     if kept.gate is not None:
         return {"go": "", "pause": "", "rollback": back, "stop": ""}
     if last.outcome == "paused":
@@ -208,25 +208,25 @@ def _folder(source: Source, loaded: Loaded) -> Path:
     return check_tree(child(source.output, f"{loaded.scenario.name}.rollout"))
 
 
-def _begun(loaded: Loaded, ask: bool) -> Kept:
+def _started(loaded: Loaded, request: bool) -> Kept:
     """The initial state of a new rollout."""
     config = loaded.scenario.dayu
     assert config is not None, "there is something to roll out"
-    asks = ask or config.manual_approval
+    requests = request or config.manual_approval
     return Kept(
         scenario=resolved_data(loaded.scenario),
         config_hash=loaded.config_hash,
-        ask=asks,
-        answers=config.answers if asks else (),
+        ask=requests,
+        answers=config.answers if requests else (),
     )
 
 
 def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listener: Listener | None) -> Steered:
     """Replay the run with all answers and commands of the operator, and store where it ends."""
-    said = [*kept.orders]
+    reported = [*kept.orders]
     if kept.ask:
-        said += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
-    loaded = source.load(said, runs=1 if kept.ask else None)
+        reported += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
+    loaded = source.load(reported, runs=1 if kept.ask else None)
 
     def draw(results: Path) -> list[Path]:
         is_open = open_gate(Results(results).tables()) is not None
@@ -234,7 +234,7 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
 
     done = run_loaded(loaded, Options(output=folder, render=None if render is None else draw), listener)
     tables = Results(done.directory).tables()
-    used = gates_judged(tables) if kept.ask else 0
+    used = gates_evaluated(tables) if kept.ask else 0
     now = kept.model_copy(
         update={
             "answers": kept.answers[:used],
@@ -256,12 +256,12 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
 
 def _with_answers(kept: Kept, answers: Sequence[Answer]) -> Kept:
     """Add answers. Raises EnvironmentRefusal for a rollback of a version that cannot be rolled back."""
-    if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_way_back(kept, kept.rollouts[-1])):
+    if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_rollback(kept, kept.rollouts[-1])):
         raise EnvironmentRefusal(f"{reason}: answer go, pause or stop")
     return kept.model_copy(update={"answers": (*kept.answers, *answers)})
 
 
-def _no_way_back(kept: Kept, rollout: RolloutHistory) -> str:
+def _no_rollback(kept: Kept, rollout: RolloutHistory) -> str:
     """Why a rollout cannot be rolled back; empty if it can."""
     releases = DayuConfig.model_validate(kept.scenario["dayu"]).releases
     lasting = (
@@ -295,7 +295,7 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
             f"no gate is open, and {state}: there is nothing to answer with {answer}; "
             f"remove {_folder(source, loaded)} to begin anew"
         )
-    longest_ns = max([rollout.least_ns for rollout in planned(scenario, config).rollouts])
+    longest_ns = max([rollout.min_ns for rollout in planned(scenario, config).rollouts])
     took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.began_s) * SECOND)
     orders = (
         f"dayu.commands[{len(config.commands)}]={{{order}}}",
@@ -311,7 +311,7 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
 
 @contextmanager
 def _locked(folder: Path) -> Iterator[None]:
-    with refusing(folder):
+    with wrapping_os_errors(folder):
         probe(folder)
         lock = FolderLock(folder / ".lock")
         lock.acquire(folder)
@@ -337,7 +337,7 @@ def _read(folder: Path) -> Kept:
 
 
 def _write(folder: Path, kept: Kept) -> None:
-    with refusing(folder):
+    with wrapping_os_errors(folder):
         write_file(folder, _KEPT, kept.model_dump_json(indent=2) + "\n")
 
 

@@ -31,7 +31,7 @@ from feitian_sim.kernel import EnvironmentRefusal
 Tasks = Mapping[int, Task]
 #: A run is abandoned after this many of its processes were killed.
 _DEATHS = 2
-_LOOK_EVERY_S = 0.5
+_CHECK_EVERY_S = 0.5
 _DASK_TIMEOUT_S = 10
 
 
@@ -65,16 +65,16 @@ class LocalEngine:
         pools = [one_process() for _ in range(min(self._jobs, len(waiting)))]
         running: dict[Future[Outcome], tuple[int, int]] = {}
 
-        def begin(slot: int) -> None:
+        def start(slot: int) -> None:
             if waiting:
                 number = waiting.popleft()
                 running[pools[slot].submit(tried, tasks[number])] = (slot, number)
 
         try:
             for slot in range(len(pools)):
-                begin(slot)
+                start(slot)
             while running:
-                done, _ = wait(running, timeout=_LOOK_EVERY_S, return_when=FIRST_COMPLETED)
+                done, _ = wait(running, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
                 raise_if_requested()
                 for future in sorted(done, key=lambda finished: running[finished]):
                     slot, number = running.pop(future)
@@ -84,7 +84,7 @@ class LocalEngine:
                         _kill(pools[slot])
                         pools[slot] = one_process()
                         outcome = _after_death(number, deaths, waiting)
-                    begin(slot)
+                    start(slot)
                     if outcome is not None:
                         yield number, outcome
         finally:
@@ -135,7 +135,7 @@ class DaskEngine:
         running = {executor.submit(tried_by, code, task): number for number, task in tasks.items()}
         try:
             while running:
-                done, _ = wait(running, timeout=_LOOK_EVERY_S, return_when=FIRST_COMPLETED)
+                done, _ = wait(running, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
                 raise_if_requested()
                 for future in sorted(done, key=lambda finished: running[finished]):
                     number = running.pop(future)
@@ -181,10 +181,10 @@ def one_process() -> ProcessPoolExecutor:
     context.set_forkserver_preload(["feitian_sim.experiments.runs.task", "feitian_sim.scenario.platform.wiring"])
     with inherited():
         forkserver.ensure_running()
-    return ProcessPoolExecutor(max_workers=1, mp_context=context, initializer=_begin_worker)
+    return ProcessPoolExecutor(max_workers=1, mp_context=context, initializer=_start_worker)
 
 
-def _begin_worker() -> None:
+def _start_worker() -> None:
     """Ignore Ctrl-C, which the parent handles, and end when the parent ends."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     parent = multiprocessing.parent_process()

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from time import monotonic
 
-_TELL_EVERY_S = 0.1
+_REPORT_EVERY_S = 0.1
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,23 +55,23 @@ class ProgressReporter:
         self._listener = listener
         self._runs = runs
         self._duration_s = duration_s
-        self._began = monotonic()
-        self._told = -1.0
+        self._started = monotonic()
+        self._reported = -1.0
         self._present = (-1, 0)
         self._events_before = 0
         self._setup_s: float | None = None
 
-    def tell(self, run: int, sim_s: float, events: int, *, last: bool = False) -> None:
+    def notify(self, run: int, sim_s: float, events: int, *, last: bool = False) -> None:
         """Report the progress; skipped shortly after another report, unless it is the last one."""
         if self._listener is None:
             return
         if run != self._present[0]:
             self._events_before += self._present[1]
         self._present = (run, events)
-        elapsed_s = monotonic() - self._began
+        elapsed_s = monotonic() - self._started
         if self._setup_s is None:
             self._setup_s = elapsed_s
-        if last or elapsed_s - self._told >= _TELL_EVERY_S:
-            self._told = elapsed_s
+        if last or elapsed_s - self._reported >= _REPORT_EVERY_S:
+            self._reported = elapsed_s
             in_all = self._events_before + events
             self._listener(Progress(run, self._runs, sim_s, self._duration_s, in_all, elapsed_s, self._setup_s))

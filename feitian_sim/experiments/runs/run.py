@@ -20,7 +20,7 @@ from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.event_files import recorder_for
 from feitian_sim.experiments.results.manifest import Began, RunRecord, document, file_hashes, total_digest
 from feitian_sim.experiments.results.reader import BASE
-from feitian_sim.experiments.results.store import Building, building, refusing
+from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs
 from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
@@ -94,7 +94,7 @@ def run(path: str | Path, options: Options | None = None, listener: Listener | N
 
 def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = None) -> Experiment:
     """Run a scenario that is loaded already."""
-    wall_s, began = monotonic(), Began.now()
+    wall_s, started = monotonic(), Began.now()
     loaded = replace(loaded, inputs_then=loaded.inputs)
     if options.baseline is not None:
         loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"baseline": options.baseline}))
@@ -103,9 +103,9 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
         try:
             _simulate(loaded, options, folder, records, listener)
             done = _experiment(loaded, folder, records, monotonic() - wall_s)
-            return _complete(loaded, options, folder, done, began)
+            return _complete(loaded, options, folder, done, started)
         except KeyboardInterrupt as error:
-            _keep(loaded, folder, records, began, error)
+            _keep(loaded, folder, records, started, error)
             raise
 
 
@@ -134,19 +134,19 @@ def _simulate(
     scenario = loaded.scenario
     runs = scenario.runs + (1 if scenario.baseline else 0)
     reporter = ProgressReporter(listener, runs, scenario.duration / SECOND)
-    with refusing(folder.final):
+    with wrapping_os_errors(folder.final):
         write_file(folder.path, "scenario.resolved.yaml", loaded.resolved_yaml())
         copy_own_classes(loaded.policies, folder.path)
         copy_inputs(loaded.portable_inputs, folder.path)
     for number in range(scenario.runs):
         done = run_once(loaded, number, reporter, None, recorder_for(options.events))
-        with refusing(folder.final):
+        with wrapping_os_errors(folder.final):
             write_run(folder.path / "runs" / BASE, number, done)
         records.append(done.record)
     if scenario.baseline:
         faultless = replace(loaded, scenario=scenario.model_copy(update={"faults": ()}))
         done = run_once(faultless, 0, reporter, scenario.runs)
-        with refusing(folder.final):
+        with wrapping_os_errors(folder.final):
             write_run(folder.path / "runs" / TWIN, 0, done)
 
 
@@ -161,11 +161,11 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
                 write_file(folder, target.as_posix(), file.read_bytes())
 
 
-def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, began: Began) -> Experiment:
+def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, started: Began) -> Experiment:
     """Write the results over all runs; then the folder moves into place."""
     metrics, records = tuple(loaded.metrics), list(done.records)
     errors: list[Exception] = []
-    with refusing(folder.final):
+    with wrapping_os_errors(folder.final):
         with _deferred(errors):
             first = run_folder(folder.path / "runs" / BASE, 0)
             tables = stored_tables(first, done.duration_s, records[0].warmup_s)
@@ -178,14 +178,14 @@ def _complete(loaded: Loaded, options: Options, folder: Building, done: Experime
             keep_drawings(folder, summary)
         write_json(folder.path / "summary.json", summary)
         # Written twice: the figures are drawn from a complete folder, and the second manifest lists them, too.
-        _write_manifest(loaded, folder, records, began, "finished")
+        _write_manifest(loaded, folder, records, started, "finished")
         with _deferred(errors):
             if options.on_results is not None:
                 options.on_results(done)
         with _deferred(errors):
             if options.render is not None:
                 done = replace(done, figures=tuple(_final(folder, path) for path in options.render(folder.path)))
-        _write_manifest(loaded, folder, records, began, "finished")
+        _write_manifest(loaded, folder, records, started, "finished")
     folder.commit()
     if errors:
         errors[0].add_note(f"the results in {folder.final} are complete; only the figures or the summary are missing")
@@ -204,7 +204,7 @@ def _deferred(errors: list[Exception]) -> Iterator[None]:
         errors.append(error)
 
 
-def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], began: Began, error: KeyboardInterrupt) -> None:
+def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], started: Began, error: KeyboardInterrupt) -> None:
     """Keep the finished runs of an interrupted experiment in a folder that cannot be taken for a complete result."""
     if folder.placed is not None:
         return
@@ -212,18 +212,18 @@ def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], began: Beg
         error.add_note("no run was finished, nothing was kept")
         return
     finished = {f"run={record.run:04}" for record in records}
-    with refusing(folder.final):
+    with wrapping_os_errors(folder.final):
         for name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json", f"runs/{TWIN}"):
             remove(folder.path, name)
         for path in sorted((folder.path / "runs" / BASE).iterdir()):
             if path.name not in finished:
                 remove(folder.path, f"runs/{BASE}/{path.name}")
-        _write_manifest(loaded, folder, records, began, "interrupted")
+        _write_manifest(loaded, folder, records, started, "interrupted")
         kept = folder.keep_interrupted()
     error.add_note(f"{len(records)} of {loaded.scenario.runs} runs were finished and are kept in {kept}")
 
 
-def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], began: Began, status: str) -> None:
+def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], started: Began, status: str) -> None:
     scenario = loaded.scenario
     about = {
         "name": scenario.name,
@@ -239,7 +239,7 @@ def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], 
         "calibrated": list(scenario.calibrated),
         "warnings": _warnings(loaded, records),
     }
-    written = document(status=status, began=began, records=records, **about)
+    written = document(status=status, began=started, records=records, **about)
     written["files"] = file_hashes(folder.path)
     write_json(folder.path / "manifest.json", written)
 
@@ -258,5 +258,5 @@ def _summary(loaded: Loaded, records: list[RunRecord]) -> Summary:
         runs=loaded.scenario.runs,
         digest=total_digest([record.digest for record in records]),
         metrics=summaries.estimates(records, summaries.units_of(tuple(loaded.metrics))),
-        verdicts=summaries.judged(loaded.expectations, records),
+        verdicts=summaries.evaluated(loaded.expectations, records),
     )

@@ -103,8 +103,8 @@ def read_record(path: Path) -> RunRecord | None:
         about = json.loads((path / "summary.json").read_text(encoding="utf-8"))
         spent = json.loads(cost)
         metrics = {name: math.nan if value is None else value for name, value in about["metrics"].items()}
-        for name, at_most in about["at_most"].items():
-            metrics[name] = AtLeast(metrics[name], math.inf if at_most is None else at_most)
+        for name, limit in about["at_most"].items():
+            metrics[name] = AtLeast(metrics[name], math.inf if limit is None else limit)
         return RunRecord(
             about["run"],
             digest,

@@ -57,15 +57,15 @@ def run_once(
     place = run if position is None else position
     wall_s, cpu_s = monotonic(), process_time()
 
-    def tell() -> None:
+    def notify() -> None:
         raise_if_requested()
-        reporter.tell(place, sim.now / SECOND, sim.event_count)
+        reporter.notify(place, sim.now / SECOND, sim.event_count)
 
     # Around both, since the collector would search all that was built between the two.
     with less_collection():
         platform = build(loaded, run, recorder=recorder, causes=causes, subscribe=subscribe)
         sim = platform.sim
-        sim.probes.append(tell)
+        sim.probes.append(notify)
         try:
             ran = platform.run()
         except InvariantError as error:

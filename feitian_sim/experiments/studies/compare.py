@@ -26,9 +26,9 @@ from feitian_sim.experiments.studies.sweep import (
     Listener,
     SweepOptions,
     Swept,
-    carried_out,
     compared,
     complete,
+    execute,
     found_of,
     study_folder,
 )
@@ -81,24 +81,24 @@ def compare(
             study = study.with_runs(RUNS)
     if precision is not None:
         study = replace(study, until=repr(precision))
-    began = Began.now()
+    started = Began.now()
     with study_folder(options.output, study) as folder:
-        outcomes = carried_out(study, folder, options, began, listener)
+        outcomes = execute(study, folder, options, started, listener)
         while precision is not None:
             more = _more_runs(study, found_of(study, outcomes), precision)
             if more <= study.run_count:
                 break
             study = study.with_runs(more)
             study.write_plan(folder.path)
-            outcomes = carried_out(study, folder, options, began, listener)
-        return completed(study, folder, outcomes, began, options)
+            outcomes = execute(study, folder, options, started, listener)
+        return completed(study, folder, outcomes, started, options)
 
 
 def completed(
-    study: Study, folder: Building, outcomes: dict[int, Outcome], began: Began, options: SweepOptions
+    study: Study, folder: Building, outcomes: dict[int, Outcome], started: Began, options: SweepOptions
 ) -> Compared:
     """Write the results over all runs."""
-    swept = complete(study, folder, outcomes, began, options.render)
+    swept = complete(study, folder, outcomes, started, options.render)
     return Compared(swept, compared(study, swept.found))
 
 

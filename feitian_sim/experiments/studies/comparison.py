@@ -286,8 +286,8 @@ def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
 def _csv_row(cell: Cell) -> tuple[Any, ...]:
     low, high = cell.estimate.interval or (None, None)
     found = cell.difference
-    at_least = int(isinstance(cell.estimate.value, AtLeast))
+    minimum = int(isinstance(cell.estimate.value, AtLeast))
     value = float(cell.estimate.value)
     if found is None:
-        return (value, low, high, None, None, None, None, None, at_least)
-    return (value, low, high, found.value, found.low, found.high, found.pairs, found.method, at_least)
+        return (value, low, high, None, None, None, None, None, minimum)
+    return (value, low, high, found.value, found.low, found.high, found.pairs, found.method, minimum)

@@ -54,10 +54,10 @@ def difference(name: str, ours: Sequence[float], baseline: Sequence[float], vari
     Where values are lower bounds, the interval covers all possible differences, and may be unbounded.
     """
     pairs = [float(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
-    least = [float(our_value) - most(other) for our_value, other in zip(ours, baseline, strict=True)]
+    minimum = [float(our_value) - most(other) for our_value, other in zip(ours, baseline, strict=True)]
     greatest = [most(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
-    if least != greatest:
-        edges = [difference(name, edge, [0.0] * len(edge), variants) for edge in (least, greatest)]
+    if minimum != greatest:
+        edges = [difference(name, edge, [0.0] * len(edge), variants) for edge in (minimum, greatest)]
         low = -math.inf if edges[0].low is None else edges[0].low
         high = math.inf if edges[1].high is None else edges[1].high
         known = len(pairs) > 1 and (low, high) != (-math.inf, math.inf)

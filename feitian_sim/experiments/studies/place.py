@@ -114,9 +114,9 @@ def survey_of(loaded: Loaded) -> Survey:
         disks=[len(machine.disks) for machine in machines],
     )
     view.alive[:] = [machine.up for machine in machines]
-    asked = config.survey or SurveyConfig()
+    requested = config.survey or SurveyConfig()
     work: Callable[[], Survey] = lambda: survey(  # noqa: E731
-        sim, made_layout(sim, view, policy, config)[0], policy, loaded.scenario.cluster, config, asked
+        sim, made_layout(sim, view, policy, config)[0], policy, loaded.scenario.cluster, config, requested
     )
     try:
         return work()

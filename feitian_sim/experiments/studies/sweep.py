@@ -16,13 +16,13 @@ from pathlib import Path
 from time import monotonic
 from typing import Any
 
-from feitian_sim.experiments.answer.asked import asked
+from feitian_sim.experiments.answer.asked import requested
 from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, Began, RunRecord, document, file_hashes, total_digest
-from feitian_sim.experiments.results.store import Building, building, refusing
+from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import Engine, HereEngine
 from feitian_sim.experiments.runs.run import copy_own_classes
@@ -42,7 +42,7 @@ Render = Callable[[Path], list[Path]]
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class StudyProgress:
     """Progress of a study: finished runs, all runs, and the expected wall seconds for the rest."""
 
     done: int
@@ -50,7 +50,7 @@ class Told:
     left_s: float
 
 
-Listener = Callable[[Told], None]
+Listener = Callable[[StudyProgress], None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,10 +162,10 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
     """
     data = (options.data,) if options.data else ()
     study = study_of("sweep", path, options.overrides, options.axes, options.seed, options.runs, data)
-    began = Began.now()
+    started = Began.now()
     with study_folder(options.output, study) as folder:
-        outcomes = carried_out(study, folder, options, began, listener)
-        return complete(study, folder, outcomes, began, options.render)
+        outcomes = execute(study, folder, options, started, listener)
+        return complete(study, folder, outcomes, started, options.render)
 
 
 @replaying()
@@ -177,13 +177,13 @@ def resume(directory: str | Path, options: SweepOptions, listener: Listener | No
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)
-    began = Began.now()
+    started = Began.now()
     with building(root, name, take_up=True, keeping=True) as folder:
         if present != folder.path and study.path.parent == present:
             # The folder has moved, and the copy of the scenario with it.
             study = planned(folder.path)
-        outcomes = carried_out(study, folder, options, began, listener)
-        return complete(study, folder, outcomes, began, options.render)
+        outcomes = execute(study, folder, options, started, listener)
+        return complete(study, folder, outcomes, started, options.render)
 
 
 def unfinished(directory: Path) -> tuple[Path, str, Path]:
@@ -219,18 +219,18 @@ def stopped_in(root: Path) -> list[str]:
 def study_folder(output: Path, study: Study) -> Iterator[Building]:
     """The folder of a new study, with its plan."""
     with building(output, study.folder_name, keeping=True) as folder:
-        with refusing(folder.final):
+        with wrapping_os_errors(folder.final):
             copy_own_classes(study.policies, folder.path)
             study.write_source(folder.path)
             study.write_plan(folder.path)
         yield folder
 
 
-def carried_out(
+def execute(
     study: Study,
     folder: Building,
     options: SweepOptions,
-    began: Began,
+    started: Began,
     listener: Listener | None,
 ) -> dict[int, Outcome]:
     """Run the tasks of a study and return the outcomes by number; finished runs are read from the folder.
@@ -243,28 +243,28 @@ def carried_out(
     missing = {number: task for number, task in tasks.items() if number not in outcomes}
     for task in missing.values():
         remove(folder.path, task.run_folder.relative_to(folder.path).as_posix())
-    began_s, at_first = monotonic(), len(outcomes)
+    started_s, at_first = monotonic(), len(outcomes)
     try:
         for number, outcome in options.engine.outcomes(missing):
             outcomes[number] = outcome
             if listener is not None:
-                pace_s = (monotonic() - began_s) / (len(outcomes) - at_first)
-                listener(Told(len(outcomes), len(tasks), pace_s * (len(tasks) - len(outcomes))))
+                pace_s = (monotonic() - started_s) / (len(outcomes) - at_first)
+                listener(StudyProgress(len(outcomes), len(tasks), pace_s * (len(tasks) - len(outcomes))))
             if options.fail_fast and isinstance(outcome, str):
                 break
     except KeyboardInterrupt as error:
-        _keep(study, folder, found_of(study, outcomes), began, error)
+        _keep(study, folder, found_of(study, outcomes), started, error)
         raise
     return outcomes
 
 
 def complete(
-    study: Study, folder: Building, outcomes: Mapping[int, Outcome], began: Began, render: Render | None
+    study: Study, folder: Building, outcomes: Mapping[int, Outcome], started: Began, render: Render | None
 ) -> Swept:
     """Write the results over all runs, and move the folder into place."""
     found = found_of(study, outcomes)
     remove_unfinished(folder.path)
-    figures = _write(study, folder, found, began, "incomplete" if found.failed else "finished", render)
+    figures = _write(study, folder, found, started, "incomplete" if found.failed else "finished", render)
     folder.commit()
     moved = tuple(folder.final / figure.relative_to(folder.path) for figure in figures)
     return Swept(study, found, folder.final, moved, _broken(study, found))
@@ -282,14 +282,14 @@ def found_of(study: Study, outcomes: Mapping[int, Outcome]) -> Found:
 def shown_of(study: Study, found: Found) -> tuple[str, ...]:
     """The metrics that the table and the figure of a study show, in order."""
     expected = [*value_names(study.base.scenario.show, library()), *(rule.metric for rule in study.base.expectations)]
-    return asked(expected, study.axes, declared(), [record for _, record in found.records])
+    return requested(expected, study.axes, declared(), [record for _, record in found.records])
 
 
 def _broken(study: Study, found: Found) -> tuple[Broken, ...]:
     return tuple(
         Broken(point, record.run, verdict.text, _declared(study, point, verdict.metric))
         for point, record in found.records
-        for verdict in summaries.judged(study.base.expectations, [record])
+        for verdict in summaries.evaluated(study.base.expectations, [record])
         if not verdict.held
     )
 
@@ -301,13 +301,13 @@ def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None
     return None
 
 
-def _keep(study: Study, folder: Building, found: Found, began: Began, error: KeyboardInterrupt) -> None:
+def _keep(study: Study, folder: Building, found: Found, started: Began, error: KeyboardInterrupt) -> None:
     """Keep the finished runs of an interrupted sweep in a folder that cannot be taken for a complete result."""
     if not found.records:
         error.add_note("no run was finished, nothing was kept")
         return
     remove_unfinished(folder.path)
-    _write(study, folder, found, began, "interrupted", None)
+    _write(study, folder, found, started, "interrupted", None)
     kept = folder.keep_interrupted()
     error.add_note(
         f"{len(found.records)} of {len(study.todo)} runs were finished and are kept in {kept}; "
@@ -315,7 +315,9 @@ def _keep(study: Study, folder: Building, found: Found, began: Began, error: Key
     )
 
 
-def _write(study: Study, folder: Building, found: Found, began: Began, status: str, render: Render | None) -> list[Path]:
+def _write(
+    study: Study, folder: Building, found: Found, started: Began, status: str, render: Render | None
+) -> list[Path]:
     """Write the results over all runs; returns the figures."""
     base, axes, records = study.base, study.axes, found.records
     metrics = tuple(library())
@@ -323,7 +325,7 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
     columns = {key: _column(key, values) for key, values in axes.items()}
     headers = [header for header, _ in columns.values()]
     values = [tuple(columns[key][1][value] for key, value in point.values) for point, _ in records]
-    with refusing(folder.final):
+    with wrapping_os_errors(folder.final):
         write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
         summaries.write_csv(folder.path / "summary.csv", [record for _, record in records], units, headers, values)
         summary = _summary(study, found, units)
@@ -349,7 +351,7 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
             ],
             "sim_duration_s": base.scenario.duration / SECOND,
         }
-        written = document(status=status, began=began, records=[record for _, record in records], **about)
+        written = document(status=status, began=started, records=[record for _, record in records], **about)
         written["files"] = file_hashes(folder.path)
         write_json(folder.path / "manifest.json", written)
     return figures
@@ -385,7 +387,7 @@ def compared(study: Study, found: Found) -> Comparison:
 
 def verdicts_of(study: Study, found: Found) -> dict[Point, tuple[summaries.Verdict, ...]]:
     """The result of each expectation at each point that has finished runs."""
-    return {point: summaries.judged(study.base.expectations, records) for point, records in found.by_point.items()}
+    return {point: summaries.evaluated(study.base.expectations, records) for point, records in found.by_point.items()}
 
 
 def _published(study: Study) -> dict[str, Reference]:
@@ -426,7 +428,7 @@ def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any
                 "digests": [record.digest for record in records],
                 "metrics": [summaries.metric_row(estimate) for estimate in summaries.estimates(records, units)],
                 "expectations": [
-                    summaries.expectation_row(verdict) for verdict in summaries.judged(base.expectations, records)
+                    summaries.expectation_row(verdict) for verdict in summaries.evaluated(base.expectations, records)
                 ],
             }
             for point, records in found.by_point.items()

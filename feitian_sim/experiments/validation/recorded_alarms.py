@@ -18,7 +18,7 @@ from feitian_sim.kernel.data_files import check_columns, find_data_file, open_te
 from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.validation_config import RecordedSeries
-from feitian_sim.shennong.alarms import AlarmBook
+from feitian_sim.shennong.alarms import AlarmEvaluator
 from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.rules import rules_in_force
 from feitian_sim.shennong.rules.rule import Rule, Seen, Subjects
@@ -56,7 +56,7 @@ def _rule(loaded: Loaded, name: str) -> Rule:
 
 def _fires(rule: Rule, times: list[datetime], values: list[float]) -> list[bool]:
     """For each sample, whether the alarm is firing after its evaluation."""
-    book, subjects = AlarmBook([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
+    book, subjects = AlarmEvaluator([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
     found = []
     for time, value in zip(times, values, strict=True):
         now_ns = int((time - times[0]).total_seconds() + 1) * SECOND

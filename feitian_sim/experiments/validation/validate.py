@@ -192,16 +192,16 @@ def _compared_with_published(
 
 def _estimated(loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...]) -> dict[int, Validated]:
     """The quantities that are estimates of durability, by position."""
-    asked: dict[Variant, dict[int, DurabilityEstimate]] = {}
+    requested: dict[Variant, dict[int, DurabilityEstimate]] = {}
     for place, published in enumerate(validation.quantities):
         if published.estimate is not None:
-            asked.setdefault(_variants(published)[0], {})[place] = published.estimate
-    if not asked:
+            requested.setdefault(_variants(published)[0], {})[place] = published.estimate
+    if not requested:
         return {}
     from feitian_sim.experiments.durability.published import Estimator
 
     estimator, rows = Estimator(), {}
-    for given, wanted in asked.items():
+    for given, wanted in requested.items():
         # The variants do without this section, which may have hundreds of rows to check each time.
         variant = load(loaded.path, overrides=(*given, "validation=null"), data=data)
         for place, found in zip(wanted, estimator.estimates(variant, list(wanted.values())), strict=True):
@@ -241,11 +241,11 @@ def _compared(published: Published, values: list[list[float]]) -> list[float]:
 
 def _more(value: float, other: float, is_share: bool) -> float:
     """The excess of the first value over ``other``; a lower bound if either of them is one."""
-    least, greatest = (
+    minimum, greatest = (
         (high / low - 1 if low else math.inf) if is_share else high - low
         for high, low in ((float(value), most(other)), (most(value), float(other)))
     )
-    return least if least == greatest else AtLeast(least, greatest)
+    return minimum if minimum == greatest else AtLeast(minimum, greatest)
 
 
 def _validated(

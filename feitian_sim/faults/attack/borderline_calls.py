@@ -22,7 +22,7 @@ from typing import Any
 
 from feitian_sim.authority.messages import News, Revoke, Rotate
 from feitian_sim.authority.server import AUTHORITY_PORT
-from feitian_sim.authority.trust_agent import AUTHORITY, NEWS_PORT
+from feitian_sim.authority.trust_agent import AUTHORITY, UPDATES_PORT
 from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.faults.attack.config import AttackLoad
 from feitian_sim.faults.attack.facts import AttackAttempt
@@ -68,7 +68,7 @@ Series = list[tuple[int, Capability]]
 
 
 @dataclass(eq=False)
-class Loot:
+class AttackerCredentials:
     """Credentials of one attempt: a claimed subject, a key, and one capability, shown for every request."""
 
     subject: str
@@ -111,7 +111,7 @@ class BorderlineCalls:
         self._requests = _requests(context)
         self._harmless = [request for kind in self._requests for request in kind if request.is_harmless]
 
-    def begin(self, number: int, ended: Ended) -> None:
+    def start(self, number: int, ended: Ended) -> None:
         """Make one series of calls."""
         kind = self._draw.choice([kind for kind, weight in _WEIGHTS.items() for _ in range(weight)])
         lender = f"{self._me}-{number}"
@@ -200,27 +200,27 @@ class BorderlineCalls:
         context, key, left = self._context, self._issuer.key_of(self._me), len(series)
         owner = self._sim.owner(f"load.{self._name}.borderline.{number}")
         machine = context.datacenter.machine(self._config.machine)
-        endpoint = context.kuafu.endpoint(owner, machine, context.ports(1), Loot(self._me, key, None))
+        endpoint = context.kuafu.endpoint(owner, machine, context.ports(1), AttackerCredentials(self._me, key, None))
 
         def over(reply: object) -> None:
             nonlocal left
             if attempt:
-                refused = refusal(reply) if isinstance(reply, CallError) else ""
-                self._sim.emit(AttackAttempt(self._name, attempt, request.part, refused))
+                rejected = rejection_reason(reply) if isinstance(reply, CallError) else ""
+                self._sim.emit(AttackAttempt(self._name, attempt, request.part, rejected))
             left -= 1
             if not left:
                 owner.kill()
                 ended(True)
 
         def call(capability: Capability) -> None:
-            endpoint.renew(Loot(self._me, key, capability))
+            endpoint.renew(AttackerCredentials(self._me, key, capability))
             endpoint.call(request.address, request.message, self._config.deadline, over, over)
 
         for after_ns, capability in series:
             owner.call_later(after_ns, call, capability)
 
 
-def refusal(error: CallError) -> str:
+def rejection_reason(error: CallError) -> str:
     """The reason why an attempt has failed: that of the guard, or else the kind of the error."""
     return error.text if error.kind == "denied" else error.kind
 
@@ -262,7 +262,7 @@ def _requests(context: LoadContext) -> list[list[_Request]]:
 
     nuwa = kind_of("nuwa", [(server.machine, server.address) for server in context.cell(NuwaCell).servers])
     keys = kind_of("zhongkui", at(AUTHORITY_PORT, [server.machine for server in authority.servers]))
-    agents = kind_of("zhongkui", at(NEWS_PORT, machines))
+    agents = kind_of("zhongkui", at(UPDATES_PORT, machines))
     found = [
         nuwa(Read(0, "stat", _PATH, 0), ("read", _PATH), is_harmless=True),
         nuwa(Write(1, 1, 0, Put(_PATH, b"mine")), ("write", _PATH)),

@@ -17,7 +17,7 @@ from feitian_sim.authority.messages import Revoke, Rotate
 from feitian_sim.authority.server import AUTHORITY_PORT
 from feitian_sim.authority.trust_agent import AUTHORITY
 from feitian_sim.authority.wiring import AuthorityCell
-from feitian_sim.faults.attack.borderline_calls import LONG_NS, BorderlineCalls, Loot, refusal
+from feitian_sim.faults.attack.borderline_calls import LONG_NS, AttackerCredentials, BorderlineCalls, rejection_reason
 from feitian_sim.faults.attack.config import AttackLoad, Attempt
 from feitian_sim.faults.attack.facts import AttackAttempt
 from feitian_sim.hardware import Machine
@@ -30,7 +30,7 @@ from feitian_sim.pangu.master.server import MASTER_PORT
 from feitian_sim.pangu.messages import DeleteFile
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.zhongkui import Capability, Grant, delegated, signed
 
 #: What the attacker's own capability allows.
@@ -97,20 +97,20 @@ class Attack:
             masters = pangu.master_machines()
             delete = partial(DeleteFile, f"/{self.name}/loot")
             self._targets += [("pangu", f"tcp://{machine.name}:{MASTER_PORT}", delete) for machine in masters]
-        self._pace = Pace(
+        self._driver = LoadDriver(
             context,
             self.name,
-            self._begin,
+            self._start,
             workers=None,
             arrival=self.config.arrival,
             stop_ns=self.config.stop,
         )
-        self._borderline: Pace | None = None
+        self._borderline: LoadDriver | None = None
         if self.config.borderline is not None:
             name = f"{self.name}.borderline"
-            begin = BorderlineCalls(context, self.config, self.name, self._operator).begin
-            self._borderline = Pace(
-                context, name, begin, workers=None, arrival=self.config.borderline, stop_ns=self.config.stop
+            start = BorderlineCalls(context, self.config, self.name, self._operator).start
+            self._borderline = LoadDriver(
+                context, name, start, workers=None, arrival=self.config.borderline, stop_ns=self.config.stop
             )
 
     def start(self) -> None:
@@ -128,60 +128,62 @@ class Attack:
 
     def _revoked_now(self, _: object) -> None:
         # Wait until every machine knows of the revocation, and the clocks' tolerance is over.
-        self._sim.call_later(max(self.config.settle, 2 * self._authorizer.skew_ns), self._pace.start)
+        self._sim.call_later(max(self.config.settle, 2 * self._authorizer.skew_ns), self._driver.start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
     # One attempt
 
-    def _begin(self, number: int, ended: Ended) -> None:
+    def _start(self, number: int, ended: Ended) -> None:
         attempts = self.config.attempts
         attempt = attempts[number % len(attempts)]
         # Every kind of attempt is tried on every target: the target changes after each round of kinds.
         target, address, message_of = self._targets[(number // len(attempts)) % len(self._targets)]
-        loot = self._loot(attempt)
+        credentials = self._credentials(attempt)
         # Each attempt has a process of its own, so that no server knows its connection or its credential.
         owner: Owner = self._sim.owner(f"load.{self.name}.{number}")
-        endpoint = self._context.kuafu.endpoint(owner, self._machine, self._context.ports(1), loot)
+        endpoint = self._context.kuafu.endpoint(owner, self._machine, self._context.ports(1), credentials)
 
-        def over(refused: str) -> None:
-            self._sim.emit(AttackAttempt(self.name, attempt, target, refused))
+        def over(rejected: str) -> None:
+            self._sim.emit(AttackAttempt(self.name, attempt, target, rejected))
             owner.kill()
-            ended(not refused)
+            ended(not rejected)
 
-        endpoint.call(address, message_of(), self.config.deadline, lambda _: over(""), partial(_refused, over))
+        endpoint.call(address, message_of(), self.config.deadline, lambda _: over(""), partial(_rejected, over))
 
-    def _loot(self, attempt: Attempt) -> Loot:
+    def _credentials(self, attempt: Attempt) -> AttackerCredentials:
         me, key = self._me, self._key
         match attempt:
             case "no-capability":
-                return Loot(me, key, None)
+                return AttackerCredentials(me, key, None)
             case "forged":
-                return Loot(me, key, signed(self._wish(self._own.key_id), key))
+                return AttackerCredentials(me, key, signed(self._wish(self._own.key_id), key))
             case "altered":
                 # One field after the other: the signature must cover each of them.
                 short, alter = self._short[self._altered % len(self._short)]
                 self._altered += 1
-                return Loot(me, key, alter(short))
+                return AttackerCredentials(me, key, alter(short))
             case "expired":
-                return Loot(me, key, self._expired)
+                return AttackerCredentials(me, key, self._expired)
             case "stolen":
-                return Loot(me, key, self._stolen)
+                return AttackerCredentials(me, key, self._stolen)
             case "impersonated":
-                return Loot(self._victim, key, self._stolen)
+                return AttackerCredentials(self._victim, key, self._stolen)
             case "widened":
                 self._made += 1
-                return Loot(me, key, delegated(self._own, key, f"w{self._made}", me, key.public, self._wanted()))
+                return AttackerCredentials(
+                    me, key, delegated(self._own, key, f"w{self._made}", me, key.public, self._wanted())
+                )
             case "self-signed-root":
-                return Loot(me, key, signed(self._wish(key.key_id), key))
+                return AttackerCredentials(me, key, signed(self._wish(key.key_id), key))
             case "other-cell":
-                return Loot(me, key, self._other)
+                return AttackerCredentials(me, key, self._other)
             case "out-of-scope":
-                return Loot(me, key, self._own)
+                return AttackerCredentials(me, key, self._own)
             case "revoked":
-                return Loot(me, key, self._revoked)
+                return AttackerCredentials(me, key, self._revoked)
 
     def _wanted(self) -> Grant:
         grant = self._own.grant
@@ -207,5 +209,5 @@ class Attack:
         return replace(self._own, serial=f"x{self._made}", grant=self._wanted(), key_id=key_id, signature=b"")
 
 
-def _refused(over: Callable[[str], None], error: CallError) -> None:
-    over(refusal(error))
+def _rejected(over: Callable[[str], None], error: CallError) -> None:
+    over(rejection_reason(error))

@@ -1,7 +1,7 @@
 """The interface between Fuxi and a kind of application, whose master processes the Tubos start.
 
 A *kind* (``job``, ``service``, or one of the user's own) is one object for the whole cell. For each application, and
-for each new attempt of it, a Tubo makes a process and calls :meth:`ApplicationKind.begin` with the
+for each new attempt of it, a Tubo makes a process and calls :meth:`ApplicationKind.start` with the
 :class:`ApplicationHost` of that process. What the kind makes there belongs to ``host.owner`` and dies with it: state
 that must survive is in Nuwa, with the workers, or known to the FuxiMaster. A kind usually makes an
 :class:`~feitian_sim.fuxi.appmaster.resource_client.ResourceClient` first.
@@ -49,11 +49,11 @@ class ApplicationHost:
 class ApplicationKind(Protocol):
     """The interface to the masters of one kind of application."""
 
-    def begin(self, host: ApplicationHost) -> None:
+    def start(self, host: ApplicationHost) -> None:
         """Start in a new master process: from nothing, or as a later attempt from the state of the one before."""
         ...
 
-    def refusal(self, description: Any, config: FuxiConfig) -> str:
+    def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
         """Why this cell cannot run such an application, as a text for the client; empty when it can."""
         ...
 

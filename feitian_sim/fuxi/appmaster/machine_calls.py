@@ -34,22 +34,22 @@ class MachineCalls:
         """Have the Tubo stop workers."""
         self._call(machine, tubo_at(machine), StopWorkers(self._app, self._attempt, tuple(workers)))
 
-    def ask(self, machine: str, heard: Callable[[WorkersAre], object]) -> None:
+    def query(self, machine: str, heard: Callable[[WorkersAre], object]) -> None:
         """Query the worker runtime for the workers that run on a machine."""
         message = AskWorkers(self._app, self._attempt, self._host.endpoint.address)
         self._call(machine, workers_at(machine), message, heard)
 
-    def _call(self, machine: str, address: str, message: object, heard: Callable[[Any], object] | None = None) -> None:
+    def _call(self, machine: str, address: str, message: object, received: Callable[[Any], object] | None = None) -> None:
         losses = self._lost.get(machine, 0)
 
         def again() -> None:
             if self._lost.get(machine, 0) == losses:
-                self._call(machine, address, message, heard)
+                self._call(machine, address, message, received)
 
         def answered(reply: object) -> None:
             # The FuxiMaster has taken back all that a lost machine reports.
-            if heard is not None and self._lost.get(machine, 0) == losses:
-                heard(reply)
+            if received is not None and self._lost.get(machine, 0) == losses:
+                received(reply)
 
         def failed(_: CallError) -> None:
             self._host.owner.call_later(self._host.config.retry, again)

@@ -28,7 +28,7 @@ from feitian_sim.fuxi.messages import (
     Registered,
     UnitDemand,
 )
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_APPLICATION
+from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.worker_messages import StopWorkers
@@ -168,14 +168,14 @@ class ResourceClient:
         self._ever_registered = False
         # Numbers of the last Demand sent and the last Granted received, in this epoch.
         self._sent = 0
-        self._heard = 0
-        self._under_way: Demand | None = None
+        self._received = 0
+        self._in_flight: Demand | None = None
         self._flushing = False
         self._ended: Ended | None = None
         #: Called after each registration but the first: a machine that was lost between two FuxiMasters is not
         #: reported.
         self.on_registered: list[Callable[[], object]] = []
-        endpoint.serve(Granted, self._granted, BE_HEARD_BY_APPLICATION)
+        endpoint.serve(Granted, self._granted, NOTIFY_APPLICATION)
         self._finder = LeaderFinder(endpoint, directory, self._moved)
         self._register()
 
@@ -243,14 +243,14 @@ class ResourceClient:
         self.given_back(unit, machine, count)
         self._send_until_answered(tubo_at(machine), StopWorkers(self._app, self._attempt, (), ((unit, count),)))
 
-    def bad_machine(self, machine: str, why: str) -> None:
+    def bad_machine(self, machine: str, reason: str) -> None:
         """Report that the application has put the machine on its own blacklist."""
-        self._send_until_answered("", BadMachine(self._app, machine, why))
+        self._send_until_answered("", BadMachine(self._app, machine, reason))
 
-    def end(self, ok: bool, why: str) -> None:
+    def end(self, ok: bool, reason: str) -> None:
         """Report that the application has ended. The FuxiMaster persists that, then ends the remaining processes."""
         if self._ended is None:
-            self._ended = Ended(self._app, self._attempt, ok, why)
+            self._ended = Ended(self._app, self._attempt, ok, reason)
             self._send_until_answered("", self._ended)
 
     def _send_until_answered(self, address: str, message: object) -> None:
@@ -271,7 +271,7 @@ class ResourceClient:
     def _moved(self, _: str) -> None:
         """Re-register after a failover: the new FuxiMaster does not know this application's requests."""
         self._registered = False
-        self._under_way = None
+        self._in_flight = None
         self._register()
 
     def _register(self) -> None:
@@ -279,7 +279,7 @@ class ResourceClient:
             return
         self._registering = True
         self._registered = False
-        self._under_way = None
+        self._in_flight = None
         self._dirty.clear()
         demands = tuple(known.total(unit) for unit, known in self._units.items())
         holdings = tuple(Holding(unit, machine, count) for (unit, machine), count in self._holdings.items())
@@ -290,7 +290,7 @@ class ResourceClient:
             demands,
             holdings,
             epoch=self.epoch,
-            heard=self._heard,
+            heard=self._received,
             seq=self._sent,
         )
         self._finder.call(message, self._call_ns, self._now_registered, self._not_registered)
@@ -309,7 +309,7 @@ class ResourceClient:
             self._not_registered(CallError("remote", self._finder.address, "a deposed FuxiMaster"))
             return
         if reply.epoch > self.epoch:
-            self.epoch, self._sent, self._heard = reply.epoch, 0, reply.settled
+            self.epoch, self._sent, self._received = reply.epoch, 0, reply.settled
         self._registered = True
         first, self._ever_registered = not self._ever_registered, True
         if first:
@@ -335,27 +335,27 @@ class ResourceClient:
 
     def _flush(self) -> None:
         self._flushing = False
-        if not self._registered or self._under_way is not None or not self._dirty or self._ended is not None:
+        if not self._registered or self._in_flight is not None or not self._dirty or self._ended is not None:
             return
         dirty, self._dirty = self._dirty, {}
         changes = tuple(self._units[unit].take_changes(unit) for unit in dirty)
         self._sent += 1
-        self._under_way = Demand(self._app, self._attempt, self.epoch, self._sent, changes)
-        self._send_demand(self._under_way)
+        self._in_flight = Demand(self._app, self._attempt, self.epoch, self._sent, changes)
+        self._send_demand(self._in_flight)
 
     def _send_demand(self, demand: Demand) -> None:
-        if demand is not self._under_way:
+        if demand is not self._in_flight:
             return
 
         def failed(_: CallError) -> None:
             self._endpoint.owner.call_later(self._retry_ns, self._send_demand, demand)
 
-        self._finder.call(demand, self._call_ns, lambda reply: self._heard_demand(demand, reply), failed)
+        self._finder.call(demand, self._call_ns, lambda reply: self._received_demand(demand, reply), failed)
 
-    def _heard_demand(self, demand: Demand, reply: Heard) -> None:
-        if demand is not self._under_way:
+    def _received_demand(self, demand: Demand, reply: Heard) -> None:
+        if demand is not self._in_flight:
             return
-        self._under_way = None
+        self._in_flight = None
         if reply.resync or reply.epoch != self.epoch:
             self._register()
         else:
@@ -365,16 +365,16 @@ class ResourceClient:
 
     def _granted(self, call: IncomingCall) -> None:
         message: Granted = call.message
-        if message.epoch < self.epoch or (message.epoch == self.epoch and message.seq <= self._heard):
+        if message.epoch < self.epoch or (message.epoch == self.epoch and message.seq <= self._received):
             # From a FuxiMaster that does not know yet that it is deposed, or a repeated message.
             call.reply(Heard(self.epoch))
         elif self._registering:
             call.fail("this master registers just now")
-        elif message.epoch > self.epoch or message.seq > self._heard + 1 or not self._registered:
+        elif message.epoch > self.epoch or message.seq > self._received + 1 or not self._registered:
             call.reply(Heard(self.epoch, resync=True))
             self._register()
         else:
-            self._heard = message.seq
+            self._received = message.seq
             call.reply(Heard(self.epoch))
             self._take(message)
 

@@ -17,7 +17,7 @@ from feitian_sim.fuxi.appmaster.effects import WorkerEffects
 from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.messages import Heard
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_APPLICATION
+from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.worker_messages import WorkersAre, WorkersGone, WorkersReady
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Timer
@@ -43,12 +43,12 @@ class AppMasterServer(ABC):
         #: Units that an earlier attempt held, by unit and machine; None until the first registration.
         self._held: Mapping[tuple[int, str], int] | None = None
         # Machines that have not yet reported their workers.
-        self._asked: dict[str, None] = {}
-        self._look: Timer | None = None
-        self._look_ns = -1
+        self._requested: dict[str, None] = {}
+        self._check: Timer | None = None
+        self._check_ns = -1
         self.calls = calls
-        host.endpoint.serve(WorkersReady, self._workers_ready, BE_HEARD_BY_APPLICATION)
-        host.endpoint.serve(WorkersGone, self._workers_gone, BE_HEARD_BY_APPLICATION)
+        host.endpoint.serve(WorkersReady, self._workers_ready, NOTIFY_APPLICATION)
+        host.endpoint.serve(WorkersGone, self._workers_gone, NOTIFY_APPLICATION)
         self.link = ResourceClient(
             host.sim,
             host.endpoint,
@@ -101,19 +101,19 @@ class AppMasterServer(ABC):
     def _recover_workers(self) -> None:
         """Query the machines on which an earlier attempt held units for their workers."""
         assert self._held is not None, "the master has registered"
-        self._asked = dict.fromkeys(machine for _, machine in self._held)
-        for machine in list(self._asked):
-            self.calls.ask(machine, partial(self._recovered, machine))
+        self._requested = dict.fromkeys(machine for _, machine in self._held)
+        for machine in list(self._requested):
+            self.calls.query(machine, partial(self._recovered, machine))
         self._owner.call_later(self._adopt_ns, self._finish_recovery)
         self._finish_if_all_answered()
 
     def _recovered(self, machine: str, reply: WorkersAre) -> None:
-        self._asked.pop(machine, None)
+        self._requested.pop(machine, None)
         self._adopt(machine, reply)
         self._finish_if_all_answered()
 
     def _finish_if_all_answered(self) -> None:
-        if not self._asked:
+        if not self._requested:
             self._finish_recovery()
 
     def _finish_recovery(self) -> None:
@@ -153,8 +153,8 @@ class AppMasterServer(ABC):
             self._held = {key: count for key, count in self._held.items() if key[1] != machine}
         self.calls.lost(machine)
         self.update_core("lost", self._place(machine))
-        if machine in self._asked:
-            del self._asked[machine]
+        if machine in self._requested:
+            del self._requested[machine]
             self._finish_if_all_answered()
 
     def disabled(self, machine: str) -> None:
@@ -200,11 +200,11 @@ class AppMasterServer(ABC):
         for (place, number), count in effects.unused.items():
             self.link.return_unused(number + 1, self._machine(place), count)
 
-    def _wake_at(self, look_ns: int | None) -> None:
+    def _wake_at(self, check_ns: int | None) -> None:
         """Wake the core at a time of its clock, or earlier; None: no decision depends on the time."""
-        if look_ns is None or (self._look is not None and self._look.active and 0 <= self._look_ns <= look_ns):
+        if check_ns is None or (self._check is not None and self._check.active and 0 <= self._check_ns <= check_ns):
             return
-        if self._look is not None:
-            self._look.cancel()
-        self._look_ns = look_ns
-        self._look = self._clock.timer(self._owner, look_ns, self.update_core, "wake")
+        if self._check is not None:
+            self._check.cancel()
+        self._check_ns = check_ns
+        self._check = self._clock.timer(self._owner, check_ns, self.update_core, "wake")

@@ -8,11 +8,11 @@ from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.config.packages import PackageConfig
 from feitian_sim.fuxi.config.services import ServiceConfig
 from feitian_sim.fuxi.resources import (
-    CARD,
     CPU,
     GPU,
     MEMORY,
     MILLICORES,
+    ONE_GPU,
     PHYSICAL,
     PLENTY,
     STORAGE,
@@ -92,9 +92,9 @@ class ResourcesConfig(StrictModel):
             **self.virtual,
         }
         if machine.gpus and self._gpus is not None:
-            amounts[GPU] = machine.gpus * CARD
+            amounts[GPU] = machine.gpus * ONE_GPU
             if machine.gpu is not None:
-                amounts[gpu_of(machine.gpu)] = machine.gpus * CARD
+                amounts[gpu_of(machine.gpu)] = machine.gpus * ONE_GPU
                 amounts |= {other_than(model): PLENTY for model in self.dimensions.barred if model != machine.gpu}
         return self.dimensions.vector(amounts)
 
@@ -114,8 +114,8 @@ class MasterProcessConfig(StrictModel):
     attempts: int = Field(
         default=8,
         ge=1,
-        description="An application fails after this many exits of its master (count); default 8. Source: own assumption, "
-        "above YARN's yarn.resourcemanager.am.max-attempts of 2, since machines here are made to fail.",
+        description="An application fails after this many exits of its master (count); default 8. Source: own "
+        "assumption, above YARN's yarn.resourcemanager.am.max-attempts of 2, since machines here are made to fail.",
     )
     start: DurationDistribution = Field(
         default=written("1.2s"),
@@ -139,8 +139,8 @@ class TuboConfig(StrictModel):
     )
     kill: DurationDistribution = Field(
         default=written("100ms"),
-        description="From the command to end a process until it is gone with its memory, in time units or a distribution; "
-        "default 100ms. Source: own assumption.",
+        description="From the command to end a process until it is gone with its memory, in time units or a "
+        "distribution; default 100ms. Source: own assumption.",
     )
     watch_every: Duration = Field(
         default=written("3s"),
@@ -151,8 +151,8 @@ class TuboConfig(StrictModel):
     memory_slack: float = Field(
         default=1.0,
         ge=1,
-        description="A process is killed when it uses more than this many times the memory of its unit (ratio); default 1. "
-        "Source: VLDB 2014 sec. 2: a process that overuses its grant is killed.",
+        description="A process is killed when it uses more than this many times the memory of its unit (ratio); "
+        "default 1. Source: VLDB 2014 sec. 2: a process that overuses its grant is killed.",
     )
     allocation_timeout: Duration = Field(
         default=written("30s"),
@@ -240,14 +240,14 @@ class FuxiConfig(StrictModel):
     session: Duration = Field(
         default=written("6s"),
         gt=0,
-        description="Session timeout after which another FuxiMaster is elected, in time units; default 6s. Source: as for "
-        "Pangu's masters.",
+        description="Session timeout after which another FuxiMaster is elected, in time units; default 6s. Source: "
+        "as for Pangu's masters.",
     )
     rebuild: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A new FuxiMaster still missing reports of some Tubos resumes granting after this, in time units; default "
-        "10s. Source: own assumption, three heartbeats.",
+        description="A new FuxiMaster still missing reports of some Tubos resumes granting after this, in time "
+        "units; default 10s. Source: own assumption, three heartbeats.",
     )
     decision: Duration = Field(
         default=written("880us"),

@@ -18,8 +18,8 @@ class BackupConfig(StrictModel):
     factor: float = Field(
         default=2.0,
         ge=1,
-        description="It has run this many times the mean of the finished ones (ratio); default 2. Source: Fuxi, VLDB 2014, "
-        "sec. 4.3.2, says several times.",
+        description="It has run this many times the mean of the finished ones (ratio); default 2. Source: Fuxi, VLDB "
+        "2014, sec. 4.3.2, says several times.",
     )
     check_every: Duration = Field(
         default=written("5s"),
@@ -40,8 +40,8 @@ class BlacklistConfig(StrictModel):
     job_after: int = Field(
         default=1,
         ge=1,
-        description="The job avoids a machine that this many of its tasks avoid, and notifies the FuxiMaster (count); default "
-        "1. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
+        description="The job avoids a machine that this many of its tasks avoid, and notifies the FuxiMaster "
+        "(count); default 1. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
     )
     max_share: Ratio = Field(
         default=0.1,
@@ -131,8 +131,8 @@ class JobConfig(StrictModel):
     adopt_timeout: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A restarted JobMaster waits this long for machines to report their workers; default 10s. Source: two "
-        "deadlines of a call.",
+        description="A restarted JobMaster waits this long for machines to report their workers; default 10s. "
+        "Source: two deadlines of a call.",
     )
     backup: BackupConfig = Field(default_factory=BackupConfig, description="Backup instances.")
     blacklist: BlacklistConfig = Field(default_factory=BlacklistConfig, description="Machines that are avoided.")

@@ -36,7 +36,8 @@ class ServiceConfig(StrictModel):
     lease: Duration = Field(
         default=written("15s"),
         gt=0,
-        description="How long a worker may serve its partitions after it last renewed with its ServiceMaster, in time units; "
+        description="How long a worker may serve its partitions after it last renewed with its ServiceMaster, in "
+        "time units; "
         "default 15s. Source: own assumption, near Chubby's 12 s (OSDI 2006 sec. 2.8) and above the failover of a "
         "ServiceMaster, so that this interrupts no service.",
     )
@@ -72,8 +73,8 @@ class ServiceConfig(StrictModel):
     adopt_timeout: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A restarted ServiceMaster waits this long for machines to report their workers, in time units; default "
-        "10s. Source: as fuxi.jobs.adopt_timeout.",
+        description="A restarted ServiceMaster waits this long for machines to report their workers, in time units; "
+        "default 10s. Source: as fuxi.jobs.adopt_timeout.",
     )
     attempts: int = Field(
         default=4,
@@ -84,13 +85,13 @@ class ServiceConfig(StrictModel):
     check_every: Duration = Field(
         default=written("5s"),
         gt=0,
-        description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a little above "
-        "renew_every.",
+        description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a "
+        "little above renew_every.",
     )
     settle: Duration = Field(
         default=written("15s"),
-        description="A partition that was split or moved is left alone for this long, in time units; default 15s. Source: "
-        "own assumption: some reports of its new load must have come.",
+        description="A partition that was split or moved is left alone for this long, in time units; default 15s. "
+        "Source: own assumption: some reports of its new load must have come.",
     )
     client: ServiceClientConfig = Field(
         default_factory=ServiceClientConfig, description="Timeouts and retries of clients."

@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.fuxi.invariants.disabled_machines import DisabledMachinesReturn
-from feitian_sim.fuxi.invariants.failovers import HealthyOnesGoOn
+from feitian_sim.fuxi.invariants.failovers import HealthyProcessesContinue
 from feitian_sim.fuxi.invariants.jobs import (
     BadMachinesAreAvoided,
     CommittedOnce,
@@ -53,7 +53,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         pieces,
         OnlyWhatOneHas(pieces),
         BorrowedIsGivenBack(),
-        HealthyOnesGoOn(),
+        HealthyProcessesContinue(),
         OneOwner(),
         KeySpaceIsCovered(),
         WritesAreRead(),

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
+from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import on
-from feitian_sim.checking.promises import Core, Open, Promises
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts, trace_facts
 
 
-class DisabledMachinesReturn(Promises):
+class DisabledMachinesReturn(EventualInvariant):
     """FX10L: the blacklist of the cluster."""
 
     id = "FX10L"
@@ -27,7 +27,7 @@ class DisabledMachinesReturn(Promises):
         self._returns: dict[str, int] = {}
 
     @on("fuxi.machines_status")
-    def _told(self, now_ns: int, fact: trace_facts.MachinesStatus) -> None:
+    def _on_report(self, now_ns: int, fact: trace_facts.MachinesStatus) -> None:
         self._status = fact
 
     @on("fuxi.machine_enabled")

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
 
 
-class HealthyOnesGoOn(Invariant):
+class HealthyProcessesContinue(Invariant):
     """FX8: evaluated at the end of each process, from the reason that its Tubo reports."""
 
     id = "FX8"
@@ -59,7 +59,7 @@ class HealthyOnesGoOn(Invariant):
             self._streams[fact.app, fact.number + 1] = None
 
     @on("fuxi.tubo_heard")
-    def _heard(self, now_ns: int, fact: trace_facts.TuboHeard) -> None:
+    def _on_received(self, now_ns: int, fact: trace_facts.TuboHeard) -> None:
         self._known[fact.machine] = max(fact.epoch, self._known.get(fact.machine, 0))
 
     @on("fuxi.machine_given_up")
@@ -122,21 +122,21 @@ class HealthyOnesGoOn(Invariant):
         name = name_of(fact)
         piece = self._busy.pop(name, "")
         doubled = self._doubled.pop(name, "")
-        began_ns = self._started_ns.pop(name, now_ns)
+        started_ns = self._started_ns.pop(name, now_ns)
         if fact.unit == 0:
             self._alive.get(fact.app, {}).pop(name, None)
-        if fact.app in self._over or self._given_up.get(fact.machine, -1) >= began_ns:
+        if fact.app in self._over or self._given_up.get(fact.machine, -1) >= started_ns:
             return
         self.evaluated += 1
         text = f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine}"
         if fact.why == "ended":
-            self.broken(now_ns, f"{text} was ended while its application still runs")
+            self.violate(now_ns, f"{text} was ended while its application still runs")
         if fact.why == "replaced" and doubled:
-            self.broken(now_ns, f"{text} was healthy and known, and {doubled}")
+            self.violate(now_ns, f"{text} was healthy and known, and {doubled}")
         if fact.why == "revoked" and not self._taken(fact):
-            self.broken(now_ns, f"{text} was killed as revoked, and its resources had not been revoked")
+            self.violate(now_ns, f"{text} was killed as revoked, and its resources had not been revoked")
         if fact.why == "stopped" and piece and not self._may_stop(fact, piece):
-            self.broken(now_ns, f"{text} was stopped at instance {piece}, which no other worker has run or runs")
+            self.violate(now_ns, f"{text} was stopped at instance {piece}, which no other worker has run or runs")
 
     def _taken(self, fact: facts.ProcessEnded) -> bool:
         key = (fact.app, fact.unit, fact.machine)

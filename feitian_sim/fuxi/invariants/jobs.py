@@ -92,10 +92,10 @@ class CommittedOnce(Invariant):
         if fact.life < job.life:
             # The successor has restored what was durable before; the fact of the commit may come late.
             if not was:
-                self.broken(now_ns, f"{text} by attempt {fact.life} of its master, after attempt {job.life} took over")
+                self.violate(now_ns, f"{text} by attempt {fact.life} of its master, after attempt {job.life} took over")
             return
         if was:
-            self.broken(now_ns, f"{text}, and it had been committed before")
+            self.violate(now_ns, f"{text}, and it had been committed before")
         job.committed.setdefault(task, {})[fact.instance] = None
 
     @on("fuxi.output_lost")
@@ -115,7 +115,7 @@ class CommittedOnce(Invariant):
         for task, count in job.instances.items():
             done = len(job.committed.get(task, ()))
             if done != count:
-                self.broken(now_ns, f"{fact.job} succeeded with {done} of {count} instances of task {task} committed")
+                self.violate(now_ns, f"{fact.job} succeeded with {done} of {count} instances of task {task} committed")
 
 
 class InputsFirst(Invariant):
@@ -140,7 +140,7 @@ class InputsFirst(Invariant):
         before = job.first_open(fact.task)
         if before is not None:
             text = f"instance {fact.instance} of {fact.app}, task {fact.task}, was given to a worker on {fact.machine}"
-            self.broken(now_ns, f"{text} before task {before} was committed")
+            self.violate(now_ns, f"{text} before task {before} was committed")
 
 
 class DoneStaysDone(Invariant):
@@ -156,7 +156,7 @@ class DoneStaysDone(Invariant):
         super().__init__()
         self._seen = seen
         self._given: dict[tuple[str, int, int, int], tuple[str, int]] = {}
-        self._begun: dict[tuple[str, str], None] = {}
+        self._launched: dict[tuple[str, str], None] = {}
         # Jobs whose snapshot is deleted. A FuxiMaster that is cut off may still start a master for them.
         self._ended: dict[str, None] = {}
 
@@ -166,18 +166,18 @@ class DoneStaysDone(Invariant):
         job = self._seen.jobs[fact.app]
         text = f"instance {fact.instance} of {fact.app}, task {fact.task}, attempt {fact.attempt}"
         if fact.life == job.life and job.is_committed(fact.task, fact.instance):
-            self.broken(now_ns, f"{text}, is committed, and was given to a worker on {fact.machine}")
+            self.violate(now_ns, f"{text}, is committed, and was given to a worker on {fact.machine}")
         key = (fact.app, fact.task, fact.instance, fact.attempt)
         if key in self._given:
-            self.broken(now_ns, f"{text}, was given to two workers: {self._given[key]} and on {fact.machine}")
+            self.violate(now_ns, f"{text}, was given to two workers: {self._given[key]} and on {fact.machine}")
         self._given[key] = (fact.machine, fact.worker)
 
     @on("fuxi.work_begun")
     def _work(self, now_ns: int, fact: trace_facts.WorkBegun) -> None:
         self.evaluated += 1
-        if (fact.app, fact.piece) in self._begun:
-            self.broken(now_ns, f"{fact.piece} of {fact.app} was started twice, now on {fact.machine}")
-        self._begun[fact.app, fact.piece] = None
+        if (fact.app, fact.piece) in self._launched:
+            self.violate(now_ns, f"{fact.piece} of {fact.app} was started twice, now on {fact.machine}")
+        self._launched[fact.app, fact.piece] = None
 
     @on("fuxi.job_started")
     def _started(self, now_ns: int, fact: job_facts.JobStarted) -> None:
@@ -186,13 +186,13 @@ class DoneStaysDone(Invariant):
             return
         self.evaluated += 1
         for task, instance in job.missing:
-            self.broken(now_ns, f"master {job.life} of {fact.job} has forgotten instance {instance} of task {task}")
+            self.violate(now_ns, f"master {job.life} of {fact.job} has forgotten instance {instance} of task {task}")
 
     @on("fuxi.app_ended")
     def _over(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._ended[fact.app] = None
         self._given = {key: worker for key, worker in self._given.items() if key[0] != fact.app}
-        self._begun = {key: None for key in self._begun if key[0] != fact.app}
+        self._launched = {key: None for key in self._launched if key[0] != fact.app}
 
 
 class BadMachinesAreAvoided(Invariant):
@@ -224,7 +224,7 @@ class BadMachinesAreAvoided(Invariant):
             self.evaluated += 1
             if fact.machine in avoided:
                 text = f"instance {fact.instance} of {fact.app}, task {fact.task}"
-                self.broken(now_ns, f"{text}, was given to a worker on {fact.machine}, which is on the job's blacklist")
+                self.violate(now_ns, f"{text}, was given to a worker on {fact.machine}, which is on the job's blacklist")
 
 
 class OnlyFailuresCount(Invariant):
@@ -250,7 +250,7 @@ class OnlyFailuresCount(Invariant):
     def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         self.evaluated += 1
         if fact.failed > self._failed[fact.job]:
-            self.broken(now_ns, f"{fact.job} counts {fact.failed} failed attempts, and had {self._failed[fact.job]}")
+            self.violate(now_ns, f"{fact.job} counts {fact.failed} failed attempts, and had {self._failed[fact.job]}")
 
 
 class JobsEnd(Invariant):
@@ -271,10 +271,10 @@ class JobsEnd(Invariant):
 
     @on("fuxi.load_account")
     def _account(self, now_ns: int, fact: loads_facts.LoadAccount) -> None:
-        if now_ns < self._due_ns or self._recoverable.why_not():
+        if now_ns < self._due_ns or self._recoverable.rejection_reason():
             return
         self.evaluated += 1
         for what in ("asking", "running", "lost"):
             count = getattr(fact, what)
             if count:
-                self.broken(now_ns, f"of {fact.begun} jobs of load {fact.load} {count} are still {what}")
+                self.violate(now_ns, f"of {fact.begun} jobs of load {fact.load} {count} are still {what}")

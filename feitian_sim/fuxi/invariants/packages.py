@@ -49,14 +49,14 @@ class WholeBeforeUse(Invariant):
         self.evaluated += 1
         if there < fact.pieces:
             text = f"{fact.package} was unpacked on {fact.disk}, where {there} of its {fact.pieces} pieces are"
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
 
     @on("fuxi.package_used")
     def _used(self, now_ns: int, fact: trace_facts.PackageUsed) -> None:
         self.evaluated += 1
         if not any((disk, fact.package) in self._unpacked for disk in self._disks.get(fact.machine, ())):
             text = f"{fact.app}/{fact.unit}#{fact.worker} was started on {fact.machine}, where {fact.package} is not"
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
 
     @on("hardware.disk_failed")
     def _failed(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
@@ -90,4 +90,4 @@ class OnlyWhatOneHas(Invariant):
     def _handed_on(self, now_ns: int, fact: trace_facts.PieceHandedOn) -> None:
         self.evaluated += 1
         if not self._kept.has(fact.machine, fact.package, fact.piece):
-            self.broken(now_ns, f"{fact.machine} sent piece {fact.piece} of {fact.package}, which is not on its disks")
+            self.violate(now_ns, f"{fact.machine} sent piece {fact.piece} of {fact.package}, which is not on its disks")

@@ -55,7 +55,7 @@ class OneOwner(Invariant):
         owned = self._owned.setdefault(fact.app, {})
         until_ns = self._until.get((fact.app, fact.worker), 0)
         if now_ns >= until_ns:
-            self.broken(
+            self.violate(
                 now_ns, f"worker {fact.worker} loaded partition {fact.partition}, its lease ended at {until_ns} ns"
             )
         high = fact.high or _END
@@ -63,7 +63,9 @@ class OneOwner(Invariant):
             apart = other.high <= fact.low or high <= other.low
             if not apart and now_ns < self._until.get((fact.app, other.worker), 0):
                 text = f"worker {fact.worker} on {fact.machine} loaded partition {fact.partition}, whose keys"
-                self.broken(now_ns, f"{text} worker {other.worker} on {other.machine} has as partition {other.partition}")
+                self.violate(
+                    now_ns, f"{text} worker {other.worker} on {other.machine} has as partition {other.partition}"
+                )
         owned[fact.partition, fact.token] = _Owned(fact.partition, fact.low, high, fact.worker, fact.machine, fact.token)
 
     @on("fuxi.partition_unloaded")
@@ -75,9 +77,9 @@ class OneOwner(Invariant):
         self.evaluated += 1
         owned = self._owned.get(fact.app, {}).get((fact.partition, fact.token))
         if owned is None or owned.worker != fact.worker:
-            self.broken(now_ns, f"worker {fact.worker} answered for partition {fact.partition}, which it has not loaded")
+            self.violate(now_ns, f"worker {fact.worker} answered for partition {fact.partition}, which it has not loaded")
         elif now_ns >= self._until.get((fact.app, fact.worker), 0):
-            self.broken(
+            self.violate(
                 now_ns, f"worker {fact.worker} answered for partition {fact.partition} after its lease had expired"
             )
 
@@ -101,23 +103,23 @@ class KeySpaceIsCovered(Invariant):
         what = f"table {fact.number} of {fact.app} by master {fact.attempt}"
         before = self._written.get(fact.app, (0, -1))
         if (fact.attempt, fact.number) <= before or fact.number <= before[1]:
-            self.broken(now_ns, f"{what} comes after number {before[1]} by master {before[0]}")
+            self.violate(now_ns, f"{what} comes after number {before[1]} by master {before[0]}")
         self._written[fact.app] = (fact.attempt, fact.number)
         at = ""
         for row in fact.rows.split(","):
             number, span, worker, token = row.split(":")
             low, high = span.split("-")
             if low != at or (high or _END) <= low:
-                self.broken(now_ns, f"{what}: partition {number} has keys {low} to {high}, the one before ends at {at}")
+                self.violate(now_ns, f"{what}: partition {number} has keys {low} to {high}, the one before ends at {at}")
             at = high or _END
             if worker != "0":
                 given = self._given.setdefault((fact.app, int(token)), (int(number), int(worker)))
                 if given != (int(number), int(worker)):
-                    self.broken(
+                    self.violate(
                         now_ns, f"{what}: token {token} is for partition {number} and worker {worker}, was for {given}"
                     )
         if at != _END:
-            self.broken(now_ns, f"{what} ends at key {at}")
+            self.violate(now_ns, f"{what} ends at key {at}")
 
 
 class WritesAreRead(Invariant):
@@ -142,7 +144,7 @@ class WritesAreRead(Invariant):
             text = (
                 f"partition {fact.partition} acknowledged write {fact.count} to key {fact.key} under token {fact.token}"
             )
-            self.broken(now_ns, f"{text}, after write {before}")
+            self.violate(now_ns, f"{text}, after write {before}")
         writes[fact.key] = fact.count
 
     @on("fuxi.keys_read")
@@ -152,4 +154,4 @@ class WritesAreRead(Invariant):
         for key, count in self._writes.get(fact.app, {}).items():
             if fact.low <= key < (fact.high or _END) and int(counts.get(key, 0)) < count:
                 text = f"partition {fact.partition} was loaded under token {fact.token} with {counts.get(key, 0)} writes"
-                self.broken(now_ns, f"{text} to key {key}, of which {count} were acknowledged")
+                self.violate(now_ns, f"{text} to key {key}, of which {count} were acknowledged")

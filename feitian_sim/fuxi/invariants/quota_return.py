@@ -97,7 +97,7 @@ class BorrowedIsGivenBack(Invariant):
             self._left[key] = None
             if key in self._left_before:
                 text = f"{fact.app}/{fact.unit} of group {fact.group}, which is within its minimum, waits"
-                self.broken(now_ns, f"{text} for what {', '.join(others)} could give back on {machine}")
+                self.violate(now_ns, f"{text} for what {', '.join(others)} could give back on {machine}")
 
     def _makes_room(self, machine: str, vector: Amounts, others: Mapping[str, _Group]) -> bool:
         there = self._coming[machine]

@@ -64,7 +64,7 @@ class MachinesHoldWhatFits(Invariant):
             free[place] -= amount
             if free[place] < 0:
                 text = f"{fact.app}/{fact.unit}#{fact.worker} was started on {fact.machine}, which is now over its"
-                self.broken(now_ns, f"{text} capacity in dimension {place} by {-free[place]}")
+                self.violate(now_ns, f"{text} capacity in dimension {place} by {-free[place]}")
 
     @on("fuxi.process_ended")
     def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
@@ -92,11 +92,11 @@ class QuotaIsKept(Invariant):
     @on("fuxi.group_charged")
     def _charged(self, now_ns: int, fact: trace_facts.GroupCharged) -> None:
         self.evaluated += 1
-        for place, most in enumerate(vector_of(fact.maximum)):
+        for place, maximum in enumerate(vector_of(fact.maximum)):
             used = vector_of(fact.used)[place]
-            if vector_of(fact.vector)[place] and used > most:
+            if vector_of(fact.vector)[place] and used > maximum:
                 text = f"{fact.app}/{fact.unit} was granted, and group {fact.group} uses {used} in dimension {place}"
-                self.broken(now_ns, f"{text}, of at most {most}")
+                self.violate(now_ns, f"{text}, of at most {maximum}")
 
 
 class TheLeastGoesFirst(Invariant):
@@ -113,12 +113,12 @@ class TheLeastGoesFirst(Invariant):
     def _displaced(self, now_ns: int, fact: trace_facts.Displaced) -> None:
         self.evaluated += 1
         if fact.unit == 0:
-            self.broken(now_ns, f"the master of {fact.app} on {fact.machine} was preempted")
+            self.violate(now_ns, f"the master of {fact.app} on {fact.machine} was preempted")
         for line in fact.spared.split():
             app, unit, group, priority = line.rsplit(":", 3)
             if int(unit) and group == fact.group and int(priority) < fact.priority:
                 text = f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.why})"
-                self.broken(now_ns, f"{text}, and {app}/{unit} of priority {priority} stays")
+                self.violate(now_ns, f"{text}, and {app}/{unit} of priority {priority} stays")
 
 
 class BooksBalance(Invariant):
@@ -153,7 +153,7 @@ class BooksBalance(Invariant):
     def _audited(self, now_ns: int, fact: trace_facts.BooksAudited) -> None:
         self.evaluated += 1
         if fact.problem:
-            self.broken(now_ns, f"{fact.whose}: {fact.problem}")
+            self.violate(now_ns, f"{fact.whose}: {fact.problem}")
 
     @on("fuxi.machine_booked")
     def _booked(self, now_ns: int, fact: trace_facts.MachineBooked) -> None:
@@ -162,7 +162,7 @@ class BooksBalance(Invariant):
         self.evaluated += 1
         if fact.at_master != fact.at_tubo:
             text = f"of {fact.app}/{fact.unit} on {fact.machine} the FuxiMaster counts {fact.at_master}"
-            self.broken(now_ns, f"{text}, and its Tubo {fact.at_tubo}")
+            self.violate(now_ns, f"{text}, and its Tubo {fact.at_tubo}")
 
 
 class DisabledGetNothing(Invariant):
@@ -187,14 +187,14 @@ class DisabledGetNothing(Invariant):
         self.evaluated += 1
         self._disabled = dict.fromkeys(fact.machines.split())
         if len(self._disabled) > fact.most:
-            self.broken(now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.most}: {fact.machines}")
+            self.violate(now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.most}: {fact.machines}")
 
     @on("fuxi.granted")
     def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
         if self._disabled and fact.count > 0:
             self.evaluated += 1
             if fact.machine in self._disabled:
-                self.broken(now_ns, f"{fact.app}/{fact.unit} was granted on {fact.machine}, which is disabled")
+                self.violate(now_ns, f"{fact.app}/{fact.unit} was granted on {fact.machine}, which is disabled")
 
 
 class NothingFreeBesideWhoWaits(Invariant):
@@ -227,7 +227,7 @@ class NothingFreeBesideWhoWaits(Invariant):
         needs, avoided = vector_of(fact.vector), dict.fromkeys(fact.avoid.split())
         for machine, free in self._free.items():
             if machine not in avoided and all(need <= left for need, left in zip(needs, free, strict=True)):
-                self.broken(now_ns, f"{fact.app}/{fact.unit} waits for {fact.vector}, and {machine} has {free} free")
+                self.violate(now_ns, f"{fact.app}/{fact.unit} waits for {fact.vector}, and {machine} has {free} free")
 
 
 class ProcessesAreWatched(Invariant):
@@ -254,14 +254,14 @@ class ProcessesAreWatched(Invariant):
     def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self.evaluated += 1
         if name_of(fact) in self._there:
-            self.broken(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} was started twice")
+            self.violate(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} was started twice")
         self._there[name_of(fact)] = None
 
     @on("fuxi.process_ended")
     def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         self.evaluated += 1
         if self._there.pop(name_of(fact), 0) == 0 and self._crashed_ns.get(fact.machine) != now_ns:
-            self.broken(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} ended but was not running")
+            self.violate(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} ended but was not running")
         self._late(now_ns, name_of(fact), self._over.pop(name_of(fact), now_ns))
 
     @on("hardware.machine_crashed")
@@ -282,7 +282,7 @@ class ProcessesAreWatched(Invariant):
         if now_ns > due_ns + self._GONE_WITHIN_NS:
             machine, app, unit, worker = name
             text = f"{app}/{unit}#{worker} on {machine} uses too much memory, and still ran"
-            self.broken(now_ns, f"{text} {(now_ns - due_ns) / 1e9:.2f} s after its Tubo had found it")
+            self.violate(now_ns, f"{text} {(now_ns - due_ns) / 1e9:.2f} s after its Tubo had found it")
 
     def at_end(self, now_ns: int) -> None:
         """Check the processes that are still running."""

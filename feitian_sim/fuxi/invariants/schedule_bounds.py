@@ -44,7 +44,7 @@ class JobTimes:
         self.numbers: dict[str, int] = {}
         self._ends_ns: dict[int, int] = {}
 
-    def begins_ns(self, task: int) -> int:
+    def starts_ns(self, task: int) -> int:
         """The earliest time after the job's start at which an instance of a task can start computing."""
         return max(map(self.ends_ns, self.tasks[task].after), default=0)
 
@@ -53,7 +53,7 @@ class JobTimes:
         known = self._ends_ns.get(task)
         if known is None:
             of = self.tasks[task]
-            own_ns = self.begins_ns(task) + max(of.times_ns.values(), default=0)
+            own_ns = self.starts_ns(task) + max(of.times_ns.values(), default=0)
             known = self._ends_ns[task] = max(own_ns, *map(self.ends_ns, of.along), 0)
         return known
 
@@ -95,7 +95,7 @@ class NoFasterThanItsChain(Invariant):
         before_ns = times_ns.setdefault(fact.instance, fact.compute_ns)
         if before_ns != fact.compute_ns:
             text = f"instance {fact.instance} of {fact.app}, task {fact.task}, takes {fact.compute_ns} ns"
-            self.broken(
+            self.violate(
                 now_ns, f"{text} for attempt {fact.life} of its master, and took {before_ns} ns for an earlier one"
             )
 
@@ -106,21 +106,21 @@ class NoFasterThanItsChain(Invariant):
             return
         self.evaluated += 1
         task = job.numbers[fact.task]
-        least_ns = job.begins_ns(task) + job.tasks[task].times_ns[fact.instance]
+        min_ns = job.starts_ns(task) + job.tasks[task].times_ns[fact.instance]
         text = f"instance {fact.instance} of {fact.app}/{fact.task} was done"
-        self._judge(now_ns, text, now_ns - job.since_ns, least_ns)
+        self._evaluate(now_ns, text, now_ns - job.since_ns, min_ns)
 
     @on("fuxi.job_ended")
     def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         job = self.jobs.get(fact.job)
         if job is not None and fact.ok:
             self.evaluated += 1
-            self._judge(now_ns, f"{fact.job} was done", now_ns - job.since_ns, job.critical_ns)
+            self._evaluate(now_ns, f"{fact.job} was done", now_ns - job.since_ns, job.critical_ns)
 
-    def _judge(self, now_ns: int, what: str, took_ns: int, least_ns: int) -> None:
-        if took_ns < least_ns:
-            took, least = f"{took_ns / 1e9:.6f} s", f"{least_ns / 1e9:.6f} s"
-            self.broken(now_ns, f"{what} {took} after its job started, but its chain takes {least}")
+    def _evaluate(self, now_ns: int, what: str, took_ns: int, min_ns: int) -> None:
+        if took_ns < min_ns:
+            took, minimum = f"{took_ns / 1e9:.6f} s", f"{min_ns / 1e9:.6f} s"
+            self.violate(now_ns, f"{what} {took} after its job started, but its chain takes {minimum}")
 
     @on("fuxi.app_ended")
     def _forgotten(self, now_ns: int, fact: facts.AppEnded) -> None:
@@ -152,7 +152,7 @@ class NoFasterThanTheMachines(Invariant):
         self._capacity[fact.machine] = vector_of(fact.vector)
 
     @on("fuxi.task_planned")
-    def _begun(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+    def _on_started(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         if fact.app in self._over_already:
             return
         if not self._open:
@@ -174,16 +174,18 @@ class NoFasterThanTheMachines(Invariant):
         self._over_already[fact.job] = None
         self._ended.append((job.since_ns, job.work()))
         self.evaluated += 1
-        self._judge(now_ns, sorted(self._ended, reverse=True))
+        self._evaluate(now_ns, sorted(self._ended, reverse=True))
 
-    def _judge(self, now_ns: int, latest_first: Iterable[tuple[int, tuple[int, ...]]]) -> None:
+    def _evaluate(self, now_ns: int, latest_first: Iterable[tuple[int, tuple[int, ...]]]) -> None:
         capacity = [sum(amounts) for amounts in zip(*self._capacity.values(), strict=True)]
         together = [0] * len(capacity)
         for count, (since_ns, work) in enumerate(latest_first, 1):
             together = [before + more for before, more in zip(together, work, strict=True)]
             took_ns = now_ns - since_ns
-            for place, (all_work, most) in enumerate(zip(together, capacity, strict=True)):
-                if all_work > most * took_ns:
+            for place, (all_work, maximum) in enumerate(zip(together, capacity, strict=True)):
+                if all_work > maximum * took_ns:
                     text = f"{count} jobs were done within {took_ns / 1e9:.6f} s"
-                    least = f"{all_work / most / 1e9:.6f} s" if most else "for ever"
-                    self.broken(now_ns, f"{text}, and what they do takes {least} on all machines, in dimension {place}")
+                    minimum = f"{all_work / maximum / 1e9:.6f} s" if maximum else "for ever"
+                    self.violate(
+                        now_ns, f"{text}, and what they do takes {minimum} on all machines, in dimension {place}"
+                    )

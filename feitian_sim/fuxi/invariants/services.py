@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, ClassVar
 
+from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.checking.promises import Core, Open, Promises
 from feitian_sim.fuxi.invariants.resources import Name, name_of
 from feitian_sim.kernel import unfinished as kernel_unfinished
 
@@ -23,10 +23,10 @@ if TYPE_CHECKING:
 def _can_recover(core: Core) -> bool:
     """Whether the core has what a service needs: the masters, and racks for the replicas of new files."""
     has_room = "pangu.master" not in core.roles or core.has_racks(core.replicas)
-    return not core.lacks_data and core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
+    return not core.is_missing_data and core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
 
 
-class PartitionsAreServed(Promises):
+class PartitionsAreServed(EventualInvariant):
     """FX7L: a key is served while a live worker has it loaded under an unexpired lease."""
 
     id = "FX7L"
@@ -74,7 +74,7 @@ class PartitionsAreServed(Promises):
                     yield Open((app, key), f"no worker of {app} serves the keys from {key or 'the first'} on")
 
 
-class WorkersAreReplaced(Promises):
+class WorkersAreReplaced(EventualInvariant):
     """FX7n: evaluated at the end of the run, when the FuxiMaster reports its pending requests and their reasons."""
 
     id = "FX7n"
@@ -134,7 +134,7 @@ class WorkersAreReplaced(Promises):
     def at_end(self, now_ns: int) -> None:
         """Report a violation for each overdue role that has no pending request."""
         for text in self._overdue.values():
-            self.broken(now_ns, f"{text}, and no request for more waits")
+            self.violate(now_ns, f"{text}, and no request for more waits")
 
 
 class RequestsAreAnswered(Invariant):
@@ -160,7 +160,7 @@ class RequestsAreAnswered(Invariant):
         self._is_served[place] = is_served or (fact.ok and self._is_served.get(place, False))
         self.evaluated += is_served
         if not fact.ok and fact.start_ns >= self._from_ns and _can_recover(core):
-            self.broken(now_ns, f"a request of {fact.load}, sent in a healthy core, failed after {fact.tries} tries")
+            self.violate(now_ns, f"a request of {fact.load}, sent in a healthy core, failed after {fact.tries} tries")
 
     @on("run.unfinished")
     def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
@@ -168,7 +168,7 @@ class RequestsAreAnswered(Invariant):
         waited_ns = now_ns - max(fact.start_ns, core.healed_ns)
         is_late = fact.ends_as == "fuxi.service_request" and waited_ns >= core.bound_ns
         if is_late and _can_recover(core):
-            self.broken(now_ns, f"a request of {fact.load} has waited {waited_ns / 1e9:.1f} s in a healthy core")
+            self.violate(now_ns, f"a request of {fact.load} has waited {waited_ns / 1e9:.1f} s in a healthy core")
 
     def settled(self, now_ns: int) -> bool:
         """Each part of the key space has answered in the healthy core."""

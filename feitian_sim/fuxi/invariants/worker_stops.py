@@ -42,6 +42,6 @@ class StoppedWorkersStayAway(Invariant):
         stopped_ns = self._stopped.get(fact.machine, {}).get((fact.app, fact.worker))
         if stopped_ns is not None:
             late_ms = (now_ns - stopped_ns) / 1e6
-            self.broken(
+            self.violate(
                 now_ns, f"worker {fact.worker} of {fact.app} starts on {fact.machine} {late_ms:.1f} ms after its stop"
             )

@@ -38,7 +38,7 @@ class JobApplication:
         datacenter.sim.facts.subscribe(AppEnded, self._ended)
         QueueSampling(datacenter.sim, self.servers)
 
-    def begin(self, host: ApplicationHost) -> None:
+    def start(self, host: ApplicationHost) -> None:
         """Start a JobMaster in its new process."""
         plan = self._plan(host.start.description, host.config)
         server = self.servers[host.start.app] = JobServer(host, self.cell, plan)
@@ -47,7 +47,7 @@ class JobApplication:
     def _ended(self, _: int, fact: AppEnded) -> None:
         self.servers.pop(fact.app, None)
 
-    def refusal(self, description: Any, config: FuxiConfig) -> str:
+    def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
         """The reason why a job cannot run in this cell; empty if it can."""
         try:
             plan = self._plan(description, config)

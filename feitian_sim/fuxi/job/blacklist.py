@@ -16,7 +16,7 @@ class Blacklist:
 
     def __init__(self, config: BlacklistConfig, machines: int) -> None:
         self._config = config
-        self._most = max(1, int(config.max_share * machines))
+        self._maximum = max(1, int(config.max_share * machines))
         self._machines = machines
         # The machines that each instance avoids, by task and instance number.
         self._by_instance: dict[tuple[int, int], dict[int, None]] = {}
@@ -41,7 +41,7 @@ class Blacklist:
         failed = self._failed.setdefault((task, machine), {})
         failed[what] = None
         avoided = self._by_task.setdefault(task, {})
-        if machine in avoided or len(failed) < self._config.task_after or len(avoided) >= self._most:
+        if machine in avoided or len(failed) < self._config.task_after or len(avoided) >= self._maximum:
             return False
         avoided[machine] = None
         return True
@@ -49,7 +49,7 @@ class Blacklist:
     def job_must_know(self, machine: int) -> bool:
         """Whether enough tasks avoid a machine; if so, the whole job avoids it from now on."""
         marked = sum(machine in avoided for avoided in self._by_task.values())
-        if machine in self.job or marked < self._config.job_after or len(self.job) >= self._most:
+        if machine in self.job or marked < self._config.job_after or len(self.job) >= self._maximum:
             return False
         self.job[machine] = None
         return True

@@ -55,7 +55,7 @@ class CommitTracker:
         self._number = 0
         # The results for the next snapshot, and those in the one that is being written.
         self._ended: list[_Entry] = []
-        self._under_way: list[_Entry] = []
+        self._in_flight: list[_Entry] = []
         # Whether results may have been lost since the last snapshot was started. The next snapshot omits those.
         self._has_losses = False
         #: Counts commits and losses, so that cached lists of outputs are known to be out of date.
@@ -78,15 +78,15 @@ class CommitTracker:
         self.changes += 1
         self.dirty = self._has_losses = True
 
-    def begin(self) -> Snapshot:
+    def start(self) -> Snapshot:
         """The snapshot to write now."""
         self._number += 1
         self.dirty = self.is_urgent = False
-        self._under_way, self._ended = self._ended, []
+        self._in_flight, self._ended = self._ended, []
         if self._has_losses:
             self._has_losses = False
-            latest = {entry[0][:2]: entry for entry in self._under_way}
-            self._under_way = [
+            latest = {entry[0][:2]: entry for entry in self._in_flight}
+            self._in_flight = [
                 entry for (task, instance), entry in latest.items() if self._tasks[task].table.state[instance] == ENDED
             ]
         return Snapshot(
@@ -110,9 +110,9 @@ class CommitTracker:
 
     def saved(self) -> list[_Entry]:
         """The snapshot is durable: its results are committed, unless they have been lost meanwhile."""
-        under_way, self._under_way = self._under_way, []
+        in_flight, self._in_flight = self._in_flight, []
         committed: list[_Entry] = []
-        for entry in under_way:
+        for entry in in_flight:
             (number, instance, attempt), machine, _ = entry
             table = self._tasks[number].table
             if (

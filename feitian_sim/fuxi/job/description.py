@@ -16,7 +16,7 @@ from pydantic import BeforeValidator, Field, field_validator, model_validator
 
 from feitian_sim.fuxi.job.graph import cycle_message
 from feitian_sim.fuxi.job.program import Reference, is_reference
-from feitian_sim.fuxi.resources import CARD, gpus_asked
+from feitian_sim.fuxi.resources import ONE_GPU, gpus_requested
 from feitian_sim.kernel import (
     Bandwidth,
     Duration,
@@ -29,7 +29,7 @@ from feitian_sim.kernel import (
 )
 
 #: Maximum instances of a task: with one more, the job's snapshot would not fit into a Nuwa file.
-MOST_INSTANCES = 4_000_000
+MAX_INSTANCES = 4_000_000
 _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")
 
 Pattern = Literal["shuffle", "one-to-one", "broadcast", "none"]
@@ -64,7 +64,7 @@ class ResourceConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _cards_are_whole(self) -> Self:
+    def _gpus_are_whole(self) -> Self:
         if self.gpu is not None and self.gpu > 1 and self.gpu != int(self.gpu):
             raise ValueError(f"gpu: a worker has whole GPUs or a share of one, not {self.gpu:g}: round it")
         if self.gpu_model is not None and self.gpu is None:
@@ -75,8 +75,8 @@ class ResourceConfig(StrictModel):
         """Named amounts in the units of resource vectors."""
         physical = {"cpu": max(1, round(self.cpu * 1000)), "memory": self.memory, "storage": self.storage}
         models = (self.gpu_model,) if isinstance(self.gpu_model, str) else self.gpu_model or ()
-        cards = gpus_asked(0 if self.gpu is None else max(1, round(self.gpu * CARD)), models)
-        return {**physical, **self.virtual, **cards}
+        gpus = gpus_requested(0 if self.gpu is None else max(1, round(self.gpu * ONE_GPU)), models)
+        return {**physical, **self.virtual, **gpus}
 
 
 class EdgeConfig(StrictModel):
@@ -205,7 +205,7 @@ class TaskConfig(StrictModel):
     instances: int | None = Field(
         default=None,
         ge=1,
-        le=MOST_INSTANCES,
+        le=MAX_INSTANCES,
         description="Instances (count); default: one a split of its input files. Source: the job.",
     )
     resources: ResourceConfig = Field(default_factory=ResourceConfig, description="What one of its workers needs.")
@@ -215,7 +215,8 @@ class TaskConfig(StrictModel):
     input: InputConfig | None = Field(default=None, description="Files that it reads; default none.")
     time: DurationDistribution = Field(
         default=written("0s"),
-        description="Compute time of an instance besides per-byte time, in time units; default 0s. Source: to be measured.",
+        description="Compute time of an instance besides per-byte time, in time units; default 0s. Source: to be "
+        "measured.",
     )
     times: tuple[Duration, ...] = Field(
         default=(), description="The same for each instance by number, in place of time. Source: a trace."
@@ -271,8 +272,8 @@ class TaskConfig(StrictModel):
     @field_validator("instances", mode="before")
     @classmethod
     def _countable(cls, value: Any) -> Any:
-        if isinstance(value, int) and not isinstance(value, bool) and not 1 <= value <= MOST_INSTANCES:
-            raise ValueError(f"a task has 1 to {MOST_INSTANCES:,} instances, not {value:,}")
+        if isinstance(value, int) and not isinstance(value, bool) and not 1 <= value <= MAX_INSTANCES:
+            raise ValueError(f"a task has 1 to {MAX_INSTANCES:,} instances, not {value:,}")
         return value
 
     @field_validator("program")

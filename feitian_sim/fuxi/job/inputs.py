@@ -70,11 +70,11 @@ def cut(path: str, located: Located, split_bytes: int) -> list[Split]:
 def _best(chunks: Sequence[tuple[int, int, tuple[int, ...]]], first: int, start: int, end: int) -> tuple[int, ...]:
     """The machines that store most of a range of bytes; if it lies in one chunk, that chunk's machines."""
     there: dict[int, int] = {}
-    for begin, length, machines in chunks[first:]:
-        if begin >= end:
+    for launch, length, machines in chunks[first:]:
+        if launch >= end:
             break
-        share = min(end, begin + length) - max(start, begin)
+        share = min(end, launch + length) - max(start, launch)
         for machine in machines:
             there[machine] = there.get(machine, 0) + share
-    most = max(there.values(), default=0)
-    return tuple(machine for machine, share in there.items() if share == most)
+    maximum = max(there.values(), default=0)
+    return tuple(machine for machine, share in there.items() if share == maximum)

@@ -49,7 +49,7 @@ def sizes_of(plan: JobPlan, splits: Sequence[Sequence[Split]], stream: Stream) -
         takes = [taken(edge, sized[edge.source].output_bytes, count) for edge in task.edges]
         read = sum(takes, read)
         if task.program is not None:
-            sized.append(_asked(plan, task, read, dealt, takes))
+            sized.append(_requested(plan, task, read, dealt, takes))
         else:
             sized.append(TaskSizes(read, *_drawn(task, read, stream.child(task.name)), dealt))
     return sized
@@ -125,7 +125,7 @@ def _amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: St
     return np.full(count, amount, dtype=np.int64)
 
 
-def _asked(
+def _requested(
     plan: JobPlan, task: TaskPlan, offered: Ints, dealt: tuple[tuple[Split, ...], ...], takes: Sequence[Ints]
 ) -> TaskSizes:
     """The sizes that the user's program returns for each instance."""

@@ -93,15 +93,25 @@ class _Run:
     """A running instance."""
 
     __slots__ = (
-        "_began_ns", "_computed_ns", "_content", "_context", "_done", "_files", "_gone", "_have", "_output_bytes",
-        "_read_ns", "_taken", "_work",
+        "_computed_ns",
+        "_content",
+        "_context",
+        "_done",
+        "_files",
+        "_gone",
+        "_have",
+        "_output_bytes",
+        "_read_ns",
+        "_started_ns",
+        "_taken",
+        "_work",
     )  # fmt: skip
 
     def __init__(self, work: InstanceWork, context: WorkContext, done: Done) -> None:
         self._work = work
         self._context = context
         self._done = done
-        self._began_ns = context.sim.now
+        self._started_ns = context.sim.now
         self._read_ns = self._computed_ns = 0
         # One bit for each producer of the present edge: whether its output has been read.
         self._have = 0
@@ -225,9 +235,9 @@ class _Run:
         else:
             RunMerge(self._context, task.shuffles.outputs, task.sort, self._sorted).start(self._work.input_bytes)
 
-    def _sorted(self, why: str) -> None:
-        if why:
-            self._done(False, why, None)
+    def _sorted(self, reason: str) -> None:
+        if reason:
+            self._done(False, reason, None)
         else:
             self._compute()
 
@@ -288,7 +298,7 @@ class _Run:
             disks_write=disk.write_links,
             owner=self._context.owner,
             on_done=lambda _: self._written(disk),
-            on_fail=lambda _flow, why: self._done(False, f"the disk does not take the output: {why}", None),
+            on_fail=lambda _flow, reason: self._done(False, f"the disk does not take the output: {reason}", None),
         )
 
     def _written(self, disk: Disk) -> None:
@@ -301,7 +311,7 @@ class _Run:
             self._done(False, "the disk does not take the output", None)
 
     def _end(self) -> None:
-        read_ns, computed_ns = self._read_ns - self._began_ns, self._computed_ns - self._read_ns
+        read_ns, computed_ns = self._read_ns - self._started_ns, self._computed_ns - self._read_ns
         written_ns = self._context.sim.now - self._computed_ns
         self._done(True, "", InstanceOutput(self._output_bytes, read_ns, computed_ns, written_ns))
 

@@ -46,7 +46,7 @@ class JobRecorder:
         self._app = app
         self._core = core
         self._machines = machines
-        self._began_ns = sim.now
+        self._started_ns = sim.now
         # When each worker that is not ready yet was requested.
         self._starting: dict[int, int] = {}
         self._started = 0
@@ -98,10 +98,10 @@ class JobRecorder:
     def ready(self, workers: Iterable[int]) -> None:
         """Workers are ready."""
         for worker in workers:
-            asked_ns = self._starting.pop(worker, None)
-            if asked_ns is not None:
+            requested_ns = self._starting.pop(worker, None)
+            if requested_ns is not None:
                 self._started += 1
-                self._start_ns += self._sim.now - asked_ns
+                self._start_ns += self._sim.now - requested_ns
 
     def _add_phases(self, number: int, instance: int, held_ns: int, output: InstanceOutput) -> None:
         """Add the times of a successful attempt to those of its task."""
@@ -126,34 +126,36 @@ class JobRecorder:
             task = self._core.tasks[number]
             after = ",".join(self._core.plan.tasks[edge.source].name for edge in task.plan.edges)
             self._sim.emit(TaskStarted(self._app, task.plan.name, task.table.count, after))
-        wants, life = self._sim.facts.wants, self._core.attempt
+        wants, incarnation = self._sim.facts.wants, self._core.attempt
         if effects.attempts:
             self._attempts(effects.attempts)
         if effects.committed and wants(InstanceCommitted):
             for number, instance, attempt in effects.committed:
-                self._sim.emit(InstanceCommitted(self._app, self._core.tasks[number].plan.name, instance, attempt, life))
+                self._sim.emit(
+                    InstanceCommitted(self._app, self._core.tasks[number].plan.name, instance, attempt, incarnation)
+                )
         if effects.lost and wants(OutputLost):
             for number, instance, attempt in effects.lost:
-                self._sim.emit(OutputLost(self._app, self._core.tasks[number].plan.name, instance, attempt, life))
+                self._sim.emit(OutputLost(self._app, self._core.tasks[number].plan.name, instance, attempt, incarnation))
         if effects.orders and wants(InstanceOrdered):
             for order in effects.orders:
                 name = self._machines[order.machine].name
                 what = (*order.piece, name, order.worker, order.backup)
-                self._sim.emit(InstanceOrdered(self._app, life, *what))
+                self._sim.emit(InstanceOrdered(self._app, incarnation, *what))
         for number in effects.tasks_ended:
             task = self._core.tasks[number]
-            begun = (task.table.count, task.attempts_begun, task.backups_begun)
-            self._sim.emit(TaskEnded(self._app, task.plan.name, *begun))
+            started = (task.table.count, task.attempts_started, task.backups_started)
+            self._sim.emit(TaskEnded(self._app, task.plan.name, *started))
             if number in self._phases:
                 self._sim.emit(TaskPhases(self._app, task.plan.name, *self._phases[number]))
-        for machine, why in effects.bad:
-            self._sim.emit(BadMachineFound(self._app, self._machines[machine].name, why))
-            self._sim.trace(MachineAvoided, self._app, life, self._machines[machine].name)
+        for machine, reason in effects.bad:
+            self._sim.emit(BadMachineFound(self._app, self._machines[machine].name, reason))
+            self._sim.trace(MachineAvoided, self._app, incarnation, self._machines[machine].name)
 
     def _attempts(self, attempts: Iterable[Attempt]) -> None:
         facts = self._sim.facts
         ended, phases = facts.wants(InstanceEnded), facts.wants(InstancePhases)
-        for number, instance, attempt, place, began_ns, ok, backup, why, ended_ns, held_ns, output in attempts:
+        for number, instance, attempt, place, started_ns, ok, backup, reason, ended_ns, held_ns, output in attempts:
             task = self._core.tasks[number].plan.name
             if isinstance(output, InstanceOutput):
                 self._add_phases(number, instance, held_ns, output)
@@ -162,10 +164,10 @@ class JobRecorder:
                     self._sim.emit(InstancePhases(self._app, task, instance, *times))
             if ended:
                 machine = self._machines[place].name
-                told = InstanceEnded(self._app, task, instance, attempt, machine, began_ns, ok, backup, why)
-                facts.emit_at(ended_ns, told)
+                reported = InstanceEnded(self._app, task, instance, attempt, machine, started_ns, ok, backup, reason)
+                facts.emit_at(ended_ns, reported)
 
-    def ended(self, ok: bool, why: str, snapshots: int) -> None:
+    def ended(self, ok: bool, reason: str, snapshots: int) -> None:
         """The job has ended."""
         core = self._core
         computed = {task.plan.name: self._compute_ns(task) for task in core.tasks}
@@ -175,8 +177,8 @@ class JobRecorder:
                 job=self._app,
                 attempt=core.attempt,
                 ok=ok,
-                why=why,
-                ran_ns=self._sim.now - self._began_ns,
+                why=reason,
+                ran_ns=self._sim.now - self._started_ns,
                 critical_ns=critical_path(core.plan.after(), longest)[0],
                 work_ns=sum(int(times_ns.sum()) for times_ns in computed.values()),
                 snapshots=snapshots,
@@ -198,9 +200,9 @@ class JobRecorder:
         tasks = self._core.tasks
         return {
             "instances": sum(task.table.count for task in tasks),
-            "attempts": sum(task.attempts_begun for task in tasks),
+            "attempts": sum(task.attempts_started for task in tasks),
             "failed": self._core.failed_attempts,
-            "backups": sum(task.backups_begun for task in tasks),
+            "backups": sum(task.backups_started for task in tasks),
             "workers": self._started,
             "worker_start_ns": self._start_ns // max(1, self._started),
             "instance_overhead_ns": self._overhead_ns // max(1, self._measured),
@@ -212,7 +214,9 @@ class JobRecorder:
     def open(self, scheduled: int, deciding_ns: int) -> None:
         """The run has ended before the job: emit the job's progress and its running instances."""
         core, now_ns = self._core, self._sim.now
-        starting = [now_ns - asked_ns for worker, asked_ns in self._starting.items() if worker in core.pool.workers]
+        starting = [
+            now_ns - requested_ns for worker, requested_ns in self._starting.items() if worker in core.pool.workers
+        ]
         self._sim.emit(
             JobOpen(
                 job=self._app,

@@ -57,7 +57,7 @@ class JobMaster:
         self.pool = WorkerPool(self.tasks, config, attempt, delays)
         self.streams = PipelinedEdges(self.tasks, config.stream_timeout)
         self._holdings: dict[tuple[int, int], int] = {}
-        self._look_ns: int | None = None
+        self._check_ns: int | None = None
         #: Running instances adopted from an earlier JobMaster.
         self.adopted = 0
         self.failed_attempts = 0
@@ -84,7 +84,7 @@ class JobMaster:
 
     # Startup
 
-    def begin(self, now_ns: int) -> None:
+    def start(self, now_ns: int) -> None:
         """Start a job that has not run before."""
         for task in self.tasks:
             task.fill()
@@ -172,7 +172,7 @@ class JobMaster:
 
     def asked_back(self, number: int, machine: int, count: int, now_ns: int) -> None:
         """Units of a task are to be given back between two instances, since others have less than their fair share."""
-        self.pool.ask_back(machine, number, count)
+        self.pool.reclaim(machine, number, count)
         self.pool.settle(now_ns)
 
     def lost(self, machine: int, now_ns: int) -> None:
@@ -228,18 +228,18 @@ class JobMaster:
                 self.pool.feed(worker, now_ns)
         self.pool.settle(now_ns)
 
-    def workers_gone(self, machine: int, workers: Iterable[int], why: str, now_ns: int) -> None:
+    def workers_gone(self, machine: int, workers: Iterable[int], reason: str, now_ns: int) -> None:
         """Workers have exited unexpectedly, or did not start."""
         for name in workers:
             worker = self.pool.workers.get(name)
             if worker is None:
                 continue
-            if why != "revoked":
+            if reason != "revoked":
                 key = machine, worker.task
                 self.effects.gone[key] = self.effects.gone.get(key, 0) + 1
-                self.pool.gave_back(worker)
-            self._worker_failed(self.tasks[worker.task], name, machine, why)
-            self._remove(worker, why, now_ns, failed=why in ("crashed", "memory"))
+                self.pool.released(worker)
+            self._worker_failed(self.tasks[worker.task], name, machine, reason)
+            self._remove(worker, reason, now_ns, failed=reason in ("crashed", "memory"))
         self.pool.settle(now_ns)
 
     def handed_back(self, unbegun: Iterable[tuple[int, Piece]], now_ns: int) -> None:
@@ -280,9 +280,9 @@ class JobMaster:
                 self._ended_well(task, machine, result, worker, now_ns)
             else:
                 self._ended_badly(task, machine, result, worker, now_ns)
-            began_ns, ok, why, output = result.began_ns, result.ok, result.why, result.output
+            started_ns, ok, reason, output = result.began_ns, result.ok, result.why, result.output
             pool.effects.attempts.append(
-                Attempt(number, instance, attempt, machine, began_ns, ok, backup, why, ended_ns, held_ns, output)
+                Attempt(number, instance, attempt, machine, started_ns, ok, backup, reason, ended_ns, held_ns, output)
             )
             if worker is not None and worker.number in pool.workers:
                 if worker.ahead:
@@ -342,7 +342,7 @@ class JobMaster:
     # job. Workers that do not start count against their machine. Workers that find no package count against the job
     # alone.
 
-    def _instance_failed(self, task: TaskMaster, instance: int, machine: int, why: str) -> None:
+    def _instance_failed(self, task: TaskMaster, instance: int, machine: int, reason: str) -> None:
         """An attempt of an instance failed on a machine."""
         self.failed_attempts += 1
         task.table.failures[instance] += 1
@@ -350,23 +350,23 @@ class JobMaster:
             self._avoid(task.number, machine, "instances fail")
         times = task.table.failures[instance]
         if times >= self._config.attempts and task.table.state[instance] < ENDED:
-            self.pool.end(False, f"instance {instance} of task {task.plan.name} failed {times} times: {why}")
+            self.pool.end(False, f"instance {instance} of task {task.plan.name} failed {times} times: {reason}")
 
-    def _worker_failed(self, task: TaskMaster, worker: int, machine: int, why: str) -> None:
+    def _worker_failed(self, task: TaskMaster, worker: int, machine: int, reason: str) -> None:
         """A worker did not start on a machine."""
-        if why == "no-package":
+        if reason == "no-package":
             task.without_package += 1
             times = task.without_package
             if times >= self._config.attempts:
                 needs = f"task {task.plan.name} needs package {task.plan.package}"
                 self.pool.end(False, f"{needs}, which {times} workers did not find in Pangu")
-        elif why == "launch-failed" and self._blacklist.worker_failed(task.number, worker, machine):
+        elif reason == "launch-failed" and self._blacklist.worker_failed(task.number, worker, machine):
             self._avoid(task.number, machine, "workers do not come up")
 
-    def _avoid(self, number: int, machine: int, why: str) -> None:
+    def _avoid(self, number: int, machine: int, reason: str) -> None:
         self.pool.touched[number] = None
         if self._blacklist.job_must_know(machine):
-            self.pool.effects.bad.append((machine, why))
+            self.pool.effects.bad.append((machine, reason))
             for task in self.tasks:
                 self.pool.touched[task.number] = None
 
@@ -374,28 +374,28 @@ class JobMaster:
 
     def wake(self, now_ns: int) -> None:
         """Check for stragglers, for workers that have been idle too long, and for producers that get no workers."""
-        self._look_ns = None
-        for worker in self.streams.look(now_ns):
+        self._check_ns = None
+        for worker in self.streams.check(now_ns):
             self.pool.stop(worker)
         self._open(now_ns)
         for task in self.tasks:
-            if task.may_have_stragglers and task.look_for_stragglers(now_ns):
+            if task.may_have_stragglers and task.find_stragglers(now_ns):
                 self.pool.touched[task.number] = None
             if task.idle:
                 self.pool.touched[task.number] = None
         self.pool.settle(now_ns)
 
-    def next_look_ns(self, now_ns: int) -> int | None:
+    def next_check_ns(self, now_ns: int) -> int | None:
         """The time at which to call :meth:`wake`; None while no decision depends on the time."""
-        if self._look_ns is None and not self.is_over and not self.pool.is_held:
-            if self._must_look():
-                self._look_ns = now_ns + self._config.backup.check_every
+        if self._check_ns is None and not self.is_over and not self.pool.is_held:
+            if self._must_check():
+                self._check_ns = now_ns + self._config.backup.check_every
             if self._config.worker_idle and any(task.idle for task in self.tasks):
                 idle_ns = now_ns + self._config.worker_idle
-                self._look_ns = idle_ns if self._look_ns is None else min(self._look_ns, idle_ns)
-        return self._look_ns
+                self._check_ns = idle_ns if self._check_ns is None else min(self._check_ns, idle_ns)
+        return self._check_ns
 
-    def _must_look(self) -> bool:
+    def _must_check(self) -> bool:
         for task in self.tasks:
             if task.may_have_stragglers:
                 return True
@@ -446,7 +446,7 @@ class JobMaster:
             return False
         return source.ready and (task.was_started or source.table.committed >= min(enough, source.table.count))
 
-    def _remove(self, worker: Worker, why: str, now_ns: int, *, failed: bool = False) -> None:
+    def _remove(self, worker: Worker, reason: str, now_ns: int, *, failed: bool = False) -> None:
         """A worker has ended, and with it the instance that it ran."""
         task = self.tasks[worker.task]
         backup = task.backups.get(worker.instance) == worker.number
@@ -456,8 +456,8 @@ class JobMaster:
         if had is not None:
             instance, attempt = had
             self.effects.attempts.append(
-                Attempt(task.number, instance, attempt, worker.machine, given_ns, False, backup, why, now_ns)
+                Attempt(task.number, instance, attempt, worker.machine, given_ns, False, backup, reason, now_ns)
             )
             if failed:
-                self._instance_failed(task, instance, worker.machine, why)
+                self._instance_failed(task, instance, worker.machine, reason)
         self.pool.touched[task.number] = None

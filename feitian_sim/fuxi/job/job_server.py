@@ -28,7 +28,7 @@ from feitian_sim.fuxi.job.split import Split
 from feitian_sim.fuxi.job.work_builder import WorkBuilder
 from feitian_sim.fuxi.job.worker_calls import Report, WorkerCalls
 from feitian_sim.fuxi.messages import Preference
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_APPLICATION
+from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.worker_messages import Results, WorkersAre, WorkerSpec, WorkersReady
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import SimulatedError, Timer
@@ -66,17 +66,17 @@ class JobServer(AppMasterServer):
             self.kill,
             host.config.retry,
         )
-        host.endpoint.serve(Results, self._results, BE_HEARD_BY_APPLICATION)
-        host.endpoint.serve(AskOutputs, self._ask_outputs, BE_HEARD_BY_APPLICATION)
+        host.endpoint.serve(Results, self._results, NOTIFY_APPLICATION)
+        host.endpoint.serve(AskOutputs, self._request_outputs, NOTIFY_APPLICATION)
 
     # Startup
 
     def start(self) -> None:
         """Look up the inputs and open the snapshot; the registration is already in progress."""
-        self._owner.process(self._look_up())
+        self._owner.process(self._lookup())
         self._file.open(self._opened)
 
-    def _look_up(self) -> Generator[Any, Any, None]:
+    def _lookup(self) -> Generator[Any, Any, None]:
         client = None
         if any(task.files for task in self._plan.tasks) and self._host.pangu is not None:
             client = self._host.pangu(f"fuxi.job.{self._app}.{self._attempt}")
@@ -102,9 +102,9 @@ class JobServer(AppMasterServer):
             return
         draws = self._sim.stream("fuxi.job", self._app)
         sizes = sizes_of(self._plan, self._splits, draws)
-        refusal = too_large([(size.instances, noted) for size, noted in zip(sizes, self._plan.noted(), strict=True)])
-        if refusal:
-            self.link.end(False, refusal)
+        rejection = too_large([(size.instances, noted) for size, noted in zip(sizes, self._plan.noted(), strict=True)])
+        if rejection:
+            self.link.end(False, rejection)
             return
         racks = [machine.rack for machine in self._machines]
         delays = self._host.config.schedule.machine_wait > 0
@@ -120,7 +120,7 @@ class JobServer(AppMasterServer):
         )
         self._record = JobRecorder(self._sim, self._app, core, self._machines)
         if self._attempt == 1 and not self._held:
-            core.begin(self._sim.now)
+            core.start(self._sim.now)
             self._record.planned()
             self._record.started()
             self._act()
@@ -160,7 +160,7 @@ class JobServer(AppMasterServer):
                 if starting:
                     # The command is idempotent. A Tubo that lost it starts the workers now.
                     self.calls.start(name, self._spec(task.number), starting)
-            self.calls.ask(name, partial(self._reconciled, place, [number for number, ready in known.items() if ready]))
+            self.calls.query(name, partial(self._reconciled, place, [number for number, ready in known.items() if ready]))
 
     def _reconciled(self, place: int, known: list[int], reply: WorkersAre) -> None:
         """Reconcile with a machine's reply: workers that were ready at the query but do not run there are gone."""
@@ -197,22 +197,22 @@ class JobServer(AppMasterServer):
             self._report = None
             self.calls.answer(report)
 
-    def _ask_outputs(self, call: IncomingCall) -> None:
+    def _request_outputs(self, call: IncomingCall) -> None:
         core = self.core
         if core is None or core.is_held:
             call.fail("the master is coming up")
             return
-        ask: AskOutputs = call.message
-        edge = core.tasks[ask.task].plan.edges[ask.edge]
-        for place in ask.gone:
+        request: AskOutputs = call.message
+        edge = core.tasks[request.task].plan.edges[request.edge]
+        for place in request.gone:
             # The output may only be out of reach; it counts as lost.
             core.output_lost(edge.source, place, self._sim.now)
-        reply = self._work.answer(ask)
+        reply = self._work.answer(request)
         if len(reply.offer.instances):
             # The consumer has waited for these outputs; its polling is not the cause.
             self._sim.blame(f"{self._app} committed outputs of task {edge.source}")
         call.reply(reply)
-        if ask.gone:
+        if request.gone:
             self.update_core("wake")
 
     # Decisions of the core
@@ -224,7 +224,7 @@ class JobServer(AppMasterServer):
         self._record.effects(effects)
         if effects.committed:
             for number in dict.fromkeys(piece[0] for piece in effects.committed):
-                self._sim.begins(f"{self._app} committed outputs of task {number}")
+                self._sim.starts(f"{self._app} committed outputs of task {number}")
         # Most decisions only assign instances.
         if effects.changes_workers:
             self._return_units(effects)
@@ -242,17 +242,17 @@ class JobServer(AppMasterServer):
             self.calls.recall(self._machine(place), workers)
         for place, pieces in effects.forget.items():
             self.calls.forget(self._machine(place), pieces)
-        for place, why in effects.bad:
-            self.link.bad_machine(self._machine(place), why)
+        for place, reason in effects.bad:
+            self.link.bad_machine(self._machine(place), reason)
         if effects.ended is not None:
-            ok, why = effects.ended
+            ok, reason = effects.ended
             if ok and self._plan.committer is not None:
                 self._owner.process(self._commit(self._plan.committer))
             else:
-                self._end(ok, why)
+                self._end(ok, reason)
             return
         self._save_soon(core)
-        self._wake_at(core.next_look_ns(self._sim.now))
+        self._wake_at(core.next_check_ns(self._sim.now))
 
     def _spec(self, task: int) -> WorkerSpec:
         plan = self._plan.tasks[task]
@@ -285,15 +285,15 @@ class JobServer(AppMasterServer):
             if task.plan.output_path
             for instance, attempt in enumerate(task.table.attempt)
         ]
-        why = yield from committer.commit(self._host, files)
-        self._end(not why, why)
+        reason = yield from committer.commit(self._host, files)
+        self._end(not reason, reason)
 
-    def _end(self, ok: bool, why: str) -> None:
+    def _end(self, ok: bool, reason: str) -> None:
         self._has_ended = True
-        self._record.ended(ok, why, self._file.writes)
+        self._record.ended(ok, reason, self._file.writes)
         self._record.decisions(self.calls.scheduled, self.calls.deciding_ns)
         self._cell.outputs.end(self._app)
-        self.link.end(ok, why)
+        self.link.end(ok, reason)
         self._file.close()
 
     def emit_open(self) -> None:
@@ -326,7 +326,7 @@ class JobServer(AppMasterServer):
             return
         self._is_saving = True
         self._saved_ns = self._sim.now
-        self._file.write(core.commits.begin(), self._saved)
+        self._file.write(core.commits.start(), self._saved)
 
     def _saved(self) -> None:
         self._is_saving = False

@@ -28,7 +28,7 @@ class LocalOutputs:
         self._apps: dict[str, dict[int, None]] = {}
         self._next_disk: dict[int, int] = {}
         # Machines that have lost outputs.
-        self._struck: dict[int, None] = {}
+        self._affected: dict[int, None] = {}
         datacenter.on_change(self._changed)
 
     def disk_for(self, machine: Machine, size_bytes: int) -> Disk | None:
@@ -71,9 +71,9 @@ class LocalOutputs:
         there = self._of(app, machine, task, instance)
         return there[2] if there is not None else None
 
-    def is_struck(self, machine: int) -> bool:
+    def is_affected(self, machine: int) -> bool:
         """Whether the machine has ever lost outputs; if not, they need not be checked."""
-        return machine in self._struck or any(disk.life for disk in self._machines[machine].disks)
+        return machine in self._affected or any(disk.life for disk in self._machines[machine].disks)
 
     def has_all(self, app: str, machine: int, task: int, instances: Iterable[int]) -> bool:
         """Whether the outputs of these instances of a task are on a machine."""
@@ -87,7 +87,7 @@ class LocalOutputs:
 
     def _changed(self, _machine: Machine | None) -> None:
         for machine in [machine for machine in self._held if not self._machines[machine].up]:
-            self._struck[machine] = None
+            self._affected[machine] = None
             for held in self._held.pop(machine).values():
                 for there in held.values():
                     self._release(there)

@@ -94,15 +94,15 @@ def _completion(tables: Tables) -> Durations | None:
 
 
 def _slowdown(tables: Tables) -> Measured:
-    ended, told = _ended(tables, ok=True, settled=True), tables.columns(_JOB)
+    ended, reported = _ended(tables, ok=True, settled=True), tables.columns(_JOB)
     # The critical path of a job is known when it has ended; no job is faster than that.
-    least = dict.fromkeys(open_jobs(tables), 1.0)
-    if not ended or not told:
-        return _with_open(tables, None, least)
-    critical = dict(zip(told["job"].astype(str).tolist(), told["critical_s"].tolist(), strict=True))
+    minimum = dict.fromkeys(open_jobs(tables), 1.0)
+    if not ended or not reported:
+        return _with_open(tables, None, minimum)
+    critical = dict(zip(reported["job"].astype(str).tolist(), reported["critical_s"].tolist(), strict=True))
     best = np.array([critical.get(str(app), 0.0) for app in ended["app"].tolist()], dtype=np.float64)
     ran = np.asarray(ended["ran_s"], dtype=np.float64)
-    return _with_open(tables, ran[best > 0] / best[best > 0], least)
+    return _with_open(tables, ran[best > 0] / best[best > 0], minimum)
 
 
 def _energy(tables: Tables) -> Measured:

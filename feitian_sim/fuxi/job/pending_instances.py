@@ -111,8 +111,8 @@ class PendingInstances:
             line.extendleft(reversed(passed))
         return found
 
-    def preferences(self, most: int, every_replica: bool = False) -> dict[int, int]:
-        """The number of workers preferred on each machine, for the first ``most`` waiting instances; spreads them
+    def preferences(self, maximum: int, every_replica: bool = False) -> dict[int, int]:
+        """The number of workers preferred on each machine, for the first ``maximum`` waiting instances; spreads them
         evenly.
 
         ``every_replica``: also on the other machines with the input of an instance, after those that are chosen first.
@@ -122,7 +122,7 @@ class PendingInstances:
         if not self._places:
             return wanted
         for number, instance in enumerate(self._waits):
-            if number == most:
+            if number == maximum:
                 break
             places = self._places[instance]
             if places:

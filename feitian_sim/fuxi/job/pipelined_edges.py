@@ -17,9 +17,9 @@ from feitian_sim.fuxi.job.task_master import TaskMaster, Worker
 class PipelinedEdges:
     """The pipelined edges of one job."""
 
-    def __init__(self, tasks: Sequence[TaskMaster], patience_ns: int) -> None:
+    def __init__(self, tasks: Sequence[TaskMaster], timeout_ns: int) -> None:
         self._tasks = tasks
-        self._patience_ns = patience_ns
+        self._timeout_ns = timeout_ns
         # For each producer the tasks that stream from it.
         self._consumers: dict[int, list[int]] = {}
         for task in tasks:
@@ -40,7 +40,7 @@ class PipelinedEdges:
         """Whether decisions depend on the time."""
         return bool(self._consumers) and (bool(self.starving) or any(map(self._is_short, self._consumers)))
 
-    def look(self, now_ns: int) -> list[Worker]:
+    def check(self, now_ns: int) -> list[Worker]:
         """The workers of consumers that must stop for their producers."""
         gone: list[Worker] = []
         for number, consumers in self._consumers.items():
@@ -50,7 +50,7 @@ class PipelinedEdges:
                     self.starving.pop(number, None)
                 continue
             since_ns = self._since.setdefault(number, now_ns)
-            if now_ns - since_ns < self._patience_ns:
+            if now_ns - since_ns < self._timeout_ns:
                 continue
             self._since[number] = now_ns
             self.starving[number] = None

@@ -175,9 +175,11 @@ def _vector(task: TaskConfig, dimensions: Dimensions, machines: Sequence[Vector]
     if any(fits(vector, machine) for machine in machines):
         return vector
     for position, name in enumerate(dimensions.names):
-        most = max((machine[position] for machine in machines), default=0)
-        if vector[position] > most:
-            raise ScenarioError(f"{where}: a worker needs {vector[position]} of {name}, and no machine has over {most}")
+        maximum = max((machine[position] for machine in machines), default=0)
+        if vector[position] > maximum:
+            raise ScenarioError(
+                f"{where}: a worker needs {vector[position]} of {name}, and no machine has over {maximum}"
+            )
     raise ScenarioError(
         f"{where}: no machine has all that a worker needs: {dict(zip(dimensions.names, vector, strict=True))}"
     )

@@ -113,26 +113,27 @@ def place_of(program: object, method: str) -> str:
 
 def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceSight) -> int:
     """A program's answer about an instance, as a whole number that is not negative. Raises :class:`ScenarioError`."""
-    said = getattr(program, method)(instance)
+    reported = getattr(program, method)(instance)
     try:
-        whole = index(said)
+        whole = index(reported)
     except TypeError:
         whole = -1
     if 0 <= whole <= _LARGEST:
         return whole
     unit = "nanoseconds" if method.endswith("_ns") else "bytes"
     raise ScenarioError(
-        f"{place_of(program, method)}: {type(program).__name__}.{method} gives {said!r} for instance {instance.number} "
+        f"{place_of(program, method)}: {type(program).__name__}.{method} gives {reported!r} for instance "
+        f"{instance.number} "
         f"of task {instance.task}: whole {unit} are wanted, from 0 to {_LARGEST:,}"
     )
 
 
 def failure(program: MayFail, instance: InstanceSight, attempt: int) -> str:
     """The error with which an attempt fails; empty when it does not. Raises :class:`ScenarioError`."""
-    said = program.failure(instance, attempt)
-    if not isinstance(said, str):
+    reported = program.failure(instance, attempt)
+    if not isinstance(reported, str):
         raise ScenarioError(
-            f"{place_of(program, 'failure')}: {type(program).__name__}.failure gives {said!r} for instance "
+            f"{place_of(program, 'failure')}: {type(program).__name__}.failure gives {reported!r} for instance "
             f"{instance.number} of task {instance.task}: a text is wanted, empty when the attempt does not fail"
         )
-    return said
+    return reported

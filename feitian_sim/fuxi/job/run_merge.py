@@ -59,7 +59,7 @@ class RunMerge:
             disks_write=links,
             owner=self._context.owner,
             on_done=lambda _: then(),
-            on_fail=lambda _flow, why: self._failed(why),
+            on_fail=lambda _flow, reason: self._failed(reason),
         )
 
     def _ended(self) -> None:
@@ -67,7 +67,7 @@ class RunMerge:
         if self._left == 0:
             self._done("")
 
-    def _failed(self, why: str) -> None:
+    def _failed(self, reason: str) -> None:
         if self._left > 0:
             self._left = -1
-            self._done(f"a disk does not keep the sorted runs: {why}")
+            self._done(f"a disk does not keep the sorted runs: {reason}")

@@ -130,7 +130,7 @@ class Shuffles:
         return tuple(
             machine
             for machine, _ in offer.by_machine()
-            if self.outputs.is_struck(machine)
+            if self.outputs.is_affected(machine)
             and not self.outputs.has_all(offer.app, machine, offer.task, offer.of(machine))
         )
 
@@ -217,7 +217,7 @@ class _Pull:
             disks_read=disk.read_links if disk is not None else (),
             owner=self._owner,
             on_done=lambda _: self._ended(index),
-            on_fail=lambda _flow, _why: self._failed(index, size_bytes),
+            on_fail=lambda _flow, _reason: self._failed(index, size_bytes),
         )
 
     def _failed(self, index: int, size_bytes: int) -> None:
@@ -238,7 +238,7 @@ class _Pull:
 
     def _is_gone(self, index: int) -> bool:
         outputs, offer = self._shuffles.outputs, self._offer
-        return outputs.is_struck(index) and not outputs.has_all(offer.app, index, offer.task, offer.of(index))
+        return outputs.is_affected(index) and not outputs.has_all(offer.app, index, offer.task, offer.of(index))
 
 
 class _Batch:
@@ -286,26 +286,26 @@ class Bundles:
     def _go(self, rack: int) -> None:
         batch = self._gathering.pop(rack)
         total = sum(batch.total_bytes.values())
-        cards_bps = sum(self._datacenter.machines[machine].config.nic for machine in batch.machines)
+        nics_bps = sum(self._datacenter.machines[machine].config.nic for machine in batch.machines)
         transfers = len(batch.callbacks) * self._config.fetches
         batch.left = len(batch.total_bytes)
         for source, size_bytes in batch.total_bytes.items():
             # Weights in proportion to the bytes, so that flows that share a bottleneck end together.
             share = size_bytes / total
-            self._send(batch, source, rack, size_bytes, transfers * share, int(cards_bps * share))
+            self._send(batch, source, rack, size_bytes, transfers * share, int(nics_bps * share))
             self._position(batch, source, transfers * share)
 
     def _send(self, batch: _Batch, source: int, target: int, size_bytes: int, weight: float, cap_bps: int) -> None:
         network = self._datacenter.network
         way = network.topology.between_racks(source, target, self.begun)
         self.begun += 1
-        cards = (self._link(source, "cards-up"), *way, self._link(target, "cards-down"))
+        gpus = (self._link(source, "cards-up"), *way, self._link(target, "cards-down"))
         has_disks = any(machine.disks for machine in self._datacenter.racks[source].machines)
-        links = (self._link(source, "disks"), *cards) if has_disks else cards
+        links = (self._link(source, "disks"), *gpus) if has_disks else gpus
         if source in batch.moves and has_disks:
             links = (self._link(source, "heads"), *links)
 
-        def again(_flow: Any, _why: str) -> None:
+        def again(_flow: Any, _reason: str) -> None:
             # The flow made no progress for long; there may be another path by now.
             self._send(batch, source, target, size_bytes, weight, cap_bps)
 
@@ -342,7 +342,7 @@ class Bundles:
                 weight=max(weight, 1e-6),
                 owner=self._owner,
                 on_done=moved,
-                on_fail=lambda _flow, _why: self._ended(batch),
+                on_fail=lambda _flow, _reason: self._ended(batch),
             )
 
     def _ended(self, batch: _Batch) -> None:

@@ -87,14 +87,14 @@ class TaskMaster:
         self.late: dict[int, None] = {}
         self.backups: dict[int, int] = {}
         # Machines on which some waiting instance may not run, although the task may.
-        self._refused: dict[int, None] = {}
+        self._rejected: dict[int, None] = {}
         self._avoid_sent: tuple[int, ...] = ()
         #: Instances by the location of their input: on the machine, in the rack, elsewhere.
         self.near = {"machine": 0, "rack": 0, "any": 0}
         #: Workers that did not find the task's package.
         self.without_package = 0
-        self.backups_begun = 0
-        self.attempts_begun = 0
+        self.backups_started = 0
+        self.attempts_started = 0
         #: Running instances that wait in the batch of a worker.
         self.ahead = 0
         #: Whether other tasks read its output while it runs.
@@ -157,15 +157,15 @@ class TaskMaster:
             return None
         return lambda instance: self._blacklist.may_run(self.number, instance, machine)
 
-    def begin(self, worker: Worker, instance: int, *, backup: bool, now_ns: int) -> int:
+    def start(self, worker: Worker, instance: int, *, backup: bool, now_ns: int) -> int:
         """Give an instance to a worker; returns the number of the attempt."""
         if backup:
             attempt = self._new_attempt(instance)
             self.backups[instance] = worker.number
-            self.backups_begun += 1
+            self.backups_started += 1
         else:
             attempt = self._run_on(worker, instance, now_ns)
-        self.attempts_begun += 1
+        self.attempts_started += 1
         worker.instance, worker.attempt, worker.given_ns = instance, attempt, now_ns
         worker.works = []
         self.idle.pop(worker.number, None)
@@ -177,12 +177,12 @@ class TaskMaster:
         table.begun[instance] = table.attempt[instance] = attempt
         return attempt
 
-    def _run_on(self, worker: Worker, instance: int, began_ns: int) -> int:
+    def _run_on(self, worker: Worker, instance: int, started_ns: int) -> int:
         table = self.table
         table.move(instance, RUNNING)
         table.worker[instance] = worker.number
         table.machine[instance] = worker.machine
-        table.began_ns[instance] = began_ns
+        table.began_ns[instance] = started_ns
         return self._new_attempt(instance)
 
     # Batches: a worker gets several short instances at once, so that they cost few messages. Factoring decides how many:
@@ -194,21 +194,21 @@ class TaskMaster:
         if table.finished < len(self.workers) or waiting.has_places or self.is_streamed:
             return {}
         mean_ns = table.finished_ns // table.finished
-        most = min(len(waiting) // (2 * len(self.workers)), self._config.batch // max(1, mean_ns), _LARGEST_BATCH)
-        for instance in waiting.take_oldest(most - 1, self._may_run_on(worker.machine)):
+        maximum = min(len(waiting) // (2 * len(self.workers)), self._config.batch // max(1, mean_ns), _LARGEST_BATCH)
+        for instance in waiting.take_oldest(maximum - 1, self._may_run_on(worker.machine)):
             # An instance is not a straggler until it actually starts.
             now_ns += mean_ns
             worker.ahead[instance] = self._run_on(worker, instance, now_ns)
         self.ahead += len(worker.ahead)
         return worker.ahead
 
-    def next_of_batch(self, worker: Worker, began_ns: int) -> None:
+    def next_of_batch(self, worker: Worker, started_ns: int) -> None:
         """A worker has ended its instance: it runs the next one of its batch since then."""
         worker.instance = instance = next(iter(worker.ahead))
         worker.attempt = worker.ahead.pop(instance)
-        worker.given_ns = self.table.began_ns[instance] = began_ns
+        worker.given_ns = self.table.began_ns[instance] = started_ns
         self.ahead -= 1
-        self.attempts_begun += 1
+        self.attempts_started += 1
 
     def take_ahead(self, worker: Worker, instance: int) -> None:
         """An instance does not wait in a worker's batch any more."""
@@ -275,17 +275,17 @@ class TaskMaster:
         if not self.ready or not self.idle or not (len(self.waiting) or self.late):
             return []
         for number in self.idle:
-            self._refused[self.workers[number].machine] = None
+            self._rejected[self.workers[number].machine] = None
         return list(self.idle)
 
     def avoid_changed(self) -> tuple[int, ...] | None:
         """The machines to avoid, if they have changed since the last call."""
-        if not self._refused and not self._avoid_sent and self._blacklist.is_empty:
+        if not self._rejected and not self._avoid_sent and self._blacklist.is_empty:
             return None
         # An instance that waits now may be able to run on a machine that was rejected before.
-        for machine in [candidate for candidate in self._refused if self._is_of_use(candidate)]:
-            del self._refused[machine]
-        avoid = tuple(sorted({**dict.fromkeys(self._blacklist.of(self.number)), **self._refused}))
+        for machine in [candidate for candidate in self._rejected if self._is_of_use(candidate)]:
+            del self._rejected[machine]
+        avoid = tuple(sorted({**dict.fromkeys(self._blacklist.of(self.number)), **self._rejected}))
         if avoid == self._avoid_sent:
             return None
         self._avoid_sent = avoid
@@ -301,7 +301,7 @@ class TaskMaster:
         others = (straggler for straggler in self.late if self.table.machine[straggler] != machine)
         return any(self._blacklist.may_run(self.number, instance, machine) for instance in chain(self.waiting, others))
 
-    def look_for_stragglers(self, now_ns: int) -> bool:
+    def find_stragglers(self, now_ns: int) -> bool:
         """Note the stragglers that need a backup instance. Returns whether there are new ones."""
         found = False
         if self._backup:

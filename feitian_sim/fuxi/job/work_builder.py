@@ -124,9 +124,9 @@ class WorkBuilder:
         task = self._core.tasks[order.task]
         program, share = self._may_fail.get(order.task), task.plan.failure_ratio
         if program is not None:
-            said = failure(program, task.sizes.sights[order.instance], order.attempt)
-            if said:
-                return said
+            reported = failure(program, task.sizes.sights[order.instance], order.attempt)
+            if reported:
+                return reported
         if not share:
             return ""
         name = f"{order.task}:{order.instance}:{order.attempt}"
@@ -140,29 +140,29 @@ class WorkBuilder:
         for producer in range(first, last):
             size = int(source.sizes.output_bytes[producer])
             parts, part = _parts(edge, instance, producer, source.table.count, consumers)
-            begin, end = size * part // parts, size * (part + 1) // parts
-            if end > begin:
+            start, end = size * part // parts, size * (part + 1) // parts
+            if end > start:
                 attempt = source.table.attempt[producer]
                 path = output_file(source.plan.output_path, (edge.source, producer, attempt))
-                found.append(Split(path, begin, end - begin))
+                found.append(Split(path, start, end - start))
         return tuple(found)
 
     # Streams
 
-    def answer(self, ask: AskOutputs) -> OutputsAre:
+    def answer(self, request: AskOutputs) -> OutputsAre:
         """The new outputs for an instance that reads along a stream, or that waits for lost outputs."""
-        task = self._core.tasks[ask.task]
-        edge = task.plan.edges[ask.edge]
+        task = self._core.tasks[request.task]
+        edge = task.plan.edges[request.edge]
         source = self._core.tasks[edge.source]
-        offer = self._offer(ask.task, ask.edge, ask.instance, ask.have)
-        first, last = sources_of(edge, ask.instance, source.table.count, task.table.count)
-        has = ask.have.bit_count()
+        offer = self._offer(request.task, request.edge, request.instance, request.have)
+        first, last = sources_of(edge, request.instance, source.table.count, task.table.count)
+        has = request.have.bit_count()
         is_all = has + len(offer.instances) == last - first
         if not is_all and len(offer.instances) * _ROUND < last - first:
             none: Ints = np.zeros(0, dtype=np.int64)
             offer = Offer(self._app, edge.source, none, none, none)
         # Losses reported just now have had no time to get workers. Streams have their own rule (:mod:`.pipelined_edges`).
-        is_blocked = not is_all and not ask.gone and (source.asked > 0 or not source.ready)
+        is_blocked = not is_all and not request.gone and (source.asked > 0 or not source.ready)
         return OutputsAre(offer, is_all, must_release=is_blocked and not edge.stream)
 
     def _offer(self, number: int, place: int, instance: int, have: int) -> Offer:

@@ -38,11 +38,11 @@ class WorkerPool:
         #: Whether the job has ended.
         self.is_over = False
 
-    def end(self, ok: bool, why: str) -> None:
+    def end(self, ok: bool, reason: str) -> None:
         """End the job; later events have no effect."""
         if not self.is_over:
             self.is_over = True
-            self.effects.ended = ok, why
+            self.effects.ended = ok, reason
 
     def started_here(self, number: int) -> bool:
         """Whether this attempt of the JobMaster started a worker."""
@@ -86,7 +86,7 @@ class WorkerPool:
         instance, backup = found
         if self._delays:
             self._prefer_less(task, instance, worker)
-        attempt = task.begin(worker, instance, backup=backup, now_ns=now_ns)
+        attempt = task.start(worker, instance, backup=backup, now_ns=now_ns)
         order = self.effects.orders.append
         order(Order(worker.number, worker.machine, task.number, instance, attempt, backup))
         if not backup and len(task.waiting) > 1:
@@ -114,13 +114,13 @@ class WorkerPool:
 
     def stop(self, worker: Worker) -> None:
         """Stop a worker, and give its unit back."""
-        self.gave_back(worker)
+        self.released(worker)
         self.forget(worker)
         self._tasks[worker.task].drop(worker)
         self.effects.stops.setdefault((worker.machine, worker.task), []).append(worker.number)
         self.touched[worker.task] = None
 
-    def ask_back(self, machine: int, task: int, count: int) -> None:
+    def reclaim(self, machine: int, task: int, count: int) -> None:
         """Give ``count`` more (or fewer) workers of a task back: at once if they have no instance, else after it."""
         self._expect(machine, task, count)
         for worker in self.on(machine):
@@ -134,7 +134,7 @@ class WorkerPool:
         elif worker.ahead:
             self.effects.recalls.setdefault(worker.machine, []).append(worker.number)
 
-    def gave_back(self, worker: Worker) -> None:
+    def released(self, worker: Worker) -> None:
         """A worker's unit is free again: one less is to be given back there."""
         self._expect(worker.machine, worker.task, -1)
 

@@ -42,8 +42,10 @@ def of_service(path: KeyPath, load: FuxiServiceLoad, *_: object) -> Iterator[Nam
 
 def _of_job(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
     if isinstance(job, OwnJob):
-        said = _at(data, top)
-        place = (*top, "kind") if isinstance(said, Mapping) and is_reference(said.get("kind")) else (*top, "program")
+        reported = _at(data, top)
+        place = (
+            (*top, "kind") if isinstance(reported, Mapping) and is_reference(reported.get("kind")) else (*top, "program")
+        )
         yield Named(top, job.program, job.options, *JOB, place)
         return
     if isinstance(job, JobFile):
@@ -69,12 +71,12 @@ def _of_tasks(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool = False)
 
 def _written(data: Any, number: KeyPath) -> KeyPath:
     """The key path of a job, which is written either under ``job`` or directly."""
-    said = _at(data, number)
-    return (*number, "job") if isinstance(said, Mapping) and "job" in said else number
+    reported = _at(data, number)
+    return (*number, "job") if isinstance(reported, Mapping) and "job" in reported else number
 
 
 def _at(data: Any, path: KeyPath) -> Any:
-    said = data
+    reported = data
     for part in path:
-        said = said[part]
-    return said
+        reported = reported[part]
+    return reported

@@ -42,13 +42,13 @@ class OwnJob(StrictModel):
         """The job with this number; ``own`` is an object of the class. Raises :class:`ScenarioError`."""
         if not isinstance(own, JobProgram):
             raise ScenarioError(f"{self.program} is not loaded, or has no describe(job)")
-        said = own.describe(JobSight(number, draws))
-        if isinstance(said, JobDescription):
-            return said
+        reported = own.describe(JobSight(number, draws))
+        if isinstance(reported, JobDescription):
+            return reported
         source = f"{place_of(own, 'describe')}: {type(own).__name__}.describe"
-        if not isinstance(said, Mapping):
-            raise ScenarioError(f"{source} returns {said!r}: it must return a mapping, like a job in YAML")
-        return job_of({"name": type(own).__name__, **said}, source)
+        if not isinstance(reported, Mapping):
+            raise ScenarioError(f"{source} returns {reported!r}: it must return a mapping, like a job in YAML")
+        return job_of({"name": type(own).__name__, **reported}, source)
 
 
 class ByKind:

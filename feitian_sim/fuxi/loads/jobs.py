@@ -26,7 +26,7 @@ from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import RequestEnded
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.trace_span import AFTER_THE_END, outside_the_run
 from feitian_sim.workloads.traces import Selection, TraceAccount, TraceReading, read_jobs
 
@@ -35,7 +35,7 @@ _SUBMITTERS = 16
 #: Bytes of a submitted job description: its header, and each task.
 _HEAD_BYTES, _TASK_BYTES = 1024, 256
 #: Backoff after a rejection, which is immediate. Without it, rejections would stop the clock in a closed load.
-_BREATH_NS = SECOND
+_ERROR_BACKOFF_NS = SECOND
 
 
 class Submissions:
@@ -53,9 +53,9 @@ class Submissions:
         self.failed = 0
         #: Jobs that the FuxiMaster has not answered, and accepted jobs whose end is not known yet; each with its
         #: submission time.
-        self._asked: dict[str, int] = {}
+        self._requested: dict[str, int] = {}
         self._kept: dict[str, int] = {}
-        self._sim.final_probes.append(self._tell)
+        self._sim.final_probes.append(self._emit)
 
     def submit(self, plan: JobPlan, group: str, ended: Ended, limit_ns: int | None = None) -> None:
         """Submit a job to a quota group (empty: the user's); ``ended(ok)`` is called when it ends or is rejected.
@@ -64,7 +64,7 @@ class Submissions:
         """
         client = self._client(plan.user)
         self._count += 1
-        self._asked[plan.name] = self._sim.now
+        self._requested[plan.name] = self._sim.now
         size_bytes = _HEAD_BYTES + _TASK_BYTES * len(plan.tasks)
         taken = partial(self._taken, client, plan.name, ended, limit_ns)
         client.submit(plan.name, "job", plan, taken, group=group, size_bytes=size_bytes)
@@ -77,12 +77,12 @@ class Submissions:
         return clients[self._count % len(clients)]
 
     def _taken(self, client: JobClient, app: str, ended: Ended, limit_ns: int | None, answer: object) -> None:
-        since_ns = self._asked.pop(app)
+        since_ns = self._requested.pop(app)
         if not isinstance(answer, Submitted):
             self.refused += 1
             self._sim.emit(JobRefused(self._name, app, str(answer)))
             self._sim.emit(RequestEnded(self._name, since_ns, ok=False, error=str(answer)))
-            self._sim.call_later(_BREATH_NS, ended, False)
+            self._sim.call_later(_ERROR_BACKOFF_NS, ended, False)
             return
         self._kept[app] = since_ns
         client.end_of(app, partial(self._ended, app, ended))
@@ -107,19 +107,19 @@ class Submissions:
     # Totals
 
     @property
-    def _asking(self) -> int:
+    def _requesting(self) -> int:
         return self._count - self.refused - self.finished - self.failed - len(self._kept)
 
     def _lost(self) -> list[str]:
         known = self.cell.known_apps()
         return [app for app in self._kept if app not in known] if known is not None else []
 
-    def _tell(self) -> None:
+    def _emit(self) -> None:
         self._sim.emit(
             LoadAccount(
                 self._name,
                 self._count,
-                self._asking,
+                self._requesting,
                 self.refused,
                 self.finished,
                 self.failed,
@@ -127,13 +127,13 @@ class Submissions:
                 len(self._lost()),
             )
         )
-        for app, since_ns in (*self._asked.items(), *self._kept.items()):
+        for app, since_ns in (*self._requested.items(), *self._kept.items()):
             self._sim.emit(Unfinished(AppEnded.kind, app, self._name, since_ns, 1))
 
     def check(self) -> list[str]:
         """Inconsistencies in the totals."""
         problems = []
-        if self._asking < 0:
+        if self._requesting < 0:
             problems.append(f"load {self._name}: more jobs were answered than the {self._count} submitted")
         if lost := self._lost():
             problems.append(f"load {self._name}: the FuxiMaster has lost {len(lost)} jobs that it kept: {lost[0]}")
@@ -168,7 +168,7 @@ class FuxiJobs:
         # Plan each job once now, so that a job that cannot run here is rejected before the simulation starts.
         for maker in self._makers:
             self._plan(maker(0, "check"))
-        self._pace = Pace.of(context, self.name, self._begin, config)
+        self._driver = LoadDriver.of(context, self.name, self._start, config)
 
     def _maker(self, choice: JobChoice, context: LoadContext) -> Callable[[int, str], JobDescription]:
         """A function that builds the job for a given number; its purpose argument selects the random stream."""
@@ -200,9 +200,9 @@ class FuxiJobs:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._pace.start)
+        self._sim.call_at(self.config.start, self._driver.start)
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         number = self._number
         self._number += 1
         if self.config.order == "round-robin":
@@ -216,7 +216,7 @@ class FuxiJobs:
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check() + self._submissions.check()
+        return self._driver.check() + self._submissions.check()
 
 
 class FuxiTrace:
@@ -242,17 +242,17 @@ class FuxiTrace:
         if not self._arrivals:
             raise ScenarioError(self._nothing_runs(reading, context.duration_ns))
         self._jobs = iter(self._arrivals)
-        self._pace = self._own_pace(context)
+        self._driver = self._own_pace(context)
 
     def _nothing_runs(self, reading: TraceReading, duration_ns: int | None) -> str:
         files = ", ".join(self.config.file)
         if duration_ns is None or AFTER_THE_END not in self._account.dropped:
             return f"load {self.name}: no machine has what any job of {files} requests"
-        why = ", ".join(f"{count} {reason}" for reason, count in sorted(self._account.dropped.items()))
+        cause = ", ".join(f"{count} {reason}" for reason, count in sorted(self._account.dropped.items()))
         times_ns = [reading.start_ns + job.arrive_ns for job in reading.jobs]
         config = self.config
         where = outside_the_run(times_ns, reading.start_ns, config.start, duration_ns, "window.start", config.time_scale)
-        return f"load {self.name}: no job of {self._account.rows} rows of {files} comes in this run ({why}): {where}"
+        return f"load {self.name}: no job of {self._account.rows} rows of {files} comes in this run ({cause}): {where}"
 
     def _inputs(self, context: LoadContext) -> Inputs | None:
         """The input files of jobs: from the dataset, if there is one and the scenario does not say otherwise."""
@@ -271,15 +271,15 @@ class FuxiTrace:
         memory_bytes = max(kind.machine.memory for kind in context.datacenter.config.kinds)
         return MachineSize(dimensions, memory_bytes, tuple(capacities))
 
-    def _own_pace(self, context: LoadContext) -> Pace | None:
+    def _own_pace(self, context: LoadContext) -> LoadDriver | None:
         """The load's own arrivals or clients, instead of the trace's times; for traces without arrival times, too."""
         config = self.config
         if config.arrival is None and config.clients is None:
             return None
-        return Pace(
+        return LoadDriver(
             context,
             self.name,
-            self._begin,
+            self._start,
             workers=config.clients,
             arrival=config.arrival,
             ramp_ns=config.ramp,
@@ -288,13 +288,13 @@ class FuxiTrace:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        tell_account(self._sim, self.name, self._account)
-        if self._pace is not None:
-            self._sim.call_at(self.config.start, self._pace.start)
+        emit_account(self._sim, self.name, self._account)
+        if self._driver is not None:
+            self._sim.call_at(self.config.start, self._driver.start)
         else:
             self._next(iter(self._arrivals))
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         self._submissions.submit(next(self._jobs).plan, self.config.group, ended)
 
     def _next(self, arrivals: Iterator[TraceArrival]) -> None:
@@ -312,15 +312,15 @@ class FuxiTrace:
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
         balanced = [] if self._account.balanced() else [f"load {self.name}: rows of the trace are not accounted for"]
-        return balanced + (self._pace.check() if self._pace is not None else []) + self._submissions.check()
+        return balanced + (self._driver.check() if self._driver is not None else []) + self._submissions.check()
 
 
-def tell_account(sim: Simulation, load: str, account: TraceAccount) -> None:
+def emit_account(sim: Simulation, load: str, account: TraceAccount) -> None:
     """Publish how many rows of a trace were used, dropped and corrected."""
     dropped = sum(account.dropped.values())
     counts = (account.rows, account.kept, dropped, account.jobs, account.tasks, account.instances, account.edges)
     sim.emit(TraceRead(load, *counts))
-    for why, rows in sorted(account.dropped.items()):
-        sim.emit(TraceDropped(load, why, rows))
+    for reason, rows in sorted(account.dropped.items()):
+        sim.emit(TraceDropped(load, reason, rows))
     for what, rows in sorted(account.noted.items()):
         sim.emit(TraceNoted(load, what, rows))

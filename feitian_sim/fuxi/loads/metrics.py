@@ -14,8 +14,8 @@ def _unaccounted(tables: Tables) -> Measured:
     columns = tables.columns(_ACCOUNT)
     if not columns:
         return None
-    told = sum(columns[name] for name in ("asking", "refused", "finished", "failed", "running"))
-    return float(np.sum(columns["begun"] - told))
+    reported = sum(columns[name] for name in ("asking", "refused", "finished", "failed", "running"))
+    return float(np.sum(columns["begun"] - reported))
 
 
 _request_latency = lasted(_REQUEST, settled=True, ok=True)

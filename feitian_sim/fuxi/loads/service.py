@@ -21,7 +21,7 @@ from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.popularity import Chooser
 
 
@@ -48,8 +48,8 @@ class FuxiService:
         for number, endpoint in enumerate(context.endpoints(self.name, config.processes, config.service.user)):
             session = partial(self._session, nuwa, endpoint, number)
             self._clients.append(ServiceClient(endpoint, session, config.service.name, fuxi.config.services.client))
-        self._pace = Pace.of(context, self.name, self._begin, config)
-        self._sim.final_probes += (self._tell, self._pace.tell_account)
+        self._driver = LoadDriver.of(context, self.name, self._start, config)
+        self._sim.final_probes += (self._emit, self._driver.emit_account)
 
     def _session(self, nuwa: NuwaCell, endpoint: Endpoint, number: int, session: int) -> NuwaClient:
         return nuwa.client(endpoint.owner, endpoint.machine, f"{self.name}-{number}.{session}", first=number)
@@ -57,11 +57,11 @@ class FuxiService:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         self._sim.call_at(self.config.start, self._submit)
-        self._sim.call_at(self.config.start + self.config.warm, self._pace.start)
+        self._sim.call_at(self.config.start + self.config.warm, self._driver.start)
 
     def _submit(self) -> None:
         service = self.config.service
-        number = self._sim.unfinished.begin(self._sim.now, AppSubmitted.kind, service.name, self.name)
+        number = self._sim.unfinished.start(self._sim.now, AppSubmitted.kind, service.name, self.name)
         self._submitter.submit(service.name, "service", service, partial(self._submitted, number), group=service.group)
 
     def _submitted(self, number: int, answer: object) -> None:
@@ -69,18 +69,18 @@ class FuxiService:
         if not isinstance(answer, Submitted):
             raise ScenarioError(f"load {self.name}: the service {self.config.service.name} is rejected: {answer}")
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         config, draws = self.config, self._draws
         place = self._chooser.position(draws.uniform(), len(self._bounds) - 1)
         low, high = self._bounds[place], self._bounds[place + 1]
         key = integer_key(min(low + int(draws.uniform() * (high - low)), high - 1))
         write = draws.uniform() < config.writes
         now_ns = self._sim.now
-        number = self._sim.unfinished.begin(now_ns, ServiceRequest.kind, "write" if write else "read", self.name)
+        number = self._sim.unfinished.start(now_ns, ServiceRequest.kind, "write" if write else "read", self.name)
         done = partial(self._ended, number, place, write, now_ns, ended)
         client = self._clients[worker % len(self._clients)]
         until_ns = now_ns + config.deadline
-        client.ask(key, done, write=write, size_bytes=config.request_size, until_ns=until_ns)
+        client.query(key, done, write=write, size_bytes=config.request_size, until_ns=until_ns)
 
     def _ended(
         self, number: int, place: int, write: bool, start_ns: int, ended: Ended, answered: Answered | None, tries: int
@@ -90,12 +90,14 @@ class FuxiService:
         self._sim.emit(ServiceRequest(self.name, place, write, start_ns, tries, ok))
         ended(ok)
 
-    def _tell(self) -> None:
-        pace = self._pace
+    def _emit(self) -> None:
+        driver = self._driver
         retries = sum(client.retries for client in self._clients)
         reads = sum(client.reads for client in self._clients)
-        self._sim.emit(ServiceAccount(self.name, pace.begun, pace.succeeded, pace.failed, pace.in_flight, retries, reads))
+        self._sim.emit(
+            ServiceAccount(self.name, driver.begun, driver.succeeded, driver.failed, driver.in_flight, retries, reads)
+        )
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
 from feitian_sim.fuxi.loads.config import FuxiTraceLoad
 from feitian_sim.fuxi.loads.trace_inputs import Inputs
-from feitian_sim.fuxi.resources import CPU, MEMORY, Dimensions, Vector, fits, gpus_asked
+from feitian_sim.fuxi.resources import CPU, MEMORY, Dimensions, Vector, fits, gpus_requested
 from feitian_sim.kernel.units import bytes_per_s
 from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.traces import FORMATS, TraceAccount, TraceJob, TraceTask
@@ -137,7 +137,7 @@ def _vector(task: TraceTask, config: FuxiTraceLoad, size: MachineSize) -> Vector
     share_ppm = task.memory_ppm or round(config.memory * WHOLE_MACHINE_PPM)
     memory = task.memory_bytes or size.memory_bytes * share_ppm // WHOLE_MACHINE_PPM
     return size.dimensions.vector(
-        {CPU: task.cpu_millicores, MEMORY: max(1, memory)} | gpus_asked(task.gpu_thousandths, task.gpu_models)
+        {CPU: task.cpu_millicores, MEMORY: max(1, memory)} | gpus_requested(task.gpu_thousandths, task.gpu_models)
     )
 
 

@@ -62,9 +62,9 @@ class Applications:
         elif present is not None or message.app in context.outcomes:
             context.do(Reply(ticket, Submitted(message.app)))
         else:
-            why = self._refusal(message, subject)
-            if why:
-                context.do(Refuse(ticket, why))
+            reason = self._rejection_reason(message, subject)
+            if reason:
+                context.do(Refuse(ticket, reason))
                 return
             self._submitted += 1
             record = AppRecord(
@@ -81,7 +81,7 @@ class Applications:
             app.asked.append(ticket)
             context.do(Keep(record))
 
-    def _refusal(self, message: Submit, subject: str) -> str:
+    def _rejection_reason(self, message: Submit, subject: str) -> str:
         """Why an application cannot be run; empty when it can."""
         if subject.startswith("user:") and subject != f"user:{message.user}":
             return f"{subject} cannot submit in the name of {message.user}"
@@ -95,7 +95,7 @@ class Applications:
         except AccessDenied as error:
             return str(error)
         self._context.scheduler.remove_app(message.app)
-        return kind.refusal(message.description, self._context.config)
+        return kind.rejection_reason(message.description, self._context.config)
 
     def _group_of(self, message: Submit) -> str:
         """The quota group that the message names, or the first that admits its user."""
@@ -115,11 +115,11 @@ class Applications:
         self.add(app)
         self.want_master(app, now_ns)
 
-    def not_submitted(self, record: AppRecord, why: str) -> None:
+    def not_submitted(self, record: AppRecord, reason: str) -> None:
         """The description cannot be persisted: reject the application."""
         app = self._context.apps.pop(record.app)
         for ticket in app.asked:
-            self._context.do(Refuse(ticket, f"{record.app} cannot be kept: {why}"))
+            self._context.do(Refuse(ticket, f"{record.app} cannot be kept: {reason}"))
 
     def recover(self, record: AppRecord, now_ns: int) -> None:
         """A new FuxiMaster has found the application in the hard state."""
@@ -154,8 +154,8 @@ class Applications:
             running = app.state in ("running", "ending")
             context.do(Reply(ticket, Status(message.app, "running" if running else "waiting")))
         elif message.app in context.outcomes:
-            ok, why = context.outcomes[message.app]
-            context.do(Reply(ticket, Status(message.app, "finished" if ok else "failed", why)))
+            ok, reason = context.outcomes[message.app]
+            context.do(Reply(ticket, Status(message.app, "finished" if ok else "failed", reason)))
         else:
             context.do(Reply(ticket, Status(message.app, "unknown")))
 
@@ -222,12 +222,12 @@ class Applications:
         address = tubo_at(context.machines[app.machine].name)
         context.do(Send("start", address, order, app.machine, record.app))
 
-    def order_answered(self, message: StartMaster, machine: int, heard: bool) -> None:
+    def order_answered(self, message: StartMaster, machine: int, received: bool) -> None:
         """Handle the Tubo's acknowledgement of the start command, or retry if there was none."""
         app = self._context.apps.get(message.app)
         if app is None or app.attempt != message.attempt or app.machine != machine or app.state == "ending":
             return
-        if heard:
+        if received:
             app.ordered = True
         elif app.state == "starting":
             self.order_master(app)
@@ -333,13 +333,13 @@ class Applications:
         else:
             self.end(app, message.ok, message.why, ticket)
 
-    def end(self, app: AppState, ok: bool, why: str, ticket: int = 0) -> None:
+    def end(self, app: AppState, ok: bool, reason: str, ticket: int = 0) -> None:
         """End an application once the end record is durable; the request ``ticket`` is answered then."""
         if ticket:
             app.asked.append(ticket)
         if app.state != "ending":
             app.state = "ending"
-            self._context.do(Keep(EndRecord(app.record.number, app.name, ok, why)))
+            self._context.do(Keep(EndRecord(app.record.number, app.name, ok, reason)))
 
     def end_kept(self, record: EndRecord, now_ns: int) -> None:
         """The end record is durable: stop the application's remaining processes."""
@@ -367,10 +367,10 @@ class Applications:
         context = self._context
         context.do(Send("end-app", tubo_at(machine.name), EndApp(context.epoch, app), machine.index, app))
 
-    def end_answered(self, machine: MachineState, app: str, heard: bool) -> None:
+    def end_answered(self, machine: MachineState, app: str, received: bool) -> None:
         """Handle the Tubo's acknowledgement of the end command, or retry if there was none."""
         if app in machine.ends:
-            if heard:
+            if received:
                 del machine.ends[app]
             else:
                 self.order_end(machine, app)

@@ -163,7 +163,7 @@ class MasterContext:
         #: Outcomes of applications that have ended.
         self.outcomes: dict[str, tuple[bool, str]] = {}
         #: Whether a fact of each grant is wanted.
-        self.tell_grants = False
+        self.emit_grants = False
         #: Whether a checker wants the reasons of moves.
         self.is_checked = False
         #: Called for each machine that is granted to an application for its master.
@@ -173,8 +173,8 @@ class MasterContext:
         self.changed_apps: dict[str, None] = {}
         self.changed_machines: dict[int, None] = {}
         self._effects: list[Effect] = []
-        self._machines_to_tell: dict[int, None] = {}
-        self._apps_to_tell: dict[str, None] = {}
+        self._machines_to_notify: dict[int, None] = {}
+        self._apps_to_notify: dict[str, None] = {}
 
     # Effects
 
@@ -204,13 +204,13 @@ class MasterContext:
             if move.why == "fairness":
                 # The Tubo learns nothing: the units stay allowed until the application has ended the workers.
                 self.emit(UnitsAskedBack(move.app, move.unit, machine.name, -move.count))
-                app.grants.ask(move.unit, machine.name, -move.count)
-                self._apps_to_tell[move.app] = None
+                app.grants.query(move.unit, machine.name, -move.count)
+                self._apps_to_notify[move.app] = None
                 continue
-            if self.tell_grants:
-                self._tell_grant(move, machine, now_ns)
+            if self.emit_grants:
+                self._emit_grant(move, machine, now_ns)
             if self.is_checked and move.why != "drained":
-                self._tell_reason(move, app, machine)
+                self._emit_reason(move, app, machine)
             if move.unit == 0:
                 machine.allow.add(move.app, 0, self.config.master_unit, move.count)
                 if move.count > 0:
@@ -221,20 +221,20 @@ class MasterContext:
                 app.grants.add(move.unit, machine.name, move.count)
                 if move.count > 0:
                     unit.outstanding -= move.count
-                self.tell_app(move.app)
-            self._machines_to_tell[move.machine] = None
+                self.notify_app(move.app)
+            self._machines_to_notify[move.machine] = None
 
-    def _tell_grant(self, move: Move, machine: MachineState, now_ns: int) -> None:
+    def _emit_grant(self, move: Move, machine: MachineState, now_ns: int) -> None:
         waited_ns = now_ns - move.since_ns if move.count > 0 else 0
-        why = "" if move.count > 0 else move.why
-        self.emit(UnitsGranted(move.app, move.unit, machine.name, move.count, waited_ns, why))
+        reason = "" if move.count > 0 else move.why
+        self.emit(UnitsGranted(move.app, move.unit, machine.name, move.count, waited_ns, reason))
 
-    def _tell_reason(self, move: Move, app: AppState, machine: MachineState) -> None:
+    def _emit_reason(self, move: Move, app: AppState, machine: MachineState) -> None:
         if move.count > 0:
             group = self.scheduler.groups[app.record.group]
             vector = self.config.master_unit if move.unit == 0 else app.units[move.unit].vector
-            used, most = amounts_of(group.used), amounts_of(group.maximum or ())
-            self.emit(GroupCharged(group.name, move.app, move.unit, amounts_of(vector), used, most))
+            used, maximum = amounts_of(group.used), amounts_of(group.maximum or ())
+            self.emit(GroupCharged(group.name, move.app, move.unit, amounts_of(vector), used, maximum))
             return
         there = self.scheduler.standing_on(move.machine)
         spared = " ".join(f"{name}:{unit}:{group}:{priority}" for name, unit, group, priority in there)
@@ -252,9 +252,9 @@ class MasterContext:
         app.claims.pop(machine.index, None)
         there = self.scheduler.on_machine(machine.index)
         if not any(name == app.name and unit for name, unit, _, _, _ in there):
-            self.tell_lost(app, machine, now_ns)
+            self.notify_lost(app, machine, now_ns)
 
-    def tell_lost(self, app: AppState, machine: MachineState, now_ns: int) -> None:
+    def notify_lost(self, app: AppState, machine: MachineState, now_ns: int) -> None:
         """Notify an application that its units on a machine are lost.
 
         It never learns of grants there that were not sent yet. It still waits for them, so they are requested again.
@@ -265,7 +265,7 @@ class MasterContext:
             unit.outstanding += count
             again = UnitDemand(number, max(0, unit.outstanding) - before, unit.vector, unit.priority)
             self.apply(self.scheduler.wants(app.name, [again], now_ns), now_ns)
-        self.tell_app(app.name)
+        self.notify_app(app.name)
 
     def settle_claims(self, machine: MachineState, now_ns: int) -> None:
         """A machine has reported or is lost: check what applications say that they hold there."""
@@ -275,29 +275,29 @@ class MasterContext:
 
     # Messages
 
-    def tell_machine(self, index: int) -> None:
+    def notify_machine(self, index: int) -> None:
         """The machine's outbox may have something to send."""
-        self._machines_to_tell[index] = None
+        self._machines_to_notify[index] = None
 
-    def tell_app(self, app: str) -> None:
+    def notify_app(self, app: str) -> None:
         """The application's outbox may have something to send."""
-        self._apps_to_tell[app] = self.changed_apps[app] = None
+        self._apps_to_notify[app] = self.changed_apps[app] = None
 
     @property
     def has_messages(self) -> bool:
         """Whether any outbox may have something to send."""
-        return bool(self._machines_to_tell or self._apps_to_tell)
+        return bool(self._machines_to_notify or self._apps_to_notify)
 
     def messages(self) -> list[Effect]:
         """All messages that can be sent now. Each receiver has at most one unanswered message."""
         found: list[Effect] = []
-        machines, self._machines_to_tell = self._machines_to_tell, {}
+        machines, self._machines_to_notify = self._machines_to_notify, {}
         for index in machines:
             machine = self.machines[index]
             allow = machine.allow.next(self.epoch, self.config.grace) if machine.standing == "up" else None
             if allow is not None:
                 found.append(Send("allow", tubo_at(machine.name), allow, index))
-        apps, self._apps_to_tell = self._apps_to_tell, {}
+        apps, self._apps_to_notify = self._apps_to_notify, {}
         for name in apps:
             app = self.apps.get(name)
             granted = app.grants.next(name, self.epoch) if app is not None and app.registered else None

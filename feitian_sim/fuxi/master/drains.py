@@ -39,16 +39,16 @@ class Drains:
                 self._open[machine.index] = before.pop(machine.index, [])
         for index, tickets in before.items():
             self._answer(tickets, index)
-        self.look(now_ns)
+        self.check(now_ns)
 
-    def look(self, now_ns: int) -> None:
+    def check(self, now_ns: int) -> None:
         """Advance all drains."""
         for index in list(self._open):
-            self.look_at(self._context.machines[index], now_ns)
+            self.check_one(self._context.machines[index], now_ns)
         times = [self._over_ns(self._context.machines[index]) for index in self._open]
         self.next_over_ns = min([over_ns for over_ns in times if over_ns > now_ns], default=None)
 
-    def look_at(self, machine: MachineState, now_ns: int) -> None:
+    def check_one(self, machine: MachineState, now_ns: int) -> None:
         """Advance the drain of a machine, if there is one, after its work has changed or time has passed."""
         if machine.index not in self._open or not self._applications.settled:
             return

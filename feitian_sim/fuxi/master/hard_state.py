@@ -114,8 +114,8 @@ class StateRecovery:
         #: The epoch of the new term.
         self.epoch = 0
         self._names: list[str] = []
-        self._asked = 0
-        self._under_way = 0
+        self._requested = 0
+        self._in_flight = 0
         self._apps: dict[str, AppRecord] = {}
         self._ended: list[tuple[str, bool, str]] = []
         self._numbers = 0
@@ -143,34 +143,34 @@ class StateRecovery:
 
     def _read_disabled(self, value: bytes) -> None:
         found = json.loads(value) if value else []
-        self._disabled = tuple((name, since_ns, why) for name, since_ns, why in found)
+        self._disabled = tuple((name, since_ns, reason) for name, since_ns, reason in found)
         self._client.read("values", ENDED, self._then(self._read_ended), fresh=True)
 
     def _read_ended(self, files: Sequence[tuple[str, bytes]]) -> None:
         for name, value in files:
-            number, ok, why = json.loads(value)
+            number, ok, reason = json.loads(value)
             self._numbers = max(self._numbers, number)
-            self._ended.append((name, ok, why))
+            self._ended.append((name, ok, reason))
         self._client.read("names", APPS, self._then(self._read_names), fresh=True)
 
     def _read_names(self, names: Sequence[str]) -> None:
         self._names = list(names)
-        self._go_on()
+        self._advance()
 
-    def _go_on(self) -> None:
-        while self._asked < len(self._names) and self._under_way < _AT_ONCE:
-            name = self._names[self._asked]
-            self._asked += 1
-            self._under_way += 1
+    def _advance(self) -> None:
+        while self._requested < len(self._names) and self._in_flight < _AT_ONCE:
+            name = self._names[self._requested]
+            self._requested += 1
+            self._in_flight += 1
             self._client.read("get", APPS + name, self._then(partial(self._read_app, name)), fresh=True)
-        if not self._under_way:
+        if not self._in_flight:
             apps = sorted(self._apps.values(), key=_number)
             numbers = max(self._numbers, apps[-1].number if apps else 0)
             self._done(self, Recovered(numbers, tuple(apps), tuple(self._ended), self._disabled))
             self._client.read("names", SNAPSHOTS, self._clear, fresh=True)
 
     def _read_app(self, name: str, value: bytes) -> None:
-        self._under_way -= 1
+        self._in_flight -= 1
         head = json.loads(value)
         self._apps[name] = AppRecord(
             head["number"],
@@ -182,7 +182,7 @@ class StateRecovery:
             head["size"],
             head["submitted_ns"],
         )
-        self._go_on()
+        self._advance()
 
     def _clear(self, answer: Answer) -> None:
         """Delete snapshots of jobs that have ended: the FuxiMaster before may have died before it did."""

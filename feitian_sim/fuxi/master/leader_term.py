@@ -17,7 +17,7 @@ from feitian_sim.fuxi.master.effects import Effect, Emit, Keep, Refuse, Reply, S
 from feitian_sim.fuxi.master.hard_records import HardRecord
 from feitian_sim.fuxi.master.hard_state import Writer
 from feitian_sim.fuxi.master.master import Master
-from feitian_sim.fuxi.master.trace import tell_what_waits
+from feitian_sim.fuxi.master.trace import emit_waiting
 from feitian_sim.fuxi.messages import NOT_SERVING, AskStatus, AwaitDrain, Demand, Ended, News, Register, Submit
 from feitian_sim.fuxi.trace_facts import GroupCharged
 from feitian_sim.kernel import Simulation, Timer, Unfinished
@@ -55,7 +55,7 @@ class LeaderTerm:
         self._step_down = step_down
         self._on_change = on_change
         #: Reports of freed resources, by machine and number, that have arrived and not been decided on.
-        self.waiting_news: Counter[tuple[str, int]] = Counter()
+        self.pending_updates: Counter[tuple[str, int]] = Counter()
         # The term ends before its process does when another FuxiMaster is elected.
         self._owner = sim.owner(f"fuxi.reign@{process.machine.name}#{core.context.epoch}")
         self._owner.whole = process.owner
@@ -69,7 +69,7 @@ class LeaderTerm:
         machine = process.machine
         self._threads = machine.cpu.thread_pool(sim, "scheduler", machine.name, config.concurrent_decisions, self._owner)
         self._flushing = False
-        self._told_ready = False
+        self._reported_ready = False
         self._wake: Timer | None = None
         self._waited: Timer | None = None
         self._waited_ns = 0
@@ -83,9 +83,9 @@ class LeaderTerm:
         """Its number: larger than that of any term before."""
         return self.core.context.epoch
 
-    def begin(self) -> None:
+    def start(self) -> None:
         """Serve from now on."""
-        self.core.context.tell_grants = self._sim.facts.wants(UnitsGranted)
+        self.core.context.emit_grants = self._sim.facts.wants(UnitsGranted)
         self.core.context.is_checked = self._sim.facts.wants(GroupCharged)
         self._arm_wake()
         every_ns = self._config.schedule.adjust_every
@@ -113,18 +113,18 @@ class LeaderTerm:
         self._tickets += 1
         self._calls[self._tickets] = (call, self._sim.now)
         self._queue.append(self._tickets)
-        if self._count_news(call.message, 1):
+        if self._count_report(call.message, 1):
             self._on_change()
         self._work()
 
-    def _count_news(self, message: object, count: int) -> bool:
-        """Count a report of freed resources into or out of ``waiting_news``; False for any other message."""
+    def _count_report(self, message: object, count: int) -> bool:
+        """Count a report of freed resources into or out of ``pending_updates``; False for any other message."""
         if not isinstance(message, News) or not message.freed:
             return False
         key, context = (message.machine, message.seq), self.core.context
-        self.waiting_news[key] += count
-        if not self.waiting_news[key]:
-            del self.waiting_news[key]
+        self.pending_updates[key] += count
+        if not self.pending_updates[key]:
+            del self.pending_updates[key]
         context.changed_machines[context.index[message.machine]] = None
         return True
 
@@ -140,7 +140,7 @@ class LeaderTerm:
                 self._expired += 1
                 self._expired_ns += waited_ns
                 self._longest_ns = max(self._longest_ns, waited_ns)
-                if self._count_news(call.message, -1):
+                if self._count_report(call.message, -1):
                     self._on_change()
                 call.expire()
                 continue
@@ -159,7 +159,7 @@ class LeaderTerm:
         self._threads.change(-1)
         call, arrived_ns = self._calls[ticket]
         message = call.message
-        self._count_news(message, -1)
+        self._count_report(message, -1)
         self._note(type(message).__name__, self._sim.now - arrived_ns)
         if isinstance(message, AskStatus | AwaitDrain) and message.is_answered_later:
             # Without an answer its caller would take the FuxiMaster to be dead.
@@ -185,7 +185,7 @@ class LeaderTerm:
         self._sim.emit(Decisions(*sums))
         self._forget_decisions()
 
-    def tell_waiting(self) -> None:
+    def report_waiting(self) -> None:
         """The run is over: emit the requests that still waited."""
         for ticket in self._queue:
             call, arrived_ns = self._calls[ticket]
@@ -214,10 +214,10 @@ class LeaderTerm:
                 self._waited.cancel()
             self._waited_ns = due_ns
             self._waited = self._owner.timer(max(0, due_ns - self._sim.now), self._have_waited)
-        if self.core.settled and not self._told_ready:
-            self._told_ready = True
+        if self.core.settled and not self._reported_ready:
+            self._reported_ready = True
             rebuild_ns = self._sim.now - self._elected_ns
-            self._sim.emit(MasterReady(self._machine.name, self.epoch, rebuild_ns, self.core.heard_at_settling))
+            self._sim.emit(MasterReady(self._machine.name, self.epoch, rebuild_ns, self.core.received_at_settling))
         self._on_change()
 
     def _answer(self, effect: Reply | Refuse) -> None:
@@ -281,7 +281,7 @@ class LeaderTerm:
         self._owner.call_later(self._config.schedule.adjust_every, self._adjust)
         self.run(self.core.adjust(self._sim.now))
         if self.core.context.is_checked and self.core.settled:
-            tell_what_waits(self._sim, self.core.context)
+            emit_waiting(self._sim, self.core.context)
 
     def _reclaim(self) -> None:
         self._owner.call_later(self._config.schedule.reclaim_every, self._reclaim)

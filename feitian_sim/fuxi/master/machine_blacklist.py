@@ -30,17 +30,17 @@ class Disabling:
 
     def change(self, ticket: int, message: ChangeMachines, now_ns: int) -> None:
         """The operator drains machines or returns them; the answer follows once that is durable."""
-        refused = []
+        rejected = []
         for name in message.machines:
             index = self._context.index.get(name)
             if index is None:
-                refused.append((name, "there is no such machine"))
+                rejected.append((name, "there is no such machine"))
             elif message.action == "drain":
                 self._drained.setdefault(index, now_ns)
             else:
                 self._drained.pop(index, None)
-        self._ordered[ticket] = MachinesChanged(tuple(refused))
-        self.look(now_ns)
+        self._ordered[ticket] = MachinesChanged(tuple(rejected))
+        self.check(now_ns)
 
     def marked(self, ticket: int, message: BadMachine, now_ns: int) -> None:
         """An application reports a machine that it will not use any more."""
@@ -52,20 +52,20 @@ class Disabling:
 
     def recover(self, disabled: tuple[tuple[str, int, str], ...]) -> None:
         """Apply the blacklist that a new FuxiMaster has read."""
-        for name, since_ns, why in disabled:
+        for name, since_ns, reason in disabled:
             index = self._context.index.get(name)
             if index is not None:
-                self._set(self._context.machines[index], since_ns, why)
-                if why == DRAINED:
+                self._set(self._context.machines[index], since_ns, reason)
+                if reason == DRAINED:
                     self._drained[index] = since_ns
-        self._tell()
+        self._emit()
 
-    def _tell(self) -> None:
+    def _emit(self) -> None:
         context = self._context
         names = " ".join(machine.name for machine in context.machines if machine.disabled and not machine.drained)
         context.emit(DisabledCounted(context.epoch, names, int(self._config.share * len(context.machines))))
 
-    def look(self, now_ns: int) -> None:
+    def check(self, now_ns: int) -> None:
         """Review the blacklist; a change takes effect once it is durable."""
         if self._writing:
             return
@@ -76,7 +76,7 @@ class Disabling:
         if wanted != now:
             self._writing = True
             names = self._context.machines
-            record = tuple((names[index].name, since_ns, why) for index, (since_ns, why) in wanted.items())
+            record = tuple((names[index].name, since_ns, reason) for index, (since_ns, reason) in wanted.items())
             self._context.do(Keep(DisabledRecord(record)))
             return
         ordered, self._ordered = self._ordered, {}
@@ -94,11 +94,11 @@ class Disabling:
         room = int(self._config.share * len(self._context.machines)) - len(stay)
         bad = []
         for machine in machines:
-            why = "" if machine.disabled else self._badness(machine, now_ns)
-            if why:
-                bad.append((machine.health, -len(machine.marks), machine.index, why))
-        for _, _, index, why in sorted(bad)[: max(0, room)]:
-            stay[index] = (now_ns, why)
+            reason = "" if machine.disabled else self._badness(machine, now_ns)
+            if reason:
+                bad.append((machine.health, -len(machine.marks), machine.index, reason))
+        for _, _, index, reason in sorted(bad)[: max(0, room)]:
+            stay[index] = (now_ns, reason)
         drained = {index: (since_ns, DRAINED) for index, since_ns in self._drained.items()}
         return dict(sorted({**stay, **drained}.items()))
 
@@ -120,7 +120,7 @@ class Disabling:
         """The new blacklist is durable: apply it."""
         self._writing = False
         context = self._context
-        wanted = {context.index[name]: (since_ns, why) for name, since_ns, why in record.machines}
+        wanted = {context.index[name]: (since_ns, reason) for name, since_ns, reason in record.machines}
         for machine in context.machines:
             if machine.disabled and machine.index not in wanted:
                 context.emit(MachineEnabled(machine.name, machine.why))
@@ -129,22 +129,22 @@ class Disabling:
                 for app in context.apps.values():
                     if app.registered:
                         app.grants.enabled(machine.name)
-                        context.tell_app(app.name)
+                        context.notify_app(app.name)
                 context.apply(context.scheduler.open(machine.index), now_ns)
-        for index, (since_ns, why) in wanted.items():
+        for index, (since_ns, cause) in wanted.items():
             machine = context.machines[index]
-            if (machine.disabled_ns, machine.why) != (since_ns, why):
-                context.emit(MachineDisabled(machine.name, why))
-                self._set(machine, since_ns, why)
+            if (machine.disabled_ns, machine.why) != (since_ns, cause):
+                context.emit(MachineDisabled(machine.name, cause))
+                self._set(machine, since_ns, cause)
                 for app in context.apps.values():
                     if app.registered:
                         app.grants.disabled(machine.name)
-                        context.tell_app(app.name)
-        self._tell()
+                        context.notify_app(app.name)
+        self._emit()
         if self._ordered:
-            self.look(now_ns)
+            self.check(now_ns)
 
-    def _set(self, machine: MachineState, since_ns: int, why: str) -> None:
-        machine.disabled_ns, machine.why = since_ns, why
+    def _set(self, machine: MachineState, since_ns: int, reason: str) -> None:
+        machine.disabled_ns, machine.why = since_ns, reason
         # Closing a machine leads to no grants.
         self._context.scheduler.close(machine.index)

@@ -24,9 +24,9 @@ class Machines:
         self._context = context
         self._applications = applications
         self._detector = detector
-        self._heard_ns: dict[int, int] = {}
+        self._last_seen_ns: dict[int, int] = {}
         #: Machines whose Tubo has not sent Hello to this FuxiMaster, and which were not declared lost.
-        self.unheard: dict[int, None] = {machine.index: None for machine in context.machines}
+        self.undelivered: dict[int, None] = {machine.index: None for machine in context.machines}
 
     def adopt_all(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> None:
         """Count all machines as registered: machine -> incarnation of its Tubo, number of boots of the machine."""
@@ -37,12 +37,12 @@ class Machines:
             machine.standing = "up"
             context.emit(TuboHeard(machine.name, context.epoch))
             context.apply(context.scheduler.machine_up(index, machine.capacity), now_ns)
-        self.unheard.clear()
+        self.undelivered.clear()
 
-    def hear(self, index: int, at_ns: int) -> None:
+    def subscribe(self, index: int, at_ns: int) -> None:
         """Record a heartbeat or other message from a machine."""
-        self._heard_ns[index] = at_ns
-        self._detector.heard(index, at_ns)
+        self._last_seen_ns[index] = at_ns
+        self._detector.record_contact(index, at_ns)
 
     # Hello
 
@@ -53,8 +53,8 @@ class Machines:
         if message.incarnation < machine.incarnation or self._is_stale(machine, message):
             context.do(Reply(ticket, Welcome(context.epoch, self._known(message), machine.allow.settled)))
             return
-        self.hear(machine.index, now_ns)
-        self.unheard.pop(machine.index, None)
+        self.subscribe(machine.index, now_ns)
+        self.undelivered.pop(machine.index, None)
         rebooted = machine.standing == "up" and message.boot != machine.boot
         machine.incarnation, machine.boot = message.incarnation, message.boot
         machine.health = message.health
@@ -73,10 +73,10 @@ class Machines:
             self._take_in(machine, message, now_ns)
         context.emit(TuboHeard(machine.name, context.epoch))
         self._masters_of(machine, message, now_ns)
-        if machine.allow.under_way is not None:
+        if machine.allow.in_flight is not None:
             # The Tubo rejected it before this Hello, or it is still in flight. Applying it is idempotent.
-            context.do(Send("allow", tubo_at(machine.name), machine.allow.under_way, machine.index))
-        context.tell_machine(machine.index)
+            context.do(Send("allow", tubo_at(machine.name), machine.allow.in_flight, machine.index))
+        context.notify_machine(machine.index)
 
     def _is_stale(self, machine: MachineState, message: Hello) -> bool:
         """Whether the Hello was sent before a report that was handled already."""
@@ -119,14 +119,14 @@ class Machines:
         """Reconcile the scheduler's counts with a Tubo's report and the allowances in flight to it."""
         context = self._context
         if message.epoch == context.epoch:
-            machine.allow.heard_up_to(message.heard)
+            machine.allow.acknowledge_up_to(message.heard)
         coming = machine.allow.coming()
-        said = {(running.app, running.unit): running for running in message.running}
+        reported = {(running.app, running.unit): running for running in message.running}
         counted = {
             (app, unit): held + returning for app, unit, _, held, returning in context.scheduler.on_machine(machine.index)
         }
-        for key in dict.fromkeys([*said, *counted]):
-            running = said.get(key)
+        for key in dict.fromkeys([*reported, *counted]):
+            running = reported.get(key)
             there = (running.allowed + running.returning if running is not None else 0) + coming.get(key, (0, 0))[0]
             more = there - counted.get(key, 0)
             if more > 0 and running is not None:
@@ -157,7 +157,7 @@ class Machines:
         machine = context.machines[context.index[message.machine]]
         known = self._is_known(machine, message.incarnation)
         if known:
-            self.hear(machine.index, now_ns)
+            self.subscribe(machine.index, now_ns)
             machine.health = message.health
         context.do(Reply(ticket, Heard(context.epoch, resync=not known)))
 
@@ -170,7 +170,7 @@ class Machines:
             context.do(Reply(ticket, Heard(context.epoch, resync=True)))
             return
         context.do(Reply(ticket, Heard(context.epoch)))
-        self.hear(machine.index, now_ns)
+        self.subscribe(machine.index, now_ns)
         if message.seq <= machine.heard:
             return
         machine.heard = message.seq
@@ -178,18 +178,18 @@ class Machines:
             if freed.why != "stopped":
                 machine.surprised[freed.app] = None
             context.apply(context.scheduler.freed(freed.app, freed.unit, machine.index, freed.count, now_ns), now_ns)
-        for name, attempt, why in message.masters_ended:
-            self._applications.master_ended(name, attempt, why, now_ns)
+        for name, attempt, reason in message.masters_ended:
+            self._applications.master_ended(name, attempt, reason, now_ns)
         for master in message.masters_started:
             self._applications.master_runs(master, machine, now_ns)
 
     # Losing machines
 
-    def look(self, now_ns: int) -> None:
+    def check(self, now_ns: int) -> None:
         """Declare machines lost that were silent for too long."""
         for index in self._detector.silent(now_ns):
             machine = self._context.machines[index]
-            self.unheard.pop(index, None)
+            self.undelivered.pop(index, None)
             if machine.standing != "lost":
                 self.lose(machine, now_ns)
 
@@ -205,13 +205,13 @@ class Machines:
         there = dict.fromkeys(app for app, _, _, _, _ in context.scheduler.on_machine(machine.index))
         # A drained machine without work may be switched off: that is no loss.
         if was_up and (there or not machine.drained):
-            context.emit(MachineLost(machine.name, now_ns - self._heard_ns.get(machine.index, 0)))
+            context.emit(MachineLost(machine.name, now_ns - self._last_seen_ns.get(machine.index, 0)))
         moves = context.scheduler.machine_gone(machine.index)
         concerned, machine.surprised = there | machine.surprised, {}
         for name in concerned:
             app = context.apps.get(name)
             if app is not None:
-                context.tell_lost(app, machine, now_ns)
+                context.notify_lost(app, machine, now_ns)
         # Before a machine has reported to this FuxiMaster, only its applications know what they have there.
         context.settle_claims(machine, now_ns)
         context.apply(moves, now_ns)
@@ -222,6 +222,6 @@ class Machines:
         """From now on the heartbeats of a machine are elided, or are simulated again."""
         self._detector.elide(index, elided)
 
-    def next_look_ns(self, now_ns: int) -> int | None:
+    def next_check_ns(self, now_ns: int) -> int | None:
         """The time of the next check for silent machines."""
-        return self._detector.next_look_ns(now_ns)
+        return self._detector.next_check_ns(now_ns)

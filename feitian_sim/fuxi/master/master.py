@@ -72,9 +72,9 @@ class Master:
         #: Whether its state is rebuilt as far as it will be: only then does it grant.
         self.settled = False
         #: Number of Tubos that had sent Hello by then.
-        self.heard_at_settling = 0
+        self.received_at_settling = 0
         scheduler.hold(True)
-        self.context.outcomes = {app: (ok, why) for app, ok, why in recovered.ended}
+        self.context.outcomes = {app: (ok, reason) for app, ok, reason in recovered.ended}
         for record in recovered.apps:
             self.applications.recover(record, now_ns)
         self.disabling.recover(recovered.disabled)
@@ -92,19 +92,21 @@ class Master:
         match message:
             case News():
                 self.machines.news(ticket, message, now_ns)
-                self.drains.look_at(self.context.machines[self.context.index[message.machine]], now_ns)
+                self.drains.check_one(self.context.machines[self.context.index[message.machine]], now_ns)
             case Demand():
                 self.requests.demand(ticket, message, now_ns)
             case Beat():
                 self.machines.beat(ticket, message, now_ns)
-            case Register() if not message.epoch and message.attempt > 1 and not self.settled and self.machines.unheard:
+            case Register() if (
+                not message.epoch and message.attempt > 1 and not self.settled and self.machines.undelivered
+            ):
                 # Only this answer lists the workers of earlier attempts, so it must be complete. The caller retries.
                 self.context.do(Refuse(ticket, "not all machines have reported yet"))
             case Register():
                 self.requests.register(ticket, message, now_ns)
             case Hello():
                 self.machines.hello(ticket, message, now_ns)
-                self.drains.look_at(self.context.machines[self.context.index[message.machine]], now_ns)
+                self.drains.check_one(self.context.machines[self.context.index[message.machine]], now_ns)
             case Submit():
                 self.applications.submit(ticket, message, subject, now_ns)
             case AskStatus():
@@ -126,7 +128,7 @@ class Master:
                     Refuse(ticket, f"the FuxiMaster does not handle messages of type {type(message).__name__}")
                 )
         if not self.settled:
-            self._look_whether_rebuilt(now_ns)
+            self._check_whether_rebuilt(now_ns)
         return self.context.take()
 
     def answer_now(self, ticket: int, message: AskStatus | AwaitDrain) -> list[Effect]:
@@ -149,15 +151,15 @@ class Master:
                 self.drains.sync(now_ns)
         return self.context.take()
 
-    def not_kept(self, record: HardRecord, why: str) -> list[Effect]:
+    def not_kept(self, record: HardRecord, reason: str) -> list[Effect]:
         """A record of hard state can never be written."""
-        assert isinstance(record, AppRecord), f"{record} was refused: {why}"
-        self.applications.not_submitted(record, why)
+        assert isinstance(record, AppRecord), f"{record} was refused: {reason}"
+        self.applications.not_submitted(record, reason)
         return self.context.take()
 
     def answered(self, sent: Send, reply: Heard | None, now_ns: int) -> list[Effect]:
         """A message of the FuxiMaster was answered; ``reply`` is None when it was not."""
-        heard = reply is not None
+        received = reply is not None
         if sent.stream == "grant":
             self._grant_answered(sent, reply)
             return self.context.take()
@@ -166,40 +168,40 @@ class Master:
             case "allow":
                 if reply is not None:
                     # A Tubo that must resync with Hello has applied nothing.
-                    if not reply.resync and machine.allow.heard(sent.message):
-                        self.context.tell_machine(sent.machine)
-                elif machine.allow.under_way is sent.message and machine.standing == "up":
+                    if not reply.resync and machine.allow.record_contact(sent.message):
+                        self.context.notify_machine(sent.machine)
+                elif machine.allow.in_flight is sent.message and machine.standing == "up":
                     self.context.do(sent)
             case "start":
-                self.applications.order_answered(sent.message, sent.machine, heard)
+                self.applications.order_answered(sent.message, sent.machine, received)
             case "end-master":
-                if not heard:
+                if not received:
                     self.applications.order_master_end(machine, sent.message)
             case "end-app":
-                self.applications.end_answered(machine, sent.app, heard)
+                self.applications.end_answered(machine, sent.app, received)
         return self.context.take()
 
     def _grant_answered(self, sent: Send, reply: Heard | None) -> None:
         app = self.context.apps.get(sent.app)
         granted: Any = sent.message
-        if app is None or app.grants.under_way is not granted:
+        if app is None or app.grants.in_flight is not granted:
             return
         if reply is None:
             # The application may have a new master by now, elsewhere.
             if app.registered:
                 self.context.do(Send("grant", app.address, sent.message, app=sent.app))
-        elif not reply.resync and app.grants.heard(granted):
-            self.context.tell_app(sent.app)
+        elif not reply.resync and app.grants.record_contact(granted):
+            self.context.notify_app(sent.app)
         # Otherwise the application master re-registers, and reports which grants it has received.
 
     # Timers
 
     def wake(self, now_ns: int) -> list[Effect]:
         """Check for silent machines, and end the rebuild when it times out."""
-        self.machines.look(now_ns)
-        self.drains.look(now_ns)
+        self.machines.check(now_ns)
+        self.drains.check(now_ns)
         if not self.settled:
-            self._look_whether_rebuilt(now_ns)
+            self._check_whether_rebuilt(now_ns)
         return self.context.take()
 
     def adjust(self, now_ns: int) -> list[Effect]:
@@ -207,7 +209,7 @@ class Master:
         if self.settled:
             self.applications.announce_term()
             self.context.apply(self.context.scheduler.wake(now_ns), now_ns)
-            self.disabling.look(now_ns)
+            self.disabling.check(now_ns)
         return self.context.take()
 
     @property
@@ -219,7 +221,7 @@ class Master:
     def waited(self, now_ns: int) -> list[Effect]:
         """Requests have waited long enough for machines with their data, or jobs had long enough to leave a machine."""
         self.context.apply(self.context.scheduler.waited(now_ns), now_ns)
-        self.drains.look(now_ns)
+        self.drains.check(now_ns)
         return self.context.take()
 
     @property
@@ -235,10 +237,10 @@ class Master:
 
     def next_wake_ns(self, now_ns: int) -> int | None:
         """The time of the next periodic work; None: not known yet."""
-        look_ns = self.machines.next_look_ns(now_ns)
+        check_ns = self.machines.next_check_ns(now_ns)
         if self.settled:
-            return look_ns
-        return self._rebuilt_by_ns if look_ns is None else min(look_ns, self._rebuilt_by_ns)
+            return check_ns
+        return self._rebuilt_by_ns if check_ns is None else min(check_ns, self._rebuilt_by_ns)
 
     def messages(self) -> list[Effect]:
         """The messages that can be sent now; called once after all that happens at an instant."""
@@ -248,14 +250,14 @@ class Master:
         """From now on the heartbeats of a machine are elided, or are simulated again."""
         self.machines.elide(index, elided)
 
-    def heard(self, index: int, at_ns: int) -> None:
+    def record_contact(self, index: int, at_ns: int) -> None:
         """The last elided heartbeat of a machine arrived at ``at_ns``."""
-        self.machines.hear(index, at_ns)
+        self.machines.subscribe(index, at_ns)
 
     # Rebuilding
 
-    def _look_whether_rebuilt(self, now_ns: int) -> None:
-        waiting = self.machines.unheard or any(
+    def _check_whether_rebuilt(self, now_ns: int) -> None:
+        waiting = self.machines.undelivered or any(
             app.state in ("starting", "running") and not app.registered and app.address
             for app in self.context.apps.values()
         )
@@ -265,7 +267,7 @@ class Master:
     def _settle(self, now_ns: int) -> None:
         self.settled = self.applications.settled = True
         context = self.context
-        self.heard_at_settling = len(context.machines) - len(self.machines.unheard)
+        self.received_at_settling = len(context.machines) - len(self.machines.undelivered)
         for app in list(context.apps.values()):
             if app.state == "waiting":
                 self.applications.want_master(app, now_ns)

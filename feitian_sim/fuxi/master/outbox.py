@@ -13,7 +13,7 @@ from feitian_sim.fuxi.resources import Vector
 class AllowBox:
     """The outbox of one Tubo: numbered allowances."""
 
-    __slots__ = ("_less", "_more", "_seq", "under_way")
+    __slots__ = ("_less", "_more", "_seq", "in_flight")
 
     def __init__(self) -> None:
         self._seq = 0
@@ -27,7 +27,7 @@ class AllowBox:
         """
         self._more: dict[tuple[str, int], tuple[Vector, int]] = {}
         self._less: dict[tuple[str, int], tuple[Vector, int]] = {}
-        self.under_way: Allow | None = None
+        self.in_flight: Allow | None = None
 
     def add(self, app: str, unit: int, vector: Vector, delta: int) -> None:
         """Add a change of what is allowed."""
@@ -38,7 +38,7 @@ class AllowBox:
 
     def next(self, epoch: int, grace_ns: int) -> Allow | None:
         """The message to send now; None when there is nothing to send or a message is unanswered."""
-        if self.under_way is not None or not (self._more or self._less):
+        if self.in_flight is not None or not (self._more or self._less):
             return None
         changes = tuple(
             Allowance(app, unit, vector, delta)
@@ -47,31 +47,31 @@ class AllowBox:
         )
         self._more, self._less = {}, {}
         self._seq += 1
-        self.under_way = Allow(epoch, self._seq, changes, grace_ns)
-        return self.under_way
+        self.in_flight = Allow(epoch, self._seq, changes, grace_ns)
+        return self.in_flight
 
     @property
     def settled(self) -> int:
         """The last sequence number that was applied or is void: no message up to it may be applied any more."""
-        return self._seq if self.under_way is None else self._seq - 1
+        return self._seq if self.in_flight is None else self._seq - 1
 
-    def heard(self, message: Allow) -> bool:
+    def record_contact(self, message: Allow) -> bool:
         """A message was answered; returns whether that was still awaited."""
-        if message is not self.under_way:
+        if message is not self.in_flight:
             return False
-        self.under_way = None
+        self.in_flight = None
         return True
 
-    def heard_up_to(self, seq: int) -> None:
+    def acknowledge_up_to(self, seq: int) -> None:
         """The Tubo reports that it has applied everything up to this sequence number."""
-        if self.under_way is not None and self.under_way.seq <= seq:
-            self.under_way = None
+        if self.in_flight is not None and self.in_flight.seq <= seq:
+            self.in_flight = None
 
     def coming(self) -> dict[tuple[str, int], tuple[int, int]]:
         """The changes that the Tubo has not applied yet: increases and decreases for each unit."""
         found: dict[tuple[str, int], tuple[int, int]] = {}
-        told = self.under_way.changes if self.under_way is not None else ()
-        changes = [((allowance.app, allowance.unit), allowance.delta) for allowance in told]
+        reported = self.in_flight.changes if self.in_flight is not None else ()
+        changes = [((allowance.app, allowance.unit), allowance.delta) for allowance in reported]
         changes += [(key, delta) for box in (self._more, self._less) for key, (_, delta) in box.items()]
         for key, delta in changes:
             more, less = found.get(key, (0, 0))
@@ -82,7 +82,7 @@ class AllowBox:
 class GrantBox:
     """The outbox of one application master: numbered grants."""
 
-    __slots__ = ("_asked", "_less", "_lost", "_may_use", "_more", "_seq", "under_way")
+    __slots__ = ("_less", "_lost", "_may_use", "_more", "_requested", "_seq", "in_flight")
 
     def __init__(self) -> None:
         self._seq = 0
@@ -92,11 +92,11 @@ class GrantBox:
         """Drop unsent changes: the receiver gets the full state instead. Sequence numbers continue."""
         self._more: dict[tuple[int, str], int] = {}
         self._less: dict[tuple[int, str], int] = {}
-        self._asked: dict[tuple[int, str], int] = {}
+        self._requested: dict[tuple[int, str], int] = {}
         self._lost: dict[str, None] = {}
         # Machines that were disabled (False) or enabled again (True); the last change counts.
         self._may_use: dict[str, bool] = {}
-        self.under_way: Granted | None = None
+        self.in_flight: Granted | None = None
 
     def add(self, unit: int, machine: str, count: int) -> None:
         """Add units that were granted, or taken back."""
@@ -104,14 +104,14 @@ class GrantBox:
         key = (unit, machine)
         box[key] = box.get(key, 0) + count
 
-    def ask(self, unit: int, machine: str, count: int) -> None:
+    def query(self, unit: int, machine: str, count: int) -> None:
         """Add units that are to be given back between two instances."""
-        self._asked[unit, machine] = self._asked.get((unit, machine), 0) + count
+        self._requested[unit, machine] = self._requested.get((unit, machine), 0) + count
 
     def lost(self, machine: str) -> dict[int, int]:
         """A machine is lost: unsent changes on it are dropped. Returns the number of dropped grants by unit."""
         dropped = {unit: count for (unit, there), count in self._more.items() if there == machine}
-        for box in (self._more, self._less, self._asked):
+        for box in (self._more, self._less, self._requested):
             for key in [key for key in box if key[1] == machine]:
                 del box[key]
         self._lost[machine] = None
@@ -127,8 +127,8 @@ class GrantBox:
 
     def next(self, app: str, epoch: int) -> Granted | None:
         """The message to send now; None when there is nothing to send or a message is unanswered."""
-        has_news = self._more or self._less or self._asked or self._lost or self._may_use
-        if self.under_way is not None or not has_news:
+        has_updates = self._more or self._less or self._requested or self._lost or self._may_use
+        if self.in_flight is not None or not has_updates:
             return None
         grants = tuple(
             Holding(unit, machine, count) for box in (self._more, self._less) for (unit, machine), count in box.items()
@@ -136,34 +136,34 @@ class GrantBox:
         lost = tuple(self._lost)
         disabled = tuple(name for name, may in self._may_use.items() if not may)
         enabled = tuple(name for name, may in self._may_use.items() if may)
-        asked = tuple(Holding(unit, machine, count) for (unit, machine), count in self._asked.items())
-        self._more, self._less, self._asked, self._lost, self._may_use = {}, {}, {}, {}, {}
+        requested = tuple(Holding(unit, machine, count) for (unit, machine), count in self._requested.items())
+        self._more, self._less, self._requested, self._lost, self._may_use = {}, {}, {}, {}, {}
         self._seq += 1
-        self.under_way = Granted(app, epoch, self._seq, grants, lost, disabled, enabled, asked)
-        return self.under_way
+        self.in_flight = Granted(app, epoch, self._seq, grants, lost, disabled, enabled, requested)
+        return self.in_flight
 
     @property
     def settled(self) -> int:
         """The last number that was received or is void: no message up to it may count any more."""
-        return self._seq if self.under_way is None else self._seq - 1
+        return self._seq if self.in_flight is None else self._seq - 1
 
-    def heard(self, message: Granted | None) -> bool:
+    def record_contact(self, message: Granted | None) -> bool:
         """A message was answered; returns whether that was still awaited."""
-        if message is None or message is not self.under_way:
+        if message is None or message is not self.in_flight:
             return False
-        self.under_way = None
+        self.in_flight = None
         return True
 
-    def heard_up_to(self, seq: int) -> None:
+    def acknowledge_up_to(self, seq: int) -> None:
         """The application master reports that it has received everything up to this number."""
-        if self.under_way is not None and self.under_way.seq <= seq:
-            self.under_way = None
+        if self.in_flight is not None and self.in_flight.seq <= seq:
+            self.in_flight = None
 
     def coming(self) -> dict[int, int]:
         """By unit, how many were granted that the application master has not received."""
         found: dict[int, int] = {}
-        told = self.under_way.grants if self.under_way is not None else ()
-        for grant in told:
+        reported = self.in_flight.grants if self.in_flight is not None else ()
+        for grant in reported:
             if grant.count > 0:
                 found[grant.unit] = found.get(grant.unit, 0) + grant.count
         for (unit, _), count in self._more.items():

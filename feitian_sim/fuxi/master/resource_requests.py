@@ -32,7 +32,7 @@ class ResourceRequests:
             app.heard = 0
         if again:
             app.heard = message.seq
-            app.grants.heard_up_to(message.heard)
+            app.grants.acknowledge_up_to(message.heard)
         elif message.epoch == 0:
             # A master that has just started gets the full state with the answer.
             app.grants.reset()
@@ -61,14 +61,14 @@ class ResourceRequests:
             return
         context.apply(moves, now_ns)
         if not again:
-            self._look_at_claims(app, message, now_ns)
-        if app.grants.under_way is not None:
+            self._check_claims(app, message, now_ns)
+        if app.grants.in_flight is not None:
             # The application master re-registered because of this message, or it is still in flight. Resending is
             # idempotent.
-            context.do(Send("grant", app.address, app.grants.under_way, app=app.name))
-        context.tell_app(app.name)
+            context.do(Send("grant", app.address, app.grants.in_flight, app=app.name))
+        context.notify_app(app.name)
 
-    def _look_at_claims(self, app: AppState, message: Register, now_ns: int) -> None:
+    def _check_claims(self, app: AppState, message: Register, now_ns: int) -> None:
         """Check what the application holds from the time of another FuxiMaster: some of it may be gone since."""
         for name in dict.fromkeys(holding.machine for holding in message.holdings):
             index = self._context.index.get(name)

@@ -17,7 +17,7 @@ from feitian_sim.fuxi.master.hard_records import Recovered
 from feitian_sim.fuxi.master.hard_state import DescriptionStore, StateRecovery, Writer
 from feitian_sim.fuxi.master.leader_term import LeaderTerm
 from feitian_sim.fuxi.master.master import Master
-from feitian_sim.fuxi.permissions import ASK, BE_HEARD_BY_MASTER, CHANGE_MACHINES, STOP, SUBMIT
+from feitian_sim.fuxi.permissions import ASK, CHANGE_MACHINES, NOTIFY_MASTER, STOP, SUBMIT
 from feitian_sim.fuxi.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
@@ -36,18 +36,18 @@ REQUESTS: dict[type, Need] = {
     messages.AskStatus: ASK,
     messages.ChangeMachines: CHANGE_MACHINES,
     messages.AwaitDrain: CHANGE_MACHINES,
-    messages.Hello: BE_HEARD_BY_MASTER,
-    messages.Beat: BE_HEARD_BY_MASTER,
-    messages.News: BE_HEARD_BY_MASTER,
-    messages.Register: BE_HEARD_BY_MASTER,
-    messages.Demand: BE_HEARD_BY_MASTER,
-    messages.BadMachine: BE_HEARD_BY_MASTER,
-    messages.Ended: BE_HEARD_BY_MASTER,
+    messages.Hello: NOTIFY_MASTER,
+    messages.Beat: NOTIFY_MASTER,
+    messages.News: NOTIFY_MASTER,
+    messages.Register: NOTIFY_MASTER,
+    messages.Demand: NOTIFY_MASTER,
+    messages.BadMachine: NOTIFY_MASTER,
+    messages.Ended: NOTIFY_MASTER,
 }
 
 
 @dataclass(frozen=True, slots=True)
-class FuxiMasterParts:
+class FuxiMasterContext:
     """The context that the FuxiMasters of a cell share.
 
     ``core_of(recovered, epoch, now)`` creates a decision core; ``on_turn()`` is called when a term has started or ended,
@@ -67,7 +67,7 @@ class FuxiMasterParts:
 class FuxiMasterServer(ElectedServer[LeaderTerm]):
     """A FuxiMaster process across all its restarts; ``term`` is set while it serves."""
 
-    def __init__(self, sim: Simulation, machine: Machine, number: int, parts: FuxiMasterParts) -> None:
+    def __init__(self, sim: Simulation, machine: Machine, number: int, parts: FuxiMasterContext) -> None:
         name = f"{MASTER_ROLE}-{number}"
         process = ServerProcess(parts.kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT, name=name)
         super().__init__(process, parts.election, messages.NOT_SERVING)
@@ -75,7 +75,7 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         self._parts = parts
         self._recovery: StateRecovery | None = None
         process.daemon.holds = self._held_bytes
-        process.daemon.give("fuxi.instances_waiting_count", self._instances_waiting)
+        process.daemon.export("fuxi.instances_waiting_count", self._instances_waiting)
         for request, need in REQUESTS.items():
             self.serve(request, LeaderTerm.serve, need)
 
@@ -95,25 +95,25 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
             self._recovery = StateRecovery(self.client, self._parts.shelf, self._recovered, self._not_recovered)
         else:
             # It has led since before time 0, as the first.
-            self._begin(1, Recovered())
+            self._start(1, Recovered())
 
     def _recovered(self, recovery: StateRecovery, recovered: Recovered) -> None:
         if recovery is self._recovery:
             self._recovery = None
-            self._begin(recovery.epoch, recovered)
+            self._start(recovery.epoch, recovered)
 
     def _not_recovered(self, recovery: StateRecovery) -> None:
         if recovery is self._recovery:
             self.step_down()
 
-    def _begin(self, epoch: int, recovered: Recovered) -> None:
+    def _start(self, epoch: int, recovered: Recovered) -> None:
         parts = self._parts
         core = parts.core_of(recovered, epoch, self._sim.now)
         writer = Writer(self.client, parts.shelf)
         self.term = LeaderTerm(
             self._sim, self.process, core, writer, parts.config, self._elected_ns, self.step_down, parts.on_change
         )
-        self.term.begin()
+        self.term.start()
         parts.on_turn()
         self.announce()
 

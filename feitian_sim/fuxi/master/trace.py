@@ -16,7 +16,7 @@ from feitian_sim.fuxi.trace_facts import (
 from feitian_sim.kernel import Simulation
 
 
-def tell_what_waits(sim: Simulation, context: MasterContext) -> None:
+def emit_waiting(sim: Simulation, context: MasterContext) -> None:
     """Emit the present state; to be called when everything is decided."""
     scheduler = context.scheduler
     problem = ""
@@ -40,5 +40,5 @@ def tell_what_waits(sim: Simulation, context: MasterContext) -> None:
             for group, vector in standing.held(machine.index).items():
                 sim.emit(GroupHolds(machine.name, group, amounts_of(vector)))
     for request in waiting:
-        asked, avoid = amounts_of(request.vector), " ".join(names[index] for index in request.avoid)
-        sim.emit(UnitWaits(request.app, request.unit, asked, request.room, avoid, request.group, request.unclaimed))
+        requested, avoid = amounts_of(request.vector), " ".join(names[index] for index in request.avoid)
+        sim.emit(UnitWaits(request.app, request.unit, requested, request.room, avoid, request.group, request.unclaimed))

@@ -23,8 +23,8 @@ class ActiveMaster(ActiveLeader[LeaderTerm]):
         if term is not None:
             term.elide(self._index[server], elided)
 
-    def heard(self, server: str, at_ns: int) -> None:
+    def record_contact(self, server: str, at_ns: int) -> None:
         """The last elided heartbeat of a machine arrived at ``at_ns``."""
         term = self.term
         if term is not None:
-            term.core.heard(self._index[server], at_ns)
+            term.core.record_contact(self._index[server], at_ns)

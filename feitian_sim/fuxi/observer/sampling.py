@@ -148,8 +148,8 @@ class Sampling:
 
     def _count_machine(self, position: int) -> None:
         host, term = self._hosts[position], self._term
-        news = host.tubo.news
-        if host.table.is_empty and (news is None or (news.under_way is None and not news.pending)):
+        updates = host.tubo.news
+        if host.table.is_empty and (updates is None or (updates.in_flight is None and not updates.pending)):
             self._in_use.pop(position, None)
         if term is None:
             units = [unit for app in host.table.live for unit in app.units.values()]
@@ -158,13 +158,13 @@ class Sampling:
         machine, vector_on = term.core.context.machines[position], term.core.context.scheduler.vector_on
         freed: _Amounts = []
         reported: _Amounts = []
-        if news is not None and machine.standing == "up":
-            freed = [(vector_on(position, app, unit), count) for app, unit, count in news.untold()]
-            report = news.under_way
+        if updates is not None and machine.standing == "up":
+            freed = [(vector_on(position, app, unit), count) for app, unit, count in updates.unreported()]
+            report = updates.in_flight
             if report is not None and report.seq > machine.heard:
                 sent = [(vector_on(position, part.app, part.unit), part.count) for part in report.freed]
                 freed += sent
-                if (report.machine, report.seq) in term.waiting_news:
+                if (report.machine, report.seq) in term.pending_updates:
                     reported = sent
         self._freed.set(position, freed)
         self._reported.set(position, reported)
@@ -203,7 +203,7 @@ class Sampling:
         is_below = min(group.config.minimum, wanted) - share > _QUOTA_SLACK
         sim, name = self._sim, group.name
         if is_below and name not in self._below_quota:
-            self._below_quota[name] = sim.now, sim.unfinished.begin(sim.now, QuotaRestored.kind, name)
+            self._below_quota[name] = sim.now, sim.unfinished.start(sim.now, QuotaRestored.kind, name)
         elif not is_below and name in self._below_quota:
             since_ns, number = self._below_quota.pop(name)
             sim.unfinished.end(number)
@@ -228,11 +228,11 @@ class Sampling:
                 share, wanted = _shares(group, scheduler.capacity())
                 self._sim.emit(QuotaSampled(name, share, group.config.minimum, wanted))
 
-    def tell_open(self) -> None:
+    def emit_open(self) -> None:
         """At the end of the run: emit the requests that the FuxiMaster had not handled, and the units that wait."""
         term = self._active_master.term
         if term is not None:
-            term.tell_waiting()
+            term.report_waiting()
             for wanted in shortages(term.core.context):
                 self._sim.emit(wanted)
 

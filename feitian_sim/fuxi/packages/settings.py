@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import PackageFetched
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_TUBO
+from feitian_sim.fuxi.permissions import NOTIFY_TUBO
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.trace_facts import PackageUnpacked, PieceHandedOn, PieceStored
 from feitian_sim.runtime.packages.settings import CacheSettings, PackageFacts
@@ -18,11 +18,11 @@ def cache_settings(config: FuxiConfig) -> CacheSettings:
         spread=config.spread,
         unpack=config.unpack,
         address_of=tubo_at,
-        need=BE_HEARD_BY_TUBO,
+        need=NOTIFY_TUBO,
         facts=_FACTS,
         call_ns=config.call,
         retry_ns=config.retry,
-        patience_ns=config.tubo.allocation_timeout,
+        timeout_ns=config.tubo.allocation_timeout,
         missing_ns=config.tubo.launch_timeout,
         margin_ns=config.watch_margin,
     )

@@ -11,10 +11,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from feitian_sim.fuxi.resources import CARD, Vector
+from feitian_sim.fuxi.resources import ONE_GPU, Vector
 from feitian_sim.fuxi.scheduler.fairness import Party
 from feitian_sim.fuxi.scheduler.free_index import FreeIndex, Shape
-from feitian_sim.fuxi.scheduler.gpu_cards import GpuCards
+from feitian_sim.fuxi.scheduler.gpu_cards import GpuDevices
 from feitian_sim.fuxi.scheduler.quota import Group, add
 
 #: A unit in a wait queue: its negated priority, its party's key, its turn, a serial number, and itself.
@@ -76,12 +76,12 @@ class Unit:
         "avoid",
         "blacklist",
         "claimed",
+        "deadline_ns",
         "entries",
         "group",
         "held",
         "number",
         "party",
-        "patient_ns",
         "preferred_machines",
         "preferred_mask",
         "preferred_racks",
@@ -118,7 +118,7 @@ class Unit:
         self.blacklist = 0
         self.avoid = 0
         #: Since when it waits for a machine that it prefers.
-        self.patient_ns = 0
+        self.deadline_ns = 0
         #: Machine -> how many the application may use there.
         self.held: dict[int, int] = {}
         #: Machine -> how many of ``held`` the application was requested to return between two instances.
@@ -180,7 +180,7 @@ class Machine:
         #: changed.
         self.overcommitted = False
         self._gpu = gpu
-        self.cards = GpuCards() if gpu >= 0 else None
+        self.cards = GpuDevices() if gpu >= 0 else None
 
     def open_free(self) -> Vector:
         """The grantable resources: free and not reserved; for GPUs, the maximum that one process can get."""
@@ -196,9 +196,9 @@ class Machine:
             for dimension, amount in unit.shape.needs:
                 kept[dimension] -= amount * count
         if self.cards is not None:
-            cards = self.cards_without(ending) if self.claims or ending else self.cards
+            gpus = self.gpus_without(ending) if self.claims or ending else self.cards
             # The sum is smaller where adopted processes share a GPU in this accounting.
-            kept[self._gpu] = min(kept[self._gpu], cards.available)
+            kept[self._gpu] = min(kept[self._gpu], gpus.available)
         return tuple(kept)
 
     def missing(self, shape: Shape, ending: Mapping[Unit, int]) -> list[int]:
@@ -219,19 +219,19 @@ class Machine:
         # The GPU amount in ``free`` is for one more process; the total and the individual GPUs limit the count.
         count = min(free[place] // amount if place != self._gpu else self.free[place] // amount
                     for place, amount in shape.needs)  # fmt: skip
-        cards = self.cards if claimed or not self.claims else self.cards_without({})
-        return min(count, cards.fit(shape.vector[self._gpu]))
+        gpus = self.cards if claimed or not self.claims else self.gpus_without({})
+        return min(count, gpus.fit(shape.vector[self._gpu]))
 
-    def resize_cards(self) -> None:
+    def resize_gpus(self) -> None:
         """Adjust the number of GPUs after a change of capacity."""
-        if self.cards is not None and len(self.cards.free) != self.capacity[self._gpu] // CARD:
-            self.cards.resize(self.capacity[self._gpu] // CARD)
+        if self.cards is not None and len(self.cards.free) != self.capacity[self._gpu] // ONE_GPU:
+            self.cards.resize(self.capacity[self._gpu] // ONE_GPU)
 
     def gpu_of(self, unit: Unit) -> int:
         """The GPUs that a process of a unit needs (thousandths)."""
         return unit.shape.vector[self._gpu] if self._gpu >= 0 else 0
 
-    def cards_without(self, ending: Mapping[Unit, int]) -> GpuCards:
+    def gpus_without(self, ending: Mapping[Unit, int]) -> GpuDevices:
         """The state of the GPUs after these processes have ended and the reserved ones have started."""
         assert self.cards is not None, "only machines of a cell with GPUs have cards"
         going = {unit: count for unit, count in ending.items() if count and self.gpu_of(unit)}
@@ -312,17 +312,17 @@ class Accounting:
             unit.party.known = None
         group.holding[unit.priority] = group.holding.get(unit.priority, 0) + count
 
-    def tell(self, unit: Unit, machine: Machine, count: int) -> None:
+    def notify(self, unit: Unit, machine: Machine, count: int) -> None:
         """Mark ``count`` of a unit as returning: they were revoked, and count as used until they have ended."""
         added(unit.held, machine.index, -count)
         added(unit.returning, machine.index, count)
-        self._gives_back(unit, count)
+        self._releases(unit, count)
         unit.group.holding[unit.priority] -= count
 
-    def ask(self, unit: Unit, machine: Machine, count: int) -> None:
+    def query(self, unit: Unit, machine: Machine, count: int) -> None:
         """Record a request to an application to return ``count`` more (or fewer) of its units on a machine."""
         added(unit.asked, machine.index, count)
-        self._gives_back(unit, count)
+        self._releases(unit, count)
         if unit.asked:
             self.asked[unit] = None
         else:
@@ -335,7 +335,7 @@ class Accounting:
         """
         expected = [(self.machines[index], count) for index, count in unit.asked.items()]
         for machine, count in expected:
-            self.ask(unit, machine, -count)
+            self.query(unit, machine, -count)
             while machine.claims and min(machine.coming()) < 0:
                 self.claim(next(reversed(machine.claims)), machine, -1)
         return expected
@@ -343,17 +343,17 @@ class Accounting:
     def gone(self, unit: Unit, machine: Machine, count: int) -> int:
         """Remove up to ``count`` of a unit that ended on a machine, returning ones first; returns how many there were."""
         index = machine.index
-        told = 0
-        if unit.returning and (told := min(count, unit.returning.get(index, 0))):
-            added(unit.returning, index, -told)
-            self._gives_back(unit, -told)
-        untold = min(count - told, unit.held.get(index, 0))
-        if untold:
+        reported = 0
+        if unit.returning and (reported := min(count, unit.returning.get(index, 0))):
+            added(unit.returning, index, -reported)
+            self._releases(unit, -reported)
+        unreported = min(count - reported, unit.held.get(index, 0))
+        if unreported:
             if unit.asked and index in unit.asked:
-                self.ask(unit, machine, -min(untold, unit.asked[index]))
-            added(unit.held, index, -untold)
-            unit.group.holding[unit.priority] -= untold
-        went = told + untold
+                self.query(unit, machine, -min(unreported, unit.asked[index]))
+            added(unit.held, index, -unreported)
+            unit.group.holding[unit.priority] -= unreported
+        went = reported + unreported
         if not went:
             return 0
         free, used = machine.free, unit.group.used
@@ -361,7 +361,7 @@ class Accounting:
             free[dimension] += amount * went
             used[dimension] -= amount * went
         if machine.cards is not None and machine.gpu_of(unit):
-            machine.cards.give_back(unit, went)
+            machine.cards.release(unit, went)
         if unit.party.used is not used:
             add(unit.party.used, unit.shape, -went)
             unit.party.known = None
@@ -381,7 +381,7 @@ class Accounting:
             machine.claims.pop(unit, None)
 
     @staticmethod
-    def _gives_back(unit: Unit, count: int) -> None:
+    def _releases(unit: Unit, count: int) -> None:
         """``count`` more (or fewer) of a unit are being given back."""
         add(unit.group.returning, unit.shape, count)
         add(unit.party.changing, unit.shape, -count)
@@ -392,7 +392,7 @@ class Accounting:
             self.totals[dimension] += now - before
             machine.free[dimension] += now - before
         machine.capacity = capacity
-        machine.resize_cards()
+        machine.resize_gpus()
         machine.overcommitted = min(machine.free) < 0
         self.index.set_capacity(machine.index, capacity)
         for group in groups:

@@ -34,10 +34,10 @@ class DelayScheduling:
         self._due: list[tuple[int, int, Unit]] = []
         self._serial = 0
 
-    def begin(self, unit: Unit) -> None:
+    def start(self, unit: Unit) -> None:
         """Restart a unit's delay: it starts waiting, or was granted a preferred machine."""
         if self.is_on:
-            unit.patient_ns = self.now_ns
+            unit.deadline_ns = self.now_ns
             for wait_ns in dict.fromkeys(self._waits_ns):
                 self._serial += 1
                 heappush(self._due, (self.now_ns + wait_ns, self._serial, unit))
@@ -48,7 +48,7 @@ class DelayScheduling:
         unit.avoid = unit.blacklist | (self._all & ~self._accepted(unit) if self.is_on else 0)
 
     def _accepted(self, unit: Unit) -> int:
-        waited_ns = self.now_ns - unit.patient_ns
+        waited_ns = self.now_ns - unit.deadline_ns
         if waited_ns >= self._waits_ns[1] or not unit.preferred_machines:
             return self._all
         if waited_ns < self._waits_ns[0]:

@@ -53,14 +53,14 @@ class Shape:
 
     def fit(self, free: Sequence[int]) -> int:
         """The number that fits into ``free``; 0 when some amount of it is negative."""
-        least = -1
+        minimum = -1
         for dimension, amount in self.needs:
             count = free[dimension] // amount
             if count <= 0:
                 return 0
-            if least < 0 or count < least:
-                least = count
-        return least
+            if minimum < 0 or count < minimum:
+                minimum = count
+        return minimum
 
 
 class _Ladder:
@@ -211,10 +211,10 @@ class FreeIndex:
     @staticmethod
     def _level(free: Sequence[int], capacity: Vector) -> int:
         """The level of a machine, by the scarcest of its resources."""
-        least = LEVELS - 1
+        minimum = LEVELS - 1
         for has, whole in zip(free, capacity, strict=True):
             if whole > 0:
                 level = has * LEVELS // whole
-                if level < least:
-                    least = level
-        return max(0, least)
+                if level < minimum:
+                    minimum = level
+        return max(0, minimum)

@@ -15,72 +15,72 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping
 from typing import Any
 
-from feitian_sim.fuxi.resources import CARD
+from feitian_sim.fuxi.resources import ONE_GPU
 
 
-class GpuCards:
+class GpuDevices:
     """The GPUs of one machine: the free share of each, and which GPUs the processes of each unit hold."""
 
     __slots__ = ("_held", "free")
 
-    def __init__(self, cards: int = 0) -> None:
-        self.free = [CARD] * cards
+    def __init__(self, gpus: int = 0) -> None:
+        self.free = [ONE_GPU] * gpus
         # Unit -> for each of its processes, in order of arrival: how much it needs, and which GPUs it holds.
         self._held: dict[Hashable, list[tuple[int, tuple[int, ...]]]] = {}
 
     @property
     def available(self) -> int:
         """The maximum amount that one more process can get."""
-        whole = self.free.count(CARD)
-        return whole * CARD if whole else max([0, *self.free])
+        whole = self.free.count(ONE_GPU)
+        return whole * ONE_GPU if whole else max([0, *self.free])
 
     def fit(self, amount: int) -> int:
         """The number of further processes that need ``amount`` and have room."""
-        if amount >= CARD:
-            return self.free.count(CARD) // (amount // CARD)
+        if amount >= ONE_GPU:
+            return self.free.count(ONE_GPU) // (amount // ONE_GPU)
         return sum(free // amount for free in self.free if free > 0)
 
     def take(self, unit: Hashable, amount: int, count: int) -> None:
         """Assign GPUs to ``count`` more processes. If there is no room, they get the emptiest GPUs."""
-        cards, each = max(1, amount // CARD), min(amount, CARD)
+        gpus, each = max(1, amount // ONE_GPU), min(amount, ONE_GPU)
         for _ in range(count):
             # Sorted by the remainder: the fullest GPU with room is first, those without room are last.
-            order = sorted(range(len(self.free)), key=lambda card: (self.free[card] < each, abs(self.free[card] - each)))
-            places = tuple(order[:cards])
-            for card in places:
-                self.free[card] -= each
+            order = sorted(range(len(self.free)), key=lambda gpu: (self.free[gpu] < each, abs(self.free[gpu] - each)))
+            places = tuple(order[:gpus])
+            for device in places:
+                self.free[device] -= each
             self._held.setdefault(unit, []).append((amount, places))
 
-    def give_back(self, unit: Hashable, count: int) -> None:
+    def release(self, unit: Hashable, count: int) -> None:
         """``count`` processes of a unit have ended."""
         processes = self._held[unit]
         for _ in range(count):
             amount, places = processes.pop()
-            for card in places:
-                self.free[card] += min(amount, CARD)
+            for gpu in places:
+                self.free[gpu] += min(amount, ONE_GPU)
         if not processes:
             del self._held[unit]
 
-    def resize(self, cards: int) -> None:
+    def resize(self, gpus: int) -> None:
         """Set the machine's number of GPUs, and repack its processes.
 
         A new FuxiMaster learns what runs on a machine before it learns the machine's GPU capacity.
         """
-        self.free = [CARD] * cards
+        self.free = [ONE_GPU] * gpus
         held, self._held = self._held, {}
         for unit, processes in sorted(held.items(), key=lambda item: -item[1][0][0]):
             self.take(unit, processes[0][0], len(processes))
 
-    def foreseen(self, ending: Mapping[Any, int], reserved: Mapping[Any, tuple[int, int]]) -> GpuCards:
+    def foreseen(self, ending: Mapping[Any, int], reserved: Mapping[Any, tuple[int, int]]) -> GpuDevices:
         """The GPUs after ``ending`` (unit -> processes) have ended and ``reserved`` (unit -> amount, count) have started.
 
         Nothing is free while a reservation has no room: it waits for processes that are being ended.
         """
-        twin = GpuCards()
+        twin = GpuDevices()
         twin.free = list(self.free)
         twin._held = {unit: list(processes) for unit, processes in self._held.items()}
         for unit, count in ending.items():
-            twin.give_back(unit, count)
+            twin.release(unit, count)
         for unit, (amount, count) in reserved.items():
             if twin.fit(amount) < count:
                 twin.free = [0] * len(self.free)

@@ -79,23 +79,23 @@ class Granting:
 
     def serve(self, unit: Unit, moves: Moves, limit: int | None = None) -> int:
         """Grant a unit what is free, at most ``limit``; returns how many. :meth:`LocalityTree.settle` must follow."""
-        most = unit.wanted if limit is None else min(unit.wanted, limit)
+        maximum = unit.wanted if limit is None else min(unit.wanted, limit)
         room = unit.group.room(unit.shape)
-        if room is not None and room < most:
+        if room is not None and room < maximum:
             unit.group.capped = True
-            most = room
+            maximum = room
         avoid = unit.avoid
         candidates = self.index.with_room(unit.shape) & ~avoid
-        if most <= 0 or not candidates:
+        if maximum <= 0 or not candidates:
             return 0
-        left = most
+        left = maximum
         for machine in list(unit.preferred_machines) if candidates & unit.preferred_mask else ():
             if candidates >> machine & 1:
                 candidates, left = self._put(
                     unit, machine, min(left, unit.preferred_machines[machine]), candidates, moves, left
                 )
                 if not left:
-                    return most
+                    return maximum
         if unit.avoid != avoid:
             # It waits for the other machines that it prefers, or does not wait any more.
             candidates = self.index.with_room(unit.shape) & ~unit.avoid
@@ -106,10 +106,10 @@ class Granting:
                 candidates, left = self._put_somewhere(unit, here, candidates, self._rack_masks[rack], moves, left)
                 here -= before - left
             if not left:
-                return most
+                return maximum
         while left and candidates:
             candidates, left = self._put_somewhere(unit, left, candidates, candidates, moves, left)
-        return most - left
+        return maximum - left
 
     def serve_all(self, moves: Moves, group: Group | None = None) -> None:
         """Serve the waiting units, in order of precedence."""
@@ -126,7 +126,7 @@ class Granting:
         is_preferred = machine.index in unit.preferred_machines
         self._tree.served(unit, machine.index, count)
         if is_preferred:
-            self._delay.begin(unit)
+            self._delay.start(unit)
         if unit.claimed:
             self.trim_claims(unit)
 
@@ -143,19 +143,19 @@ class Granting:
             excess -= count
 
     def _put_somewhere(
-        self, unit: Unit, most: int, candidates: int, among: int, moves: Moves, left: int
+        self, unit: Unit, maximum: int, candidates: int, among: int, moves: Moves, left: int
     ) -> tuple[int, int]:
         machine = chosen(self._choice, self, candidates & among, unit.shape)
         self.latest = machine
         fit = self._accounting.machines[machine].fit(unit.shape, self.index.free(machine))
         at_once = min(fit, max(1, self._choice.at_once(self, machine, unit.shape, fit)))
-        return self._put(unit, machine, min(most, at_once), candidates, moves, left)
+        return self._put(unit, machine, min(maximum, at_once), candidates, moves, left)
 
-    def _put(self, unit: Unit, index: int, most: int, candidates: int, moves: Moves, left: int) -> tuple[int, int]:
-        """Grant up to ``most`` on a machine; returns the candidates and the count that are left."""
+    def _put(self, unit: Unit, index: int, maximum: int, candidates: int, moves: Moves, left: int) -> tuple[int, int]:
+        """Grant up to ``maximum`` on a machine; returns the candidates and the count that are left."""
         machine = self._accounting.machines[index]
         fit = machine.fit(unit.shape, self.index.free(index))
-        count = min(most, fit)
+        count = min(maximum, fit)
         self.grant(unit, machine, count, moves)
         self._accounting.show(machine)
         return (candidates ^ self.index.bits[index] if count == fit else candidates), left - count

@@ -99,8 +99,10 @@ class LocalityTree:
                 return found
         return self._best_for(machine, bit, free, self._allowed)
 
-    def best_anywhere(self, with_room: Callable[[Shape], int], most: Sequence[int], group: Group | None) -> Unit | None:
-        """The first waiting unit (of one group) that fits somewhere; ``most``: the upper limit on its resources."""
+    def best_anywhere(
+        self, with_room: Callable[[Shape], int], maximum: Sequence[int], group: Group | None
+    ) -> Unit | None:
+        """The first waiting unit (of one group) that fits somewhere; ``maximum``: the upper limit on its resources."""
         wait_queues = [
             wait_queue for wait_queue in self.cluster.wait_queues.values() if group is None or wait_queue.group is group
         ]
@@ -108,7 +110,7 @@ class LocalityTree:
             best: Unit | None = None
             first: _Standing | None = None
             for wait_queue in wait_queues:
-                within = limit(wait_queue.group, most)
+                within = limit(wait_queue.group, maximum)
                 unit = wait_queue.best(within, 0, with_room) if within is not None else None
                 if unit is not None:
                     standing = self._standing(unit, wait_queue, CLUSTER)
@@ -172,10 +174,10 @@ class LocalityTree:
             return free
         binds = False
         within = []
-        for there, most, used in zip(free, group.maximum, group.used, strict=True):
-            if most - used < there:
+        for there, maximum, used in zip(free, group.maximum, group.used, strict=True):
+            if maximum - used < there:
                 binds = True
-                there = most - used
+                there = maximum - used
             within.append(there)
         if binds:
             group.capped = True

@@ -60,7 +60,7 @@ class Preemption:
         self._groups = groups
         self._tree = tree
         self._policy = policy
-        self._told = 0
+        self._reported = 0
 
     def run(self, moves: Moves) -> list[Machine]:
         """Preempt for all waiting units, as far as they have a right to it; returns the machines with new
@@ -74,15 +74,15 @@ class Preemption:
         if self._accounting.asked and any(True for unit in waiting for _ in self._rights(unit)):
             self._withdraw(moves, touched)
         for unit in waiting:
-            for why in self._rights(unit):
+            for reason in self._rights(unit):
                 left = unit.wanted - total(unit.claimed)
-                same = (why, unit.group, unit.shape)
+                same = (reason, unit.group, unit.shape)
                 if not left or vain.get(same, unit.priority - 1) >= unit.priority:
                     continue
                 search = searches.get((*same, unit.priority))
                 if search is None:
-                    search = searches[*same, unit.priority] = _Search(self._places(unit, why, places))
-                self._displace(unit, left, why, search, moves, touched)
+                    search = searches[*same, unit.priority] = _Search(self._places(unit, reason, places))
+                self._displace(unit, left, reason, search, moves, touched)
                 if search.exhausted:
                     vain[same] = unit.priority
         return list(touched)
@@ -102,42 +102,42 @@ class Preemption:
             yield "quota"
 
     def _displace(
-        self, unit: Unit, left: int, why: Why, search: _Search, moves: Moves, touched: dict[Machine, None]
+        self, unit: Unit, left: int, reason: Why, search: _Search, moves: Moves, touched: dict[Machine, None]
     ) -> None:
         """Preempt and reserve for up to ``left`` of a unit."""
         avoided: list[_Plan] = []
-        while left and (before := search.cheapest(lambda machine: self._plan(unit, machine, why))) is not None:
+        while left and (before := search.cheapest(lambda machine: self._plan(unit, machine, reason))) is not None:
             if unit.avoid >> before.machine.index & 1:
                 avoided.append(before)
                 continue
             # Preemptions since then may have used up a quota, or have freed more than they needed: plan again.
-            plan = before if before.stamp == self._told else self._plan(unit, before.machine, why)
+            plan = before if before.stamp == self._reported else self._plan(unit, before.machine, reason)
             if plan is not None and plan.cost <= before.cost:
                 for victim, count in plan.victims:
-                    self._accounting.tell(victim, plan.machine, count)
-                    moves.add(victim, plan.machine.index, -count, why)
+                    self._accounting.notify(victim, plan.machine, count)
+                    moves.add(victim, plan.machine.index, -count, reason)
                 self._accounting.claim(unit, plan.machine, 1)
-                self._told += 1
+                self._reported += 1
                 touched[plan.machine] = None
                 left -= 1
-                plan = self._plan(unit, plan.machine, why)
+                plan = self._plan(unit, plan.machine, reason)
             if plan is not None:
                 search.push(plan)
         for skipped in avoided:
             search.push(skipped)
 
-    def _places(self, unit: Unit, why: Why, known: dict[tuple[Why, Group, int], dict[int, int]]) -> Iterator[Machine]:
+    def _places(self, unit: Unit, reason: Why, known: dict[tuple[Why, Group, int], dict[int, int]]) -> Iterator[Machine]:
         """Machines with units that may be displaced, those with the lowest priorities first."""
         # With a right by quota, the priority of the unit does not matter.
-        kind = (why, unit.group, unit.priority if why == "preempted" else 0)
+        kind = (reason, unit.group, unit.priority if reason == "preempted" else 0)
         found = known.get(kind)
         if found is None:
-            found = known[kind] = self._victims_by_priority(unit, why)
+            found = known[kind] = self._victims_by_priority(unit, reason)
         for priority in sorted(found):
             for index in machines_of(found[priority]):
                 yield self._accounting.machines[index]
 
-    def _victims_by_priority(self, unit: Unit, why: Why) -> dict[int, int]:
+    def _victims_by_priority(self, unit: Unit, reason: Why) -> dict[int, int]:
         """Sets of machines by the lowest priority that may be displaced there."""
         found: dict[int, int] = {}
         for machine in self._accounting.machines:
@@ -148,17 +148,17 @@ class Preemption:
                 if other.returning and machine.index in other.returning:
                     lowest = _NOBODY
                     break
-                if (lowest is None or other.priority < lowest) and self._may_go(unit, other, why):
+                if (lowest is None or other.priority < lowest) and self._may_go(unit, other, reason):
                     lowest = other.priority
             if lowest is not None:
                 found[lowest] = found.get(lowest, 0) | 1 << machine.index
         return found
 
     @staticmethod
-    def _may_go(unit: Unit, other: Unit, why: Why) -> bool:
+    def _may_go(unit: Unit, other: Unit, reason: Why) -> bool:
         if other.number == _MASTER:
             return False
-        if why == "preempted":
+        if reason == "preempted":
             return other.group is unit.group and other.priority < unit.priority
         return other.group is not unit.group and other.group.over_minimum()
 
@@ -189,13 +189,13 @@ class Preemption:
                     short = machine.missing(unit.shape, ending)
             if count:
                 victims.append((other, count))
-        return _Plan(machine, tuple(victims), self._told) if max(*short, *over) <= 0 else None
+        return _Plan(machine, tuple(victims), self._reported) if max(*short, *over) <= 0 else None
 
-    def _in_order(self, unit: Unit, machine: Machine, why: Why) -> list[Unit]:
+    def _in_order(self, unit: Unit, machine: Machine, reason: Why) -> list[Unit]:
         """The possible victims on a machine, in the order in which they go."""
         ranked: list[tuple[int, tuple[float, ...], int, Unit]] = []
         for arrival, other in enumerate(machine.units):
-            if machine.index in other.held and self._may_go(unit, other, why):
+            if machine.index in other.held and self._may_go(unit, other, reason):
                 ranked.append((other.priority, self._policy.rank(_victim(other, machine, arrival)), -arrival, other))
         ranked.sort(key=lambda line: line[:3])
         return [line[3] for line in ranked]
@@ -238,11 +238,11 @@ def _victim(unit: Unit, machine: Machine, arrival: int) -> Victim:
     return Victim(app.name, unit.number, unit.priority, unit.shape.vector, held, app.submitted_ns, arrival, share)
 
 
-def _planned(group: Group, most: list[int], shape: Shape) -> int:
-    """The room of a group for a shape within ``most``, with what is returning gone and what is reserved in use."""
+def _planned(group: Group, maximum: list[int], shape: Shape) -> int:
+    """The room of a group for a shape within ``maximum``, with what is returning gone and what is reserved in use."""
     return shape.fit(
         [
             amount - used + back - claimed
-            for amount, used, back, claimed in zip(most, group.used, group.returning, group.claimed, strict=True)
+            for amount, used, back, claimed in zip(maximum, group.used, group.returning, group.claimed, strict=True)
         ]
     )

@@ -108,7 +108,7 @@ class Group:
         """The number of further units of a shape that quota allows; None: any number."""
         if self.maximum is None:
             return None
-        return shape.fit([most - used for most, used in zip(self.maximum, self.used, strict=True)])
+        return shape.fit([maximum - used for maximum, used in zip(self.maximum, self.used, strict=True)])
 
     def owed(self, shape: Shape) -> int:
         """The number of further units of a shape that are within its minimum."""
@@ -136,8 +136,10 @@ class Group:
         for amounts in (self.used, self.returning, self.claimed):
             assert min(amounts) >= 0, f"group {self.name}: a negative amount: {amounts}"
         if self.maximum is not None:
-            for used, most, overcommitted in zip(self.used, self.maximum, self.overcommitted, strict=True):
-                assert used <= max(most, overcommitted), f"group {self.name} uses {used}, it may borrow up to {most}"
+            for used, maximum, overcommitted in zip(self.used, self.maximum, self.overcommitted, strict=True):
+                assert used <= max(maximum, overcommitted), (
+                    f"group {self.name} uses {used}, it may borrow up to {maximum}"
+                )
 
 
 def groups_of(configs: Sequence[QuotaGroupConfig], dimensions: int) -> dict[str, Group]:

@@ -6,8 +6,8 @@ above the receiver's. This is repeated until nothing changes. So the allocation 
 al., NSDI 2011, algorithm 1), whichever application came first, as far as the units fit on the machines.
 
 Nothing is preempted. An application is requested to end workers between two instances, so that no work is lost, and keeps
-the units until then (:attr:`.allocations.Unit.asked`). The freed resources are reserved for the unit for which they were
-reclaimed. Units of higher priority, application masters, and usage within a group's minimum are spared.
+the units until then (:attr:`.allocations.Unit.requested`). The freed resources are reserved for the unit for which they
+were reclaimed. Units of higher priority, application masters, and usage within a group's minimum are spared.
 """
 
 from __future__ import annotations
@@ -28,13 +28,13 @@ def reclaim(accounting: Accounting, policy: FairnessPolicy, waiting: Iterable[Un
     needs = [(unit, left) for unit in waiting if (left := unit.wanted - total(unit.claimed))]
     if not needs:
         return []
-    giving = _Giving(accounting, policy, moves)
+    giving = _Reclaimable(accounting, policy, moves)
     takers = [(-unit.priority, giving.key(unit, 0), unit.turn, unit, left) for unit, left in needs]
     heapify(takers)
     touched: dict[Machine, None] = {}
     while takers:
         _, _, turn, unit, left = heappop(takers)
-        machine = giving.give_one(unit) if left else None
+        machine = giving.reclaim_one(unit) if left else None
         # If there is nothing for it now, there is nothing later: it becomes no poorer, and the others no richer.
         if machine is not None:
             touched[machine] = None
@@ -42,7 +42,7 @@ def reclaim(accounting: Accounting, policy: FairnessPolicy, waiting: Iterable[Un
     return list(touched)
 
 
-class _Giving:
+class _Reclaimable:
     """The reclaimable units, ordered by their party's key after losing one; the largest first."""
 
     def __init__(self, accounting: Accounting, policy: FairnessPolicy, moves: Moves) -> None:
@@ -72,9 +72,9 @@ class _Giving:
     def _key(self, party: Party, use: list[int]) -> float:
         return self._policy.key(Party(party.name, use, party.totals, party.minimum))
 
-    def give_one(self, unit: Unit) -> Machine | None:
+    def reclaim_one(self, unit: Unit) -> Machine | None:
         """Reclaim and reserve room for one more of a unit; returns the machine, or None if no party is richer."""
-        least = self.key(unit, 1)
+        minimum = self.key(unit, 1)
         aside = []
         machine = None
         while self._givers and machine is None:
@@ -84,10 +84,10 @@ class _Giving:
                 # The others' keys only fall.
                 heapreplace(self._givers, (kept, turn, other))
                 continue
-            if -kept < least:
+            if -kept < minimum:
                 break
-            if self._may_give(unit, other):
-                machine = self._find(unit, other, least)
+            if self._may_reclaim(unit, other):
+                machine = self._find(unit, other, minimum)
             if machine is None:
                 heappop(self._givers)
                 if self._places[other]:
@@ -97,11 +97,11 @@ class _Giving:
         return machine
 
     @staticmethod
-    def _may_give(unit: Unit, other: Unit) -> bool:
+    def _may_reclaim(unit: Unit, other: Unit) -> bool:
         has_right = other.group is unit.group or other.group.over_minimum()
         return has_right and other.party is not unit.party and other.priority <= unit.priority
 
-    def _find(self, unit: Unit, other: Unit, least: float) -> Machine | None:
+    def _find(self, unit: Unit, other: Unit, minimum: float) -> Machine | None:
         """Reserve one more of ``unit`` on a machine that runs ``other``; round-robin, so that no machine gets all."""
         kind = (unit.party, unit.group, unit.shape, unit.priority)
         while among := self._places[other] & ~unit.avoid & ~self._vain.get(kind, 0):
@@ -109,12 +109,12 @@ class _Giving:
             among = among >> self._latest << self._latest or among
             bit = among & -among
             machine = self._machines[bit.bit_length() - 1]
-            given = self._needed(unit, other, machine, least)
+            given = self._needed(unit, other, machine, minimum)
             if given is None:
                 self._vain[kind] = self._vain.get(kind, 0) | bit
                 continue
             for giver, count in given.items():
-                self._accounting.ask(giver, machine, count)
+                self._accounting.query(giver, machine, count)
                 self._moves.add(giver, machine.index, -count, "fairness")
                 if not _staying(giver, machine):
                     self._places[giver] &= ~bit
@@ -124,7 +124,7 @@ class _Giving:
             return machine
         return None
 
-    def _needed(self, unit: Unit, first: Unit, machine: Machine, least: float) -> dict[Unit, int] | None:
+    def _needed(self, unit: Unit, first: Unit, machine: Machine, minimum: float) -> dict[Unit, int] | None:
         """Units to reclaim on a machine for one more of a unit, starting with ``first``; None if not enough."""
         ending = machine.ending()
         short = machine.missing(unit.shape, ending)
@@ -135,7 +135,7 @@ class _Giving:
         others = [
             candidate
             for candidate in machine.units
-            if candidate in self._places and candidate is not first and self._may_give(unit, candidate)
+            if candidate in self._places and candidate is not first and self._may_reclaim(unit, candidate)
         ]
         others.sort(key=lambda donor: -self.key(donor, -1))
         for other in (first, *others):
@@ -145,7 +145,7 @@ class _Giving:
                 if not _relieves(other, unit, short, over):
                     break
                 add(use, other.shape, -1)
-                if self._key(other.party, use) < least or (other.group is not unit.group and max(above) <= 0):
+                if self._key(other.party, use) < minimum or (other.group is not unit.group and max(above) <= 0):
                     add(use, other.shape, 1)
                     break
                 for dimension, amount in other.shape.needs:

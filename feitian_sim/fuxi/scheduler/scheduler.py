@@ -124,7 +124,7 @@ class Scheduler:
             moves.add(of, other.index, count, "fairness")
             self._granting.freed(other)
         if count := of.held.get(machine, 0):
-            self._accounting.tell(of, place, count)
+            self._accounting.notify(of, place, count)
             moves.add(of, machine, -count, "drained")
         return self._answer(moves)
 
@@ -186,7 +186,7 @@ class Scheduler:
 
     def register(self, app: str, demands: Sequence[UnitDemand], now_ns: int) -> list[Move]:
         """Replace all requests of an application; units not named are not wanted. Raises UnitRefused, KeyError."""
-        self._forget_asked(self._apps[app])
+        self._forget_requested(self._apps[app])
         named = [demand.unit for demand in demands]
         others = [UnitDemand(unit, 0, priority=context.priority) for unit, context in self._apps[app].units.items()
                   if unit not in named]  # fmt: skip
@@ -371,7 +371,7 @@ class Scheduler:
                 index = self._indices.get(name)
                 unit.blacklist |= 0 if index is None else 1 << index
         if unit.wanted and not before and unit.preferred_machines:
-            self._delay.begin(unit)
+            self._delay.start(unit)
         else:
             self._delay.update(unit)
 
@@ -397,7 +397,7 @@ class Scheduler:
         for unit, count in list(context.claims.items()):
             self._accounting.claim(unit, context, -count)
 
-    def _forget_asked(self, app: App) -> None:
+    def _forget_requested(self, app: App) -> None:
         """Cancel reclaim requests, which the application master may have missed; they are issued again later."""
         for unit in app.units.values():
             for machine, _ in self._accounting.forgo(unit):

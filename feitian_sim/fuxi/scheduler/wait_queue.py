@@ -204,12 +204,12 @@ class WaitQueue:
         self.live -= 1
         if not queue.live:
             queue.heap.clear()
-            self._stand(queue, None)
+            self._set_rank(queue, None)
             if 2 * len(self._sorted) + self._few < len(self._queues):
                 self._close_empty()
         elif self._exact:
             entry = queue.head(self._order)
-            self._stand(queue, entry and entry[:3])
+            self._set_rank(queue, entry and entry[:3])
 
     def usage_decreased(self, unit: Unit) -> None:
         """The unit's party uses less than before: the unit may come nearer to the front."""
@@ -277,7 +277,7 @@ class WaitQueue:
             if entry is not None and (best is None or entry < best):
                 best = entry
         for queue, head_rank in outdated:
-            self._stand(queue, head_rank)
+            self._set_rank(queue, head_rank)
         return best and best[4]
 
     def _fitting(self, limit: Sequence[int]) -> int:
@@ -320,9 +320,9 @@ class WaitQueue:
         entry = self._order.entry(unit)
         queue.push(entry)
         if self._exact and (queue.standing is None or entry[:3] < queue.standing):
-            self._stand(queue, entry[:3])
+            self._set_rank(queue, entry[:3])
 
-    def _stand(self, queue: ShapeQueue, rank: Rank | None) -> None:
+    def _set_rank(self, queue: ShapeQueue, rank: Rank | None) -> None:
         """Set the rank of a shape queue's head."""
         if queue.standing == rank:
             return
@@ -340,4 +340,4 @@ class WaitQueue:
             queue.renew(self._order)
             if self._exact:
                 head = queue.head(self._order)
-                self._stand(queue, head and head[:3])
+                self._set_rank(queue, head and head[:3])

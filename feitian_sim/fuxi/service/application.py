@@ -24,7 +24,7 @@ class ServiceApplication:
         #: The latest master of each service.
         self.servers: dict[str, ServiceServer] = {}
 
-    def begin(self, host: ApplicationHost) -> None:
+    def start(self, host: ApplicationHost) -> None:
         """Start a ServiceMaster in its new process."""
         service: ServiceDescription = host.start.description
         server = self.servers[host.start.app] = ServiceServer(host, self.cell, service, _vectors(service, host.config))
@@ -32,7 +32,7 @@ class ServiceApplication:
             host.sim.trace(ServiceWanted, host.start.app, unit, role.instances, service.partitions is not None)
         server.start()
 
-    def refusal(self, description: Any, config: FuxiConfig) -> str:
+    def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
         """The reason why a service cannot run in this cell; empty if it can."""
         if not isinstance(description, ServiceDescription):
             return f"a service is a ServiceDescription, not a {type(description).__name__}"

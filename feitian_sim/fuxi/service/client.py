@@ -24,16 +24,16 @@ from feitian_sim.nuwa.results import Answer
 #: and ``body`` is the :class:`CallError`.
 Done = Callable[[Answered | None, int], object]
 #: Errors that are not retried: permission is denied, or the request is too large for any message.
-_REFUSED = ("denied", "too-large")
-_PATIENCE_NS = 30 * SECOND
+_REJECTED = ("denied", "too-large")
+_TIMEOUT_NS = 30 * SECOND
 #: Maximum number of backoff doublings: more than any backoff limit needs.
 _DOUBLINGS = 62
 
 
-class _Asked:
+class _PendingRequest:
     """Pending request: it has not ended."""
 
-    __slots__ = ("again", "body", "done", "go_on", "key", "size_bytes", "tries", "until_ns", "write")
+    __slots__ = ("advance", "again", "body", "done", "key", "size_bytes", "tries", "until_ns", "write")
 
     def __init__(
         self,
@@ -43,7 +43,7 @@ class _Asked:
         size_bytes: int,
         until_ns: int,
         done: Done,
-        again: Callable[[_Asked], object],
+        again: Callable[[_PendingRequest], object],
     ) -> None:
         self.key = key
         self.write = write
@@ -55,7 +55,7 @@ class _Asked:
         self.again = again
         self.tries = 0
         #: Called when the table has been read for which the request waits.
-        self.go_on: Callable[[_Asked], object]
+        self.advance: Callable[[_PendingRequest], object]
 
     def answered(self, reply: Answered) -> None:
         """The worker has answered."""
@@ -66,7 +66,7 @@ class _Asked:
 
     def failed(self, error: CallError) -> None:
         """The call has failed."""
-        if error.kind in _REFUSED:
+        if error.kind in _REJECTED:
             self.done(Answered(False, error), self.tries)
         else:
             self.again(self)
@@ -89,12 +89,12 @@ class ServiceClient:
         self._config = config
         self._routes: Routes | None = None
         self._is_reading = False
-        self._waiting: list[_Asked] = []
+        self._waiting: list[_PendingRequest] = []
         #: Number of table reads, and number of retries.
         self.reads = 0
         self.retries = 0
 
-    def ask(
+    def query(
         self,
         key: bytes,
         done: Done,
@@ -110,46 +110,46 @@ class ServiceClient:
         answered may or may not have been served, also when it is retried.
         """
         if until_ns is None:
-            until_ns = self._sim.now + _PATIENCE_NS
-        self._ask(_Asked(key, write, body, size_bytes, until_ns, done, self._again))
+            until_ns = self._sim.now + _TIMEOUT_NS
+        self._request(_PendingRequest(key, write, body, size_bytes, until_ns, done, self._again))
 
     def partition_of(self, key: bytes) -> int:
         """The partition of a key, as far as this client knows; 0 before its first request. Keys of one partition can go
         into one request."""
         return self._routes.of(key).number if self._routes is not None else 0
 
-    def _ask(self, asked: _Asked) -> None:
+    def _request(self, requested: _PendingRequest) -> None:
         routes = self._routes
         if routes is None:
-            self._look_again(asked)
+            self._recheck(requested)
             return
-        row = routes.of(asked.key)
-        asked.tries += 1
+        row = routes.of(requested.key)
+        requested.tries += 1
         if row.worker == NOBODY:
-            self._again(asked)
+            self._again(requested)
             return
         now_ns = self._sim.now
-        deadline_ns = max(1, min(self._config.call, asked.until_ns - now_ns))
+        deadline_ns = max(1, min(self._config.call, requested.until_ns - now_ns))
         message: Request | ReadRequest
-        if asked.write:
+        if requested.write:
             until_ns = now_ns + deadline_ns
-            message = Request(self._app, row.worker, asked.key, True, asked.body, asked.size_bytes, until_ns)
+            message = Request(self._app, row.worker, requested.key, True, requested.body, requested.size_bytes, until_ns)
         else:
-            message = ReadRequest(self._app, row.worker, asked.key, asked.body, asked.size_bytes)
-        self._endpoint.call(workers_at(row.machine), message, deadline_ns, asked.answered, asked.failed)
+            message = ReadRequest(self._app, row.worker, requested.key, requested.body, requested.size_bytes)
+        self._endpoint.call(workers_at(row.machine), message, deadline_ns, requested.answered, requested.failed)
 
-    def _again(self, asked: _Asked) -> None:
+    def _again(self, requested: _PendingRequest) -> None:
         """The worker does not have the key, or did not answer: the table may have changed."""
-        pause_ns = min(self._config.backoff << min(asked.tries - 1, _DOUBLINGS), self._config.backoff_max)
-        if self._sim.now + pause_ns >= asked.until_ns:
-            asked.done(None, asked.tries)
+        pause_ns = min(self._config.backoff << min(requested.tries - 1, _DOUBLINGS), self._config.backoff_max)
+        if self._sim.now + pause_ns >= requested.until_ns:
+            requested.done(None, requested.tries)
             return
         self.retries += 1
-        self._owner.call_later(pause_ns, self._look_again, asked)
+        self._owner.call_later(pause_ns, self._recheck, requested)
 
-    def _look_again(self, asked: _Asked) -> None:
-        asked.go_on = self._sim.queued(self._ask)
-        self._waiting.append(asked)
+    def _recheck(self, requested: _PendingRequest) -> None:
+        requested.advance = self._sim.queued(self._request)
+        self._waiting.append(requested)
         self._read()
 
     def _read(self) -> None:
@@ -177,13 +177,13 @@ class ServiceClient:
         self._is_reading = False
         self._routes = Routes(decoded(answer.value).partitions)
         waiting, self._waiting = self._waiting, []
-        for asked in waiting:
-            asked.go_on(asked)
+        for requested in waiting:
+            requested.advance(requested)
 
     def _not_got(self) -> None:
         now_ns = self._sim.now
-        late = [asked for asked in self._waiting if asked.until_ns <= now_ns]
-        self._waiting = [asked for asked in self._waiting if asked.until_ns > now_ns]
+        late = [requested for requested in self._waiting if requested.until_ns <= now_ns]
+        self._waiting = [requested for requested in self._waiting if requested.until_ns > now_ns]
         self._get()
         for asked in late:
             asked.done(None, asked.tries)

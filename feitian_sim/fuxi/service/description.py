@@ -17,7 +17,7 @@ _REFERENCE = re.compile(r"^[^:\n]+\.py:[A-Za-z_]\w*$")
 #: A program that a subsystem of the platform brings.
 _PROGRAM = re.compile(r"^[a-z]+\.(?!py$)[a-z]+$")
 #: Rows of a table that certainly fit into a file of Nuwa (1 MB).
-MOST_PARTITIONS = 10_000
+MAX_PARTITIONS = 10_000
 
 
 class RoleConfig(StrictModel):
@@ -117,7 +117,7 @@ class PartitionsConfig(StrictModel):
     count: int = Field(
         default=1,
         ge=1,
-        le=MOST_PARTITIONS,
+        le=MAX_PARTITIONS,
         description="Initial partitions, of the same width (count); default 1.",
     )
     bounds: tuple[bytes, ...] = Field(
@@ -128,7 +128,7 @@ class PartitionsConfig(StrictModel):
     max: int = Field(
         default=1000,
         ge=1,
-        le=MOST_PARTITIONS,
+        le=MAX_PARTITIONS,
         description="Partitions that splitting may lead to (count); default 1000. Source: own assumption.",
     )
     split_bytes: Size = Field(

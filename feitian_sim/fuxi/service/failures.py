@@ -31,9 +31,9 @@ class Failures:
         """The service ran under an earlier attempt of the ServiceMaster."""
         self._without_package.clear()
 
-    def of_worker(self, role: int, why: str) -> None:
+    def of_worker(self, role: int, reason: str) -> None:
         """A worker has ended or did not start."""
-        if why != "no-package" or role not in self._without_package:
+        if reason != "no-package" or role not in self._without_package:
             return
         self._without_package[role] += 1
         times = self._without_package[role]

@@ -127,12 +127,12 @@ class SplitOrMove:
         load = {loaded_worker.number: loaded_worker.per_s for loaded_worker in workers}
         counts = {counted_worker.number: counted_worker.partitions for counted_worker in workers}
         while (move := self._move(movable, load, counts, limits)) is not None:
-            partition, least = move
-            steps.append(Move(partition.number, least))
+            partition, minimum = move
+            steps.append(Move(partition.number, minimum))
             movable.remove(partition)
             load[partition.worker] -= partition.per_s
-            load[least] += partition.per_s
-            counts[least] += 1
+            load[minimum] += partition.per_s
+            counts[minimum] += 1
         return steps + self._merges(partitions, {step.partition for step in steps if not isinstance(step, Merge)}, limits)
 
     @staticmethod
@@ -161,14 +161,16 @@ class SplitOrMove:
         """The next move from the most loaded worker to the least loaded, if the first is overloaded."""
         if len(load) < 2:
             return None
-        most = max(load, key=lambda number: (load[number], -number))
-        least = min(load, key=lambda number: (load[number], counts[number], number))
+        maximum = max(load, key=lambda number: (load[number], -number))
+        minimum = min(load, key=lambda number: (load[number], counts[number], number))
         mean = plain_sum(load.values()) / len(load)
-        if load[most] <= limits.move_above and load[most] <= max(limits.imbalance * mean, _IDLE * limits.move_above):
+        if load[maximum] <= limits.move_above and load[maximum] <= max(
+            limits.imbalance * mean, _IDLE * limits.move_above
+        ):
             return None
         for partition in movable:
-            if partition.worker == most and partition.per_s < load[most] - load[least]:
-                return partition, least
+            if partition.worker == maximum and partition.per_s < load[maximum] - load[minimum]:
+                return partition, minimum
         return None
 
 

@@ -23,15 +23,15 @@ def _failed(tables: Tables) -> Measured:
     if not submitted or not len(submitted["app"]):
         return None
     ended = _tuples(tables, "fuxi.app_ended", "why", ok=False, app=tuple(submitted["app"].tolist()))
-    return float(sum(why != "stopped" for (why,) in ended))
+    return float(sum(reason != "stopped" for (reason,) in ended))
 
 
 def wanted_services(tables: Tables) -> dict[str, float]:
     """Submission times of services, by name, without those that were stopped; also if no FuxiMaster has answered."""
     stopped = dict.fromkeys(app for (app,) in _tuples(tables, "fuxi.app_ended", "app", why="stopped"))
-    asked = _tuples(tables, "run.unfinished", "what", "start_s", ends_as="fuxi.app_submitted")
+    requested = _tuples(tables, "run.unfinished", "what", "start_s", ends_as="fuxi.app_submitted")
     submitted = _tuples(tables, "fuxi.app_submitted", "app", "time_s", app_kind="service")
-    return {app: time_s for app, time_s in (*asked, *submitted) if app not in stopped}
+    return {app: time_s for app, time_s in (*requested, *submitted) if app not in stopped}
 
 
 def _tuples(tables: Tables, kind: str, *names: str, **values: object) -> list[tuple[Any, ...]]:
@@ -171,25 +171,25 @@ def _owners(tables: Tables) -> Measured:
     # At one instant ends come first: after a split, the halves start when the parent has ended.
     events.sort(key=lambda event: event[:2])
     there: dict[tuple[str, int, int], tuple[str, str]] = {}
-    most = 0
-    for _, begins, key, span in events:
-        if begins:
+    maximum = 0
+    for _, starts, key, span in events:
+        if starts:
             others = [
                 other for of, other in there.items() if of[0] == key[0] and other[0] < span[1] and span[0] < other[1]
             ]
-            most = max(most, 1 + len(others))
+            maximum = max(maximum, 1 + len(others))
             there[key] = span
         else:
             there.pop(key, None)
-    return float(most)
+    return float(maximum)
 
 
 SERVICE_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.concurrent_owners_max",
         "",
-        "The maximum number of workers that served one key at the same instant (fuxi.partition_loaded, fuxi.partition_unloaded). 1 "
-        "when no key ever had two owners.",
+        "The maximum number of workers that served one key at the same instant (fuxi.partition_loaded, "
+        "fuxi.partition_unloaded). 1 when no key ever had two owners.",
         _owners,
         label="peak concurrent owners of a key",
         category="level",

@@ -154,7 +154,7 @@ class PartitionAssignment:
             return (now.worker, now.token) == (row.worker, row.token)
         return all(child.worker == row.worker for child in self.rows.values() if row.number in child.parents)
 
-    def begin_save(self) -> Table:
+    def start_save(self) -> Table:
         """The table to write now."""
         assert self._saving is None, "one write at a time"
         self.dirty = False

@@ -56,7 +56,7 @@ class PartitionLog:
         self._owner = owner
         self._folder = folder
         self._own_logs = f"log-{token}-"
-        self._begun = 0
+        self._started = 0
         self._manifest: LogWriter | None = None
         self._writer: LogWriter | None = None
         # Names of the logs that are needed, the one in use last.
@@ -116,10 +116,10 @@ class PartitionLog:
             try:
                 writer = yield from self._take_over(path)
                 yield from writer.close()
-            except PanguRefused as refused:
-                if refused.code == "sealed":
+            except PanguRefused as rejected:
+                if rejected.code == "sealed":
                     return
-                if refused.code != "fenced":
+                if rejected.code != "fenced":
                     raise
                 # Another partition seals it.
                 yield self._sim.timeout(pause_ns)
@@ -134,14 +134,14 @@ class PartitionLog:
     def _take_over(self, path: str) -> Generator[Any, Any, LogWriter]:
         try:
             return (yield from self._pangu.recover_log(path))
-        except PanguRefused as refused:
-            if refused.code != "no-node":
+        except PanguRefused as rejected:
+            if rejected.code != "no-node":
                 raise
         yield from self._pangu.make_directory(path.rpartition("/")[0] + "/")
         try:
             return (yield from self._pangu.create_log(path))
-        except PanguRefused as refused:
-            if refused.code != "exists":
+        except PanguRefused as rejected:
+            if rejected.code != "exists":
                 raise
         return (yield from self._pangu.recover_log(path))
 
@@ -149,12 +149,12 @@ class PartitionLog:
         size_bytes = yield from self._pangu.stat(path)
         tail_bytes = _TAIL_BYTES
         while size_bytes:
-            begin_bytes = max(0, size_bytes - tail_bytes)
-            records = yield from self._pangu.read_records(path, begin_bytes, size_bytes - begin_bytes)
+            start_bytes = max(0, size_bytes - tail_bytes)
+            records = yield from self._pangu.read_records(path, start_bytes, size_bytes - start_bytes)
             if records:
                 last: bytes = records[-1].value
                 return last
-            assert begin_bytes, f"{path} has {size_bytes} bytes and no record"
+            assert start_bytes, f"{path} has {size_bytes} bytes and no record"
             tail_bytes *= 2
         return None
 
@@ -239,8 +239,8 @@ class PartitionLog:
             yield from self.remove(name)
 
     def _new_log(self) -> Generator[Any, Any, tuple[str, LogWriter]]:
-        self._begun += 1
-        name = f"{self._own_logs}{self._begun}"
+        self._started += 1
+        name = f"{self._own_logs}{self._started}"
         return name, (yield from self._pangu.create_log(self._folder + name))
 
     def _write_manifest(self, logs: Collection[str], state: bytes) -> Steps:

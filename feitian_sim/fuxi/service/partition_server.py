@@ -115,7 +115,7 @@ class PartitionServer:
         # Requests that wait for a thread.
         self._queue: deque[_Pending] = deque()
         # Requests in progress that continue when they get a thread again.
-        self._begun: deque[tuple[int, Callable[[], object]]] = deque()
+        self._started: deque[tuple[int, Callable[[], object]]] = deque()
         self._free = plan.threads
         name = f"{self._app}@{self._machine}#{self._worker}"
         self._threads = context.machine.cpu.thread_pool(self._sim, "worker", name, plan.threads, self.owner)
@@ -217,11 +217,11 @@ class PartitionServer:
             if tokens.get(held.row.partition) == held.row.token:
                 continue
             child = children.get(held.row.partition)
-            why = "moved" if child is None else "split" if len(child.parents) == 1 else "merged"
+            reason = "moved" if child is None else "split" if len(child.parents) == 1 else "merged"
             if held.row.partition in tokens or held.state == LOADING:
-                self._drop(held, why)
+                self._drop(held, reason)
             elif held.state == SERVING:
-                self._close(held, why)
+                self._close(held, reason)
         for row in self.partitions.missing(rows):
             held = ServedPartition(row, self._sim.now)
             self.partitions.add(held)
@@ -258,9 +258,9 @@ class PartitionServer:
         if row.parents:
             self._report()
 
-    def _close(self, held: ServedPartition, why: str) -> None:
+    def _close(self, held: ServedPartition, reason: str) -> None:
         """Stop accepting requests and reject queued ones; unload the partition once the running ones are answered."""
-        held.why, held.closed_ns = why, self._sim.now
+        held.why, held.closed_ns = reason, self._sim.now
         self.partitions.close(held)
         for pending in self._queue:
             if pending in held.in_flight:
@@ -282,17 +282,17 @@ class PartitionServer:
             self._drop(held, held.why)
             self._report()
 
-    def _give_up(self, held: ServedPartition, why: str) -> None:
+    def _give_up(self, held: ServedPartition, reason: str) -> None:
         """Drop a partition that cannot continue here; the master reassigns it."""
         if self.partitions.get(held.row.partition) is held:
-            self._drop(held, why, lost=True)
+            self._drop(held, reason, lost=True)
             self._report()
 
-    def _drop_all(self, why: str) -> None:
+    def _drop_all(self, reason: str) -> None:
         for held in list(self.partitions.all()):
-            self._drop(held, why, lost=True)
+            self._drop(held, reason, lost=True)
 
-    def _drop(self, held: ServedPartition, why: str, *, lost: bool = False) -> None:
+    def _drop(self, held: ServedPartition, reason: str, *, lost: bool = False) -> None:
         """Stop everything about a partition at once."""
         was_served = self.partitions.remove(held, lost=lost)
         if held.owner is not None:
@@ -300,7 +300,7 @@ class PartitionServer:
         if was_served:
             closed_ns = self._sim.now - held.closed_ns if held.closed_ns else 0
             names = held.row.partition, self._worker, self._machine, held.row.token
-            self._sim.emit(PartitionUnloaded(self._app, *names, why, closed_ns))
+            self._sim.emit(PartitionUnloaded(self._app, *names, reason, closed_ns))
         if self.owner.alive:
             for pending in held.in_flight:
                 pending.call.reply(NOT_HERE)
@@ -317,7 +317,7 @@ class PartitionServer:
         if held is None or not self._in_lease():
             call.reply(NOT_HERE)
             return
-        self.partitions.ask(held)
+        self.partitions.query(held)
         pending = _Pending(call, held, self._sim.now)
         held.in_flight[pending] = None
         self._queue.append(pending)
@@ -329,11 +329,11 @@ class PartitionServer:
 
         Requests that have timed out, or whose partition has gone, are not computed.
         """
-        while self._begun and self._free:
-            duration_ns, then = self._begun.popleft()
+        while self._started and self._free:
+            duration_ns, then = self._started.popleft()
             self._free -= 1
             self._threads.change(1)
-            self._context.compute(duration_ns, self._went_on, then)
+            self._context.compute(duration_ns, self._resumed, then)
         while self._queue and self._free:
             pending = self._queue.popleft()
             held = pending.held
@@ -349,10 +349,10 @@ class PartitionServer:
 
     def compute(self, duration_ns: int, then: Callable[[], object]) -> None:
         """Compute for a request that was served already, on one of the threads, then call."""
-        self._begun.append((duration_ns, then))
+        self._started.append((duration_ns, then))
         self._next()
 
-    def _went_on(self, then: Callable[[], object]) -> None:
+    def _resumed(self, then: Callable[[], object]) -> None:
         self._free += 1
         self._threads.change(-1)
         self._next()
@@ -361,7 +361,7 @@ class PartitionServer:
     def _computed(self, pending: _Pending) -> None:
         self._free += 1
         self._threads.change(-1)
-        if self._queue or self._begun:
+        if self._queue or self._started:
             self._next()
         held = pending.held
         if self._in_lease() and pending in held.in_flight:

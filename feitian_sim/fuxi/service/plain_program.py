@@ -63,12 +63,12 @@ class PlainPartition:
         self._draws = context.sim.stream("fuxi.service", context.app, f"{context.partition}.{context.token}")
         # By key: the number of acknowledged writes, and the number including writes in flight.
         self._counts: dict[bytes, int] = {}
-        self._begun: dict[bytes, int] = {}
+        self._started: dict[bytes, int] = {}
         self._since_commit = 0
         self._is_committing = False
         # The most recently requested keys, and the number of requests so far.
         self._keys: list[bytes] = []
-        self._asked = 0
+        self._requested = 0
 
     def open(self) -> Steps:
         """Read what earlier owners have written."""
@@ -90,7 +90,7 @@ class PlainPartition:
         written = [*(msgpack.unpackb(state) if state else ()), *map(msgpack.unpackb, values)]
         low, high = self._context.low, self._context.high
         self._counts |= {key: count for key, count in written if low <= key and (key < high or not high)}
-        self._begun = dict(self._counts)
+        self._started = dict(self._counts)
 
     def _state(self) -> bytes:
         state: bytes = msgpack.packb(list(self._counts.items()))
@@ -105,15 +105,15 @@ class PlainPartition:
     def serve(self, request: Request, answer: Callable[[Answered], object]) -> None:
         """Answer with the number of writes to the key, after a write when it is acknowledged."""
         key = request.key
-        if self._asked < _KEYS:
+        if self._requested < _KEYS:
             self._keys.append(key)
         else:
-            self._keys[self._asked % _KEYS] = key
-        self._asked += 1
+            self._keys[self._requested % _KEYS] = key
+        self._requested += 1
         if not request.write:
             answer(Answered(True, self._counts.get(key, 0)))
             return
-        count = self._begun[key] = self._begun.get(key, 0) + 1
+        count = self._started[key] = self._started.get(key, 0) + 1
         written = partial(self._written, key, count, answer)
         self._log.append(msgpack.packb((key, count)), request.wire_bytes, written)
 

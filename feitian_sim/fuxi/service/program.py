@@ -91,7 +91,7 @@ class PartitionContext(Protocol):
         the worker share."""
         ...
 
-    def give_up(self, why: str) -> None:
+    def give_up(self, reason: str) -> None:
         """Stop serving at once, because another owner has fenced the partition or its files cannot be written.
 
         The ServiceMaster reassigns it.

@@ -81,7 +81,7 @@ class ServedPartitions:
         high = held.row.high
         return held if key < high or not high else None
 
-    def ask(self, held: ServedPartition) -> None:
+    def query(self, held: ServedPartition) -> None:
         """Count a request."""
         held.asked += 1
         self._news[held] = None
@@ -146,9 +146,9 @@ class ServedPartitions:
 
     def take_loads(self) -> tuple[PartitionLoad, ...]:
         """The request counts since the last call, and the sizes of the partitions that received requests."""
-        news, self._news = self._news, {}
+        updates, self._news = self._news, {}
         loads = []
-        for held in news:
+        for held in updates:
             assert held.loaded is not None, "it is served"
             loads.append(PartitionLoad(held.row.partition, held.asked, held.loaded.size_bytes))
             if held.asked:

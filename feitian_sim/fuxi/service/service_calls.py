@@ -24,7 +24,7 @@ class ServiceCalls(MachineCalls):
         message = Assign(self._app, self._attempt, self._host.endpoint.address, tuple(work))
         self._call(machine, workers_at(machine), message)
 
-    def hold(self, order: HoldOrder, heard: Callable[[Holds], object], failed: Callable[[], object]) -> None:
+    def hold(self, order: HoldOrder, received: Callable[[Holds], object], failed: Callable[[], object]) -> None:
         """Send a worker its partition assignment.
 
         The call is not retried, since the partitions may have changed by then; ``failed`` is called instead.
@@ -32,12 +32,12 @@ class ServiceCalls(MachineCalls):
         host = self._host
         message = Hold(self._app, order.worker, self._attempt, order.number, host.endpoint.address, order.rows)
 
-        def not_heard(_: CallError) -> None:
+        def not_received(_: CallError) -> None:
             host.owner.call_later(host.config.retry, failed)
 
-        host.endpoint.call(workers_at(order.machine), message, host.config.call, heard, not_heard)
+        host.endpoint.call(workers_at(order.machine), message, host.config.call, received, not_received)
 
-    def ask_middle(self, row: Partition, heard: Callable[[Middle], object]) -> None:
+    def query_split_key(self, row: Partition, received: Callable[[Middle], object]) -> None:
         """Query a partition's owner for a split key. If unanswered, it is retried while the partition stays hot."""
         message = AskMiddle(self._app, row.worker, row.number, row.token)
-        self._host.endpoint.call(workers_at(row.machine), message, self._host.config.call, heard, noop)
+        self._host.endpoint.call(workers_at(row.machine), message, self._host.config.call, received, noop)

@@ -27,7 +27,7 @@ from feitian_sim.kernel.portable_math import plain_sum
 
 _NEVER = 1 << 62
 #: With a larger table no partition is split: the table is one file of Nuwa (N3: at most 1 MB).
-_MOST_TABLE_BYTES = 900_000
+_MAX_TABLE_BYTES = 900_000
 
 
 class ServiceMaster:
@@ -59,7 +59,7 @@ class ServiceMaster:
         self.is_held = False
         self._gathered = False
         self._gather_ns = now_ns + config.startup_timeout
-        self._look_ns = now_ns + config.check_every
+        self._check_ns = now_ns + config.check_every
         #: By partition: requests per second, bytes, the end of its cooldown, and the time until which it is not split
         #: because its owner found no split key.
         self.rates: dict[int, float] = {}
@@ -67,7 +67,7 @@ class ServiceMaster:
         self._settling: dict[int, int] = {}
         self._whole: dict[int, int] = {}
         # Whether the policy had nothing to do at the last check, and nothing has changed since.
-        self._is_calm = False
+        self._is_fault_free = False
 
     @property
     def is_over(self) -> bool:
@@ -81,7 +81,7 @@ class ServiceMaster:
 
     # Startup
 
-    def begin(self, now_ns: int) -> None:
+    def start(self, now_ns: int) -> None:
         """Start the first attempt."""
         self._settle(now_ns)
 
@@ -175,15 +175,15 @@ class ServiceMaster:
                 self.pool.effects.assigns.append((machine, number, worker.role))
         self._settle(now_ns)
 
-    def workers_gone(self, machine: str, workers: Iterable[int], why: str, now_ns: int) -> None:
+    def workers_gone(self, machine: str, workers: Iterable[int], reason: str, now_ns: int) -> None:
         """Processes have certainly ended, or did not start: their partitions are free at once."""
         for number in workers:
             worker = self.pool.workers.get(number)
             if worker is not None:
-                if why != "revoked":
+                if reason != "revoked":
                     key = machine, worker.role
                     self.pool.effects.gone[key] = self.pool.effects.gone.get(key, 0) + 1
-                self.failures.of_worker(worker.role, why)
+                self.failures.of_worker(worker.role, reason)
                 self._depart(worker, 0)
             elif number in self.departed:
                 self.departed[number] = 0
@@ -205,22 +205,22 @@ class ServiceMaster:
         worker.ready = True
         worker.until_ns = max(worker.until_ns, now_ns + self._config.wait_ns)
         if not worker.serves:
-            self._is_calm = False
+            self._is_fault_free = False
             worker.serves = worker.dirty = True
         if worker.is_behind:
             worker.dirty = True
         self._loads(message)
-        self.heard(worker.number, message.holds, now_ns)
+        self.record_contact(worker.number, message.holds, now_ns)
         return Renewed(self.assignment.attempt, worker.sent, self._config.lease)
 
     def _loads(self, message: Renew) -> None:
         """Note the request rates and sizes of the worker's partitions; those without a report have not changed."""
-        self._is_calm = self._is_calm and not message.loads
+        self._is_fault_free = self._is_fault_free and not message.loads
         for load in message.loads:
             self.rates[load.partition] = load.requests * SECOND / message.span_ns
             self._sizes[load.partition] = load.size_bytes
 
-    def heard(self, number: int, holds: Holds, now_ns: int) -> None:
+    def record_contact(self, number: int, holds: Holds, now_ns: int) -> None:
         """A worker reports its partitions. Those that it has released get their new owner."""
         worker = self.pool.workers.get(number)
         if worker is None:
@@ -270,19 +270,19 @@ class ServiceMaster:
             if worker.serves and not worker.draining and worker.until_ns > now_ns
         ]
 
-    def _hand_over(self, partition: int, now_ns: int, why: str) -> None:
+    def _hand_over(self, partition: int, now_ns: int, reason: str) -> None:
         """The owner has released a partition: assign it to the intended worker, if that still serves."""
         row = self.assignment.rows[partition]
         target = self.pool.workers.get(self.assignment.leaving.get(partition, NOBODY))
         if target is not None and target in self._candidates(now_ns):
-            self._give(row, target, now_ns, why)
+            self._assign(row, target, now_ns, reason)
         else:
             self.assignment.release(partition)
 
-    def _give(self, row: Partition, worker: Worker, now_ns: int, why: str) -> None:
+    def _assign(self, row: Partition, worker: Worker, now_ns: int, reason: str) -> None:
         given = self.assignment.give(row.number, worker.number, worker.machine)
         self._settling[row.number] = now_ns + self._config.settle
-        self.pool.effects.moved.append(Moved(row.number, row.worker, worker.number, worker.machine, given.token, why))
+        self.pool.effects.moved.append(Moved(row.number, row.worker, worker.number, worker.machine, given.token, reason))
 
     def _place(self, now_ns: int) -> None:
         """Assign partitions without an owner to the workers with the lowest rate of requests, then with the fewest
@@ -307,7 +307,7 @@ class ServiceMaster:
             )
             counts[worker.number] = counts.get(worker.number, 0) + 1
             load[worker.number] = load.get(worker.number, 0.0) + self.rates.get(number, 0.0)
-            self._give(self.assignment.rows[number], worker, now_ns, "placed")
+            self._assign(self.assignment.rows[number], worker, now_ns, "placed")
 
     def _load_of_workers(self) -> dict[int, float]:
         """Requests per second to the partitions of each worker."""
@@ -341,21 +341,21 @@ class ServiceMaster:
 
     def wake(self, now_ns: int) -> None:
         """Handle leases that have run out, and check for hot spots when it is time."""
-        if now_ns >= self._look_ns:
-            self._look_ns = now_ns + self._config.check_every
-            if not self.is_held and not self._is_calm and self._limits is not None:
+        if now_ns >= self._check_ns:
+            self._check_ns = now_ns + self._config.check_every
+            if not self.is_held and not self._is_fault_free and self._limits is not None:
                 self._relieve(now_ns)
         self._settle(now_ns)
 
-    def next_look_ns(self) -> int:
+    def next_check_ns(self) -> int:
         """The latest time for the next call of :meth:`wake`."""
         owners = set(self.assignment.owners())
         live = [worker.until_ns for worker in self.pool.workers.values() if worker.number in owners and worker.until_ns]
         gone = [until_ns for number, until_ns in self.departed.items() if number in owners]
         # Nothing is placed during recovery; the check is rescheduled when recovery ends.
         gather = [] if self._gathered or self.is_held or self._serving < 0 else [self._gather_ns]
-        look = [self._look_ns] if self._serving >= 0 else []
-        return min((*live, *gone, *gather, *look), default=_NEVER)
+        check = [self._check_ns] if self._serving >= 0 else []
+        return min((*live, *gone, *gather, *check), default=_NEVER)
 
     def _expire(self, now_ns: int) -> None:
         """Free the partitions of silent owners whose leases have certainly run out."""
@@ -396,7 +396,7 @@ class ServiceMaster:
                 partitions.append(PartitionSight(row.number, row.worker, rate, size_bytes, can_split, following))
         workers = [WorkerSight(number, load[number], counts.get(number, 0)) for number in candidates]
         steps = self._policy.relieve(partitions, workers, self._limits)
-        self._is_calm = not (steps or self._settling or self._whole)
+        self._is_fault_free = not (steps or self._settling or self._whole)
         for step in steps:
             match step:
                 case Merge():
@@ -415,7 +415,7 @@ class ServiceMaster:
 
     def split(self, row: Partition, middle: bytes, now_ns: int) -> None:
         """Split a partition at the key that its owner returned; an empty key means it cannot be split."""
-        if not middle or self.assignment.size_bytes > _MOST_TABLE_BYTES:
+        if not middle or self.assignment.size_bytes > _MAX_TABLE_BYTES:
             self._whole[row.number] = now_ns + self._config.settle
         elif row == self.assignment.rows.get(row.number) and self._is_quiet(row.number):
             first, second = self.assignment.split(row.number, middle)
@@ -444,7 +444,7 @@ class ServiceMaster:
 
     def saved(self, now_ns: int) -> None:
         """The table is durable: notify the workers whose rows have changed."""
-        self._is_calm = False
+        self._is_fault_free = False
         changed, unneeded = self.assignment.saved()
         self.pool.effects.unneeded += unneeded
         for number in changed:

@@ -12,7 +12,7 @@ from functools import partial
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.appmaster.server import AppMasterServer
 from feitian_sim.fuxi.messages import Preference
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_APPLICATION
+from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.service.description import ServiceDescription
 from feitian_sim.fuxi.service.facts import PartitionMoved, PartitionsMerged, PartitionSplit, ServiceStarted, TableWritten
@@ -53,7 +53,7 @@ class ServiceServer(AppMasterServer):
         self._plans = [self._plan(role) for role in range(len(self._roles))]
         client = host.nuwa(f"fuxi.service.{self._app}.{self._attempt}", timeout_ns=cell.config.session)
         self._file = TableFile(self._sim, self._owner, self._app, client, self.kill, host.config.retry)
-        host.endpoint.serve(Renew, self._renew, BE_HEARD_BY_APPLICATION)
+        host.endpoint.serve(Renew, self._renew, NOTIFY_APPLICATION)
         self._clock.on_change(self._owner, self._clock_changed)
         self._folders = PartitionFolders(self._sim, self._owner, self._pangu, self._app, host.config.retry)
 
@@ -105,7 +105,7 @@ class ServiceServer(AppMasterServer):
         now_ns = self._clock.monotonic_ns
         core = self.core = ServiceMaster(self._service, self._table, self._attempt, self._cell.config, policy, now_ns)
         if self._attempt == 1 and not self._held:
-            core.begin(now_ns)
+            core.start(now_ns)
             self._emit_started()
             self._act()
             return
@@ -138,7 +138,7 @@ class ServiceServer(AppMasterServer):
                     # The command is idempotent. A Tubo that lost it starts the workers now.
                     self.calls.start(machine, self._spec(role), starting)
             known = [worker.number for worker in there if worker.ready]
-            self.calls.ask(machine, partial(self._reconciled, machine, known))
+            self.calls.query(machine, partial(self._reconciled, machine, known))
 
     def _reconciled(self, machine: str, known: list[int], reply: WorkersAre) -> None:
         """Reconcile with a machine's reply: workers that were ready at the query but do not run there are gone."""
@@ -168,8 +168,8 @@ class ServiceServer(AppMasterServer):
             call.reply(answer)
         self._act()
 
-    def _heard(self, order: HoldOrder, holds: Holds) -> None:
-        self.update_core("heard", order.worker, holds)
+    def _received(self, order: HoldOrder, holds: Holds) -> None:
+        self.update_core("record_contact", order.worker, holds)
 
     # Decisions of the core
 
@@ -199,7 +199,7 @@ class ServiceServer(AppMasterServer):
             self._sim.emit(PartitionsMerged(self._app, merge.first, merge.second, merge.merged))
         self._folders.delete(effects.unneeded)
         self._save(core)
-        self._wake_at(core.next_look_ns())
+        self._wake_at(core.next_check_ns())
 
     def _emptiest_racks(self, role: int, count: int) -> list[Preference]:
         """The racks that new workers of a role prefer, so that all racks have about as many."""
@@ -227,12 +227,12 @@ class ServiceServer(AppMasterServer):
         for order in effects.holds:
             again = partial(self.update_core, "hold_again", order.worker, order.number)
             if self._file.is_certain:
-                self.calls.hold(order, partial(self._heard, order), again)
+                self.calls.hold(order, partial(self._received, order), again)
             else:
                 # The master may be cut off for a moment only; otherwise its process ends.
                 self._owner.call_later(self._host.config.retry, again)
         for row in effects.middles:
-            self.calls.ask_middle(row, partial(self._middle, row))
+            self.calls.query_split_key(row, partial(self._middle, row))
 
     def _middle(self, row: Partition, middle: Middle) -> None:
         self.update_core("split", row, middle.key)
@@ -251,7 +251,7 @@ class ServiceServer(AppMasterServer):
     def _write(self) -> None:
         core = self.core
         assert core is not None, "there is nothing to write"
-        table = core.assignment.begin_save()
+        table = core.assignment.start_save()
         self._file.write(table, partial(self._saved, table))
 
     def _saved(self, table: Table) -> None:
@@ -271,5 +271,5 @@ class ServiceServer(AppMasterServer):
 
     def _clock_changed(self) -> None:
         if self.core is not None:
-            self._look_ns = -1
-            self._wake_at(self.core.next_look_ns())
+            self._check_ns = -1
+            self._wake_at(self.core.next_check_ns())

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Protocol
 
 from feitian_sim.fuxi.config.services import ServiceConfig
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_WORKERS, READ_PARTITION, WRITE_PARTITION
+from feitian_sim.fuxi.permissions import NOTIFY_WORKERS, READ_PARTITION, WRITE_PARTITION
 from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotspotPolicy
 from feitian_sim.fuxi.service.messages import NOT_HERE, AskMiddle, Hold, Middle, ReadRequest, Request
 from feitian_sim.fuxi.service.program import PartitionProgram, WorkerProgram
@@ -44,8 +44,8 @@ class RequestDispatcher:
     def __init__(self, endpoint: Endpoint) -> None:
         self.endpoint = endpoint
         self._serving: dict[tuple[str, int], ServingProcess] = {}
-        endpoint.serve(Hold, self._hold, BE_HEARD_BY_WORKERS)
-        endpoint.serve(AskMiddle, self._middle, BE_HEARD_BY_WORKERS)
+        endpoint.serve(Hold, self._hold, NOTIFY_WORKERS)
+        endpoint.serve(AskMiddle, self._middle, NOTIFY_WORKERS)
         endpoint.serve(Request, self._request, WRITE_PARTITION)
         endpoint.serve(ReadRequest, self._request, READ_PARTITION)
 

@@ -110,17 +110,17 @@ class WorkerPool:
         self._instances = tuple(instances)
         self._last = attempt * WORKERS_PER_ATTEMPT
         self._first = self._last
-        self._asked = [0] * len(self._instances)
+        self._requested = [0] * len(self._instances)
         self.workers: dict[int, Worker] = {}
         self.effects = Effects()
         #: Whether the service has ended.
         self.is_over = False
 
-    def end(self, why: str) -> None:
+    def end(self, reason: str) -> None:
         """End the service; later events have no effect."""
         if not self.is_over:
             self.is_over = True
-            self.effects.ended = why
+            self.effects.ended = reason
 
     def started_here(self, number: int) -> bool:
         """Whether this attempt of the master started a worker."""
@@ -152,7 +152,7 @@ class WorkerPool:
 
     def granted(self, role: int, machine: str, count: int) -> None:
         """Units of a role are granted: start missing workers, and give back the other units."""
-        self._asked[role] = max(0, self._asked[role] - count)
+        self._requested[role] = max(0, self._requested[role] - count)
         used = min(count, max(0, self._instances[role] - self.staying(role)))
         self.start(role, machine, used)
         if count > used:
@@ -179,7 +179,7 @@ class WorkerPool:
                 ]
                 for worker in sorted(staying, key=lambda candidate: -candidate.number)[:surplus]:
                     worker.draining = True
-            delta = max(0, instances - self.staying(role)) - self._asked[role]
+            delta = max(0, instances - self.staying(role)) - self._requested[role]
             if delta:
-                self._asked[role] += delta
+                self._requested[role] += delta
                 self.effects.wants.append((role, delta))

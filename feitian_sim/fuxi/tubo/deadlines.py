@@ -18,7 +18,7 @@ class Deadlines:
     def __init__(self, config: TuboConfig) -> None:
         self._config = config
         self.time_ns: int | None = None
-        self._looked_ns = -1
+        self._checked_ns = -1
         # Processes that use too much memory, and when that is noticed.
         self._over: list[tuple[int, WorkerProcess]] = []
 
@@ -30,7 +30,7 @@ class Deadlines:
     def watch(self, worker: WorkerProcess, now_ns: int) -> None:
         """Note the next check, if a worker uses more memory than it may."""
         if self.overuses(worker):
-            due_ns = self.next_look_ns(now_ns)
+            due_ns = self.next_check_ns(now_ns)
             self._over.append((due_ns, worker))
             self.at(due_ns)
 
@@ -38,7 +38,7 @@ class Deadlines:
         """Whether a worker uses more memory than it may."""
         return worker.spec.memory_bytes > worker.unit.vector[_MEMORY] * self._config.memory_slack
 
-    def next_look_ns(self, now_ns: int) -> int:
+    def next_check_ns(self, now_ns: int) -> int:
         """The time of the next check of memory."""
         every_ns = self._config.watch_every
         return (now_ns // every_ns + 1) * every_ns
@@ -51,19 +51,19 @@ class Deadlines:
 
     def of_unit(self, unit: UnitHere) -> None:
         """Note the deadlines of a unit, unless they were handled."""
-        patience_ns = self._config.allocation_timeout
+        timeout_ns = self._config.allocation_timeout
         for due_ns, _ in unit.revoked:
-            if due_ns > self._looked_ns:
+            if due_ns > self._checked_ns:
                 self.at(due_ns)
                 break
         if unit.waiting:
-            self.at(unit.waiting[0].asked_ns + patience_ns)
+            self.at(unit.waiting[0].asked_ns + timeout_ns)
         if unit.unused_ns >= 0:
-            self.at(unit.unused_ns + patience_ns)
+            self.at(unit.unused_ns + timeout_ns)
 
-    def looked(self, table: ProcessTable, now_ns: int) -> None:
+    def checked(self, table: ProcessTable, now_ns: int) -> None:
         """Everything that was due by now has been done: find the next deadline."""
-        self._looked_ns = now_ns
+        self._checked_ns = now_ns
         self.time_ns = None
         for due_ns, _ in self._over:
             self.at(due_ns)

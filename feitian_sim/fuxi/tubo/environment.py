@@ -17,7 +17,7 @@ from feitian_sim.runtime.registration import ObservedLeader
 
 
 @dataclass(frozen=True, slots=True)
-class TuboParts:
+class TuboContext:
     """The environment that the Tubos of a cell share."""
 
     datacenter: DataCenter

@@ -22,16 +22,16 @@ class ExitNotifier:
         self._call_ns = call_ns
         self._retry_ns = retry_ns
         # The ends in each report that is not answered yet.
-        self._under_way: dict[int, tuple[AppHere, list[_End]]] = {}
+        self._in_flight: dict[int, tuple[AppHere, list[_End]]] = {}
         self._reports = 0
         endpoint.owner.on_death(self._keep_unanswered)
 
     def _keep_unanswered(self) -> None:
         """Put unacknowledged exits back into the process table, so that the next Tubo reports them again."""
-        for app, ends in self._under_way.values():
+        for app, ends in self._in_flight.values():
             app.gone += ends
 
-    def tell(self, app: AppHere) -> None:
+    def notify(self, app: AppHere) -> None:
         """Report to the application master, at its latest address, all ends that were not reported."""
         if app.ended or not app.gone:
             return
@@ -39,24 +39,24 @@ class ExitNotifier:
         grouped: dict[tuple[int, str, bool], list[_End]] = {}
         for end in gone:
             grouped.setdefault((end[0], end[2], bool(end[3])), []).append(end)
-        for (unit, why, _), ends in grouped.items():
+        for (unit, cause, _), ends in grouped.items():
             workers = tuple(number for _, number, _, unused in ends if not unused)
             unused = sum(grouped_end[3] for grouped_end in ends)
-            reason: Any = why
+            reason: Any = cause
             self._call(app, WorkersGone(app.name, self._machine, unit, workers, reason, unused), ends)
 
     def _call(self, app: AppHere, message: WorkersGone, ends: list[_End]) -> None:
         self._reports = number = self._reports + 1
 
         def answered(_: object) -> None:
-            del self._under_way[number]
+            del self._in_flight[number]
 
         def failed(_: CallError) -> None:
-            del self._under_way[number]
+            del self._in_flight[number]
             app.gone += ends
             self._endpoint.sim.trace(EndUnheard, self._machine, app.name, "application")
-            self._endpoint.owner.call_later(self._retry_ns, self.tell, app)
+            self._endpoint.owner.call_later(self._retry_ns, self.notify, app)
 
         if app.address:
-            self._under_way[number] = app, ends
+            self._in_flight[number] = app, ends
             self._endpoint.call(app.address, message, self._call_ns, answered, failed)

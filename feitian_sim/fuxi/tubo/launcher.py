@@ -15,7 +15,7 @@ from feitian_sim.fuxi.facts import ProcessEnded, ProcessStarted
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, FIRST_APPLICATION_PORT
 from feitian_sim.fuxi.process_table import GONE, STARTING, MasterHere, Process, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.trace_facts import PackageUsed
-from feitian_sim.fuxi.tubo.environment import TuboParts
+from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kernel.distributions import Constant, Distribution
@@ -57,7 +57,7 @@ class Launcher:
             name = f"fuxi.{kind} {process.app.name}/{process.number}@{self._machine.name}"
             self._table.own(process, self._sim.owner(name))
             if self._sim.facts.wants(ProcessStarted):
-                self._tell_started(process)
+                self._emit_started(process)
         if self._machine.launch_fails:
             self._owner.call_later(self._config.tubo.launch_timeout, self._fail, process)
             return
@@ -66,16 +66,16 @@ class Launcher:
         else:
             self._fetched(process, "")
 
-    def _fetched(self, process: Process, why_not: Why) -> None:
+    def _fetched(self, process: Process, rejection_reason: Why) -> None:
         if process.state != STARTING:
             return
-        if why_not:
-            self._fail(process, why_not if why_not == "no-package" else "launch-failed")
+        if rejection_reason:
+            self._fail(process, rejection_reason if rejection_reason == "no-package" else "launch-failed")
             return
         if isinstance(process, WorkerProcess):
             process.fetched_ns = self._sim.now
             if process.spec.package and self._sim.facts.wants(PackageUsed):
-                self._tell_used(process)
+                self._emit_used(process)
             tubo = self._config.tubo
             takes = tubo.thread_start if process.spec.threaded else tubo.process_start
             taken_ns = self._drawn(takes, "fuxi.worker_start", process)
@@ -83,15 +83,15 @@ class Launcher:
             taken_ns = self._drawn(self._config.application_master.start, "fuxi.master_start", process)
         self._owner.call_later(int(taken_ns * self._machine.slow_factor), self._up, process)
 
-    def _fail(self, process: Process, why: str = "launch-failed") -> None:
+    def _fail(self, process: Process, reason: str = "launch-failed") -> None:
         if process.state == STARTING:
             assert process.owner is not None, process
             # Its end is reported as a failed launch, not as a crash.
             process.state = GONE
             process.owner.kill()
             process.state = STARTING
-            self.tell_ended(process, why)
-            self._failed(process, why)
+            self.emit_ended(process, reason)
+            self._failed(process, reason)
 
     def kill(self, process: Process) -> None:
         """End a process: its resources are free when it is gone."""
@@ -101,7 +101,7 @@ class Launcher:
     def _killed(self, process: Process) -> None:
         assert process.owner is not None, process
         process.owner.kill()
-        self.tell_ended(process, process.why)
+        self.emit_ended(process, process.why)
         self._gone(process)
 
     def _drawn(self, distribution: Distribution, what: str, process: Process) -> int:
@@ -111,32 +111,32 @@ class Launcher:
         uniform = self._sim.stream(what, process.app.name).at(process.number)
         return int(distribution.quantile(uniform))
 
-    def _tell_used(self, process: WorkerProcess) -> None:
+    def _emit_used(self, process: WorkerProcess) -> None:
         name, unit = process.app.name, process.unit.number
         self._sim.emit(PackageUsed(self._machine.name, name, unit, process.number, process.spec.package))
 
-    def _tell_started(self, process: Process) -> None:
+    def _emit_started(self, process: Process) -> None:
         unit = process.unit
         vector = ",".join(map(str, unit.vector))
         self._sim.emit(ProcessStarted(self._machine.name, process.app.name, unit.number, process.number, vector))
 
-    def tell_ended(self, process: Process, why: str) -> None:
+    def emit_ended(self, process: Process, reason: str) -> None:
         """Emit the end of a process, for checkers."""
         if self._sim.facts.wants(ProcessEnded):
             unit = process.unit
-            self._sim.emit(ProcessEnded(self._machine.name, process.app.name, unit.number, process.number, why))
+            self._sim.emit(ProcessEnded(self._machine.name, process.app.name, unit.number, process.number, reason))
 
 
 class MasterLauncher:
     """Launches the application masters of one machine, each of which has a port of its own."""
 
-    def __init__(self, sim: Simulation, machine: Machine, parts: TuboParts) -> None:
+    def __init__(self, sim: Simulation, machine: Machine, parts: TuboContext) -> None:
         self._sim = sim
         self._machine = machine
         self._parts = parts
         self._ports = 0
 
-    def begin(self, process: MasterHere) -> None:
+    def start(self, process: MasterHere) -> None:
         """Start the code of the application's kind."""
         parts, machine, owner = self._parts, self._machine, process.owner
         assert owner is not None, process
@@ -158,4 +158,4 @@ class MasterLauncher:
             parts.config,
         )
         # Not before the Tubo has reported that it runs.
-        owner.call_later(0, parts.kinds[process.start.kind].begin, host)
+        owner.call_later(0, parts.kinds[process.start.kind].start, host)

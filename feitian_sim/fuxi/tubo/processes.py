@@ -84,12 +84,12 @@ class Processes:
             self.due.watch(process, now_ns)
         return self._take()
 
-    def failed(self, process: Process, why: str = "launch-failed") -> list[Effect]:
+    def failed(self, process: Process, reason: str = "launch-failed") -> list[Effect]:
         """A process could not be launched. A missing package is not the machine's fault."""
         if process.state == STARTING:
-            if why == "launch-failed":
+            if reason == "launch-failed":
                 self._launches.ended(False)
-            self._release(process, why)
+            self._release(process, reason)
         return self._take()
 
     def died(self, process: Process) -> list[Effect]:
@@ -103,19 +103,19 @@ class Processes:
             self._release(process, process.why)
         return self._take()
 
-    def _end_process(self, process: Process, why: str) -> None:
+    def _end_process(self, process: Process, reason: str) -> None:
         if process.state == WAITING:
             process.unit.waiting.remove(process)
             self._drop(process)
             if process.unit.number == 0:
-                self.news.master_ended(process, why)
+                self.news.master_ended(process, reason)
         elif process.state in (STARTING, RUNNING):
             process.state = ENDING
             process.unit.add_ending(1)
-            process.why = why
+            process.why = reason
             self._effects.append(Kill(process))
-        elif process.state == ENDING and why == "ended":
-            process.why = why
+        elif process.state == ENDING and reason == "ended":
+            process.why = reason
 
     def _not_allowed(self, process: Process) -> None:
         """The allowance for a process does not come: report that to the master that requested it."""
@@ -123,7 +123,7 @@ class Processes:
         if process.unit.number == 0:
             self.news.master_ended(process, "not-allowed")
         else:
-            self._tell(process, "not-allowed")
+            self._emit(process, "not-allowed")
 
     def _drop(self, process: Process) -> None:
         """Remove a process that is gone, or was never started."""
@@ -137,20 +137,20 @@ class Processes:
             app.workers.pop(process.number, None)
             app.past[process.number] = None
 
-    def _release(self, process: Process, why: str) -> None:
+    def _release(self, process: Process, reason: str) -> None:
         """The resources of a process are free."""
         unit = process.unit
         self._drop(process)
         unit.release()
-        self.news.freed(unit, 1, _FREED.get(why, "stopped"))
+        self.news.freed(unit, 1, _FREED.get(reason, "stopped"))
         if unit.number == 0:
-            self.news.master_ended(process, why)
-        elif why in _FREED:
-            self._tell(process, why)
+            self.news.master_ended(process, reason)
+        elif reason in _FREED:
+            self._emit(process, reason)
         self.table.forget_if_done(process.app)
         self.table.rest(process.app)
 
-    def _give_back(self, unit: UnitHere, count: int) -> None:
+    def _return_unused(self, unit: UnitHere, count: int) -> None:
         """Return unused allowances to the FuxiMaster."""
         if count:
             unit.allowed -= count
@@ -158,10 +158,10 @@ class Processes:
             if not unit.unused:
                 unit.unused_ns = -1
 
-    def _tell(self, process: Process, why: str) -> None:
+    def _emit(self, process: Process, reason: str) -> None:
         app = process.app
         if not app.ended:
-            app.gone.append((process.unit.number, process.number, why, 0))
+            app.gone.append((process.unit.number, process.number, reason, 0))
             self._effects.append(TellApp(app))
 
     # Timers
@@ -174,8 +174,8 @@ class Processes:
         for app in self.table.live:
             for unit in app.units.values():
                 self._enforce(unit, now_ns)
-                self._lose_patience(unit, now_ns)
-        self.due.looked(self.table, now_ns)
+                self._time_out(unit, now_ns)
+        self.due.checked(self.table, now_ns)
         return self._take()
 
     def _enforce(self, unit: UnitHere, now_ns: int) -> None:
@@ -198,13 +198,13 @@ class Processes:
             return [app.master] if app.master is not None else []
         return [worker for worker in app.workers.values() if worker.unit is unit]
 
-    def _lose_patience(self, unit: UnitHere, now_ns: int) -> None:
+    def _time_out(self, unit: UnitHere, now_ns: int) -> None:
         before_ns = now_ns - self._config.allocation_timeout
         while unit.waiting and unit.waiting[0].asked_ns <= before_ns:
             self._not_allowed(unit.waiting.popleft())
         if 0 <= unit.unused_ns <= before_ns:
             count = unit.unused
-            self._give_back(unit, count)
+            self._return_unused(unit, count)
             if unit.number and count:
                 unit.app.gone.append((unit.number, -1, "not-allowed", count))
                 self._effects.append(TellApp(unit.app))

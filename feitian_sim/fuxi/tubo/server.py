@@ -15,7 +15,7 @@ from feitian_sim.fuxi.facts import Allowed, TuboAdopted, WorkerReady
 from feitian_sim.fuxi.messages import Allow, Beat, EndApp, EndMaster, Heard, Hello, News, StartMaster, Welcome
 from feitian_sim.fuxi.packages.pangu_source import PanguSource
 from feitian_sim.fuxi.packages.settings import cache_settings
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_TUBO
+from feitian_sim.fuxi.permissions import NOTIFY_TUBO
 from feitian_sim.fuxi.ports import TUBO_PORT, TUBO_ROLE
 from feitian_sim.fuxi.process_table import (
     ENDING,
@@ -35,7 +35,7 @@ from feitian_sim.fuxi.trace_facts import (
     amounts_of,
 )
 from feitian_sim.fuxi.tubo.effects import Effect, Kill, Start, TakenIn, TellApp
-from feitian_sim.fuxi.tubo.environment import TuboParts
+from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.fuxi.tubo.exit_notifier import ExitNotifier
 from feitian_sim.fuxi.tubo.launcher import Launcher, MasterLauncher
 from feitian_sim.fuxi.tubo.status_reports import Outgoing
@@ -56,7 +56,7 @@ class TuboServer:
     """The Tubo of one machine through all its restarts."""
 
     def __init__(
-        self, sim: Simulation, machine: Machine, table: ProcessTable, runtime: WorkerRuntime, parts: TuboParts
+        self, sim: Simulation, machine: Machine, table: ProcessTable, runtime: WorkerRuntime, parts: TuboContext
     ) -> None:
         self._sim = sim
         self.machine = machine
@@ -102,7 +102,7 @@ class TuboServer:
         epoch = parts.leader.epoch()
         if epoch and not self._sim.now:
             self.core.welcome(Welcome(epoch, ()), 0)
-        self._registration.begin()
+        self._registration.start()
 
     def _leave_table(self) -> None:
         self.table.watcher = None
@@ -110,12 +110,12 @@ class TuboServer:
     def _serve_orders(self) -> None:
         serve = self.process.serve
         start_master = self._order(lambda core, message, now: core.start_master(message, now))
-        serve(Allow, self._when_known(self._allow), BE_HEARD_BY_TUBO)
-        serve(StartMaster, self._when_known(start_master), BE_HEARD_BY_TUBO)
-        serve(EndMaster, self._order(lambda core, message, _: core.end_master(message)), BE_HEARD_BY_TUBO)
-        serve(EndApp, self._order(lambda core, message, now: core.end_app(message, now)), BE_HEARD_BY_TUBO)
-        serve(StartWorkers, self._order(lambda core, message, now: core.start_workers(message, now)), BE_HEARD_BY_TUBO)
-        serve(StopWorkers, self._order(lambda core, message, now: core.stop_workers(message, now)), BE_HEARD_BY_TUBO)
+        serve(Allow, self._when_known(self._allow), NOTIFY_TUBO)
+        serve(StartMaster, self._when_known(start_master), NOTIFY_TUBO)
+        serve(EndMaster, self._order(lambda core, message, _: core.end_master(message)), NOTIFY_TUBO)
+        serve(EndApp, self._order(lambda core, message, now: core.end_app(message, now)), NOTIFY_TUBO)
+        serve(StartWorkers, self._order(lambda core, message, now: core.start_workers(message, now)), NOTIFY_TUBO)
+        serve(StopWorkers, self._order(lambda core, message, now: core.stop_workers(message, now)), NOTIFY_TUBO)
 
     def _adopt(self) -> None:
         """Adopt the existing processes: running, starting or ending."""
@@ -128,7 +128,7 @@ class TuboServer:
                 self._launcher.kill(process)
             elif isinstance(process, WorkerProcess):
                 self.core.due.watch(process, now_ns)
-                self._tell_overuse(process)
+                self._emit_overuse(process)
         unreaped, self.table.unreaped = self.table.unreaped, []
         for process in unreaped:
             self._sim.trace(EndUnheard, self.machine.name, process.app.name, "tubo")
@@ -182,12 +182,12 @@ class TuboServer:
             else:
                 call.reply(answer)
                 if self._sim.facts.wants(WorkerOrdered):
-                    self._tell_order(call.message)
+                    self._emit_command(call.message)
             self._run(effects)
 
         return ordered
 
-    def _tell_order(self, order: object) -> None:
+    def _emit_command(self, order: object) -> None:
         if isinstance(order, (StartWorkers, StopWorkers)):
             for worker in order.workers:
                 self._sim.emit(WorkerOrdered(self.machine.name, order.app, worker, isinstance(order, StopWorkers)))
@@ -216,9 +216,9 @@ class TuboServer:
         self._flushing = False
         self._report()
         if self._telling:
-            telling, self._telling = self._telling, {}
-            for app in telling.values():
-                self._exit_notifier.tell(app)
+            reporting, self._telling = self._telling, {}
+            for app in reporting.values():
+                self._exit_notifier.notify(app)
         due_ns = self.core.due.time_ns
         if due_ns is not None and (self._wake is None or due_ns < self._wakes_ns):
             if self._wake is not None:
@@ -238,16 +238,16 @@ class TuboServer:
         if process.state != STARTING:
             return
         if isinstance(process, MasterHere):
-            self._launches.begin(process)
+            self._launches.start(process)
         self._run(self.core.up(process, self._sim.now))
         if isinstance(process, WorkerProcess):
             if self._sim.facts.wants(WorkerReady):
-                self._tell_ready(process)
-            self._tell_overuse(process)
+                self._emit_ready(process)
+            self._emit_overuse(process)
             self._runtime.ready(process)
-        self._look_at_health()
+        self._check_health()
 
-    def _tell_ready(self, process: WorkerProcess) -> None:
+    def _emit_ready(self, process: WorkerProcess) -> None:
         self._sim.emit(
             WorkerReady(
                 self.machine.name,
@@ -260,20 +260,20 @@ class TuboServer:
             )
         )
 
-    def _tell_overuse(self, process: WorkerProcess) -> None:
+    def _emit_overuse(self, process: WorkerProcess) -> None:
         if self.core.due.overuses(process) and self._sim.facts.wants(MemoryOverused):
             name = (self.machine.name, process.app.name, process.unit.number, process.number)
-            self._sim.emit(MemoryOverused(*name, self.core.due.next_look_ns(self._sim.now)))
+            self._sim.emit(MemoryOverused(*name, self.core.due.next_check_ns(self._sim.now)))
 
-    def _failed(self, process: Process, why: str) -> None:
-        self._run(self.core.failed(process, why))
-        self._look_at_health()
+    def _failed(self, process: Process, reason: str) -> None:
+        self._run(self.core.failed(process, reason))
+        self._check_health()
 
     def _gone(self, process: Process) -> None:
         self._run(self.core.gone(process))
 
     def _died(self, process: Process) -> None:
-        self._launcher.tell_ended(process, "crashed")
+        self._launcher.emit_ended(process, "crashed")
         self._run(self.core.died(process))
 
     # Registration and heartbeats
@@ -307,18 +307,18 @@ class TuboServer:
         """Report what has changed to the FuxiMaster."""
         if not self._registration.known_to or self._reporting:
             return
-        news = self.core.news.next()
-        if news is not None:
+        updates = self.core.news.next()
+        if updates is not None:
             self._reporting = True
-            answered = partial(self._reported, news)
-            self._registration.finder.call(news, self._config.call, answered, self._not_reported)
+            answered = partial(self._reported, updates)
+            self._registration.finder.call(updates, self._config.call, answered, self._not_reported)
 
-    def _reported(self, news: News, reply: Heard) -> None:
+    def _reported(self, updates: News, reply: Heard) -> None:
         self._reporting = False
         if reply.resync or reply.epoch != self._registration.known_to:
             self._registration.register()
             return
-        self.core.news.heard(news)
+        self.core.news.record_contact(updates)
         self._report()
 
     def _not_reported(self, _: CallError) -> None:
@@ -328,7 +328,7 @@ class TuboServer:
         self._reporting = False
         self._report()
 
-    def _look_at_health(self) -> None:
+    def _check_health(self) -> None:
         """Report a changed health score at once, since heartbeats may be elided."""
         score = self.core.health(*self._disks())
         if score < self._config.disable.health <= self._health:
@@ -340,7 +340,7 @@ class TuboServer:
     def _forget_launches(self) -> None:
         """Reset the launch history: a disabled machine has no new launches by which its score could recover."""
         self.core.forget_launches()
-        self._look_at_health()
+        self._check_health()
 
     @property
     def news(self) -> Outgoing | None:

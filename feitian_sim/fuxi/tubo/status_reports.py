@@ -21,23 +21,23 @@ class Outgoing:
         self._ended: list[tuple[str, int, str]] = []
         self._started: list[MasterProcess] = []
         #: The message that was sent and not answered.
-        self.under_way: News | None = None
+        self.in_flight: News | None = None
 
-    def begin(self, epoch: int) -> None:
+    def start(self, epoch: int) -> None:
         """Restart the sequence numbers for a new FuxiMaster."""
         self._epoch, self.seq = epoch, 0
-        self.under_way = None
+        self.in_flight = None
 
     def included(self) -> None:
         """A Hello includes everything that was to be reported."""
         self._freed.clear()
         self._ended.clear()
         self._started.clear()
-        self.under_way = None
+        self.in_flight = None
 
-    def freed(self, unit: UnitHere, count: int, why: str) -> None:
+    def freed(self, unit: UnitHere, count: int, reason: str) -> None:
         """Report resources that are free."""
-        key = (unit.app.name, unit.number, why)
+        key = (unit.app.name, unit.number, reason)
         self._freed[key] = self._freed.get(key, 0) + count
 
     def master_started(self, process: MasterHere) -> None:
@@ -48,7 +48,7 @@ class Outgoing:
         """Report that an application master is gone, or never came up."""
         self._ended.append((process.app.name, process.number, why))
 
-    def untold(self) -> list[tuple[str, int, int]]:
+    def unreported(self) -> list[tuple[str, int, int]]:
         """Freed resources that are in no message yet: application, unit, count."""
         return [(app, unit, count) for (app, unit, _), count in self._freed.items()]
 
@@ -59,12 +59,14 @@ class Outgoing:
 
     def next(self) -> News | None:
         """The message to send now, the same until it is answered; None when there is nothing to report."""
-        if self.under_way is None and self.pending:
+        if self.in_flight is None and self.pending:
             self.seq += 1
-            freed: Any = tuple(Freed(app, unit, count, _why(why)) for (app, unit, why), count in self._freed.items())
+            freed: Any = tuple(
+                Freed(app, unit, count, _reason(reason)) for (app, unit, reason), count in self._freed.items()
+            )
             ended, started = tuple(self._ended), tuple(self._started)
             self._freed, self._ended, self._started = {}, [], []
-            self.under_way = News(
+            self.in_flight = News(
                 self._machine,
                 self._incarnation,
                 self._epoch,
@@ -73,13 +75,13 @@ class Outgoing:
                 masters_ended=ended,
                 masters_started=started,
             )
-        return self.under_way
+        return self.in_flight
 
-    def heard(self, message: News) -> None:
+    def record_contact(self, message: News) -> None:
         """A message was answered."""
-        if message is self.under_way:
-            self.under_way = None
+        if message is self.in_flight:
+            self.in_flight = None
 
 
-def _why(why: str) -> Any:
-    return why
+def _reason(reason: str) -> Any:
+    return reason

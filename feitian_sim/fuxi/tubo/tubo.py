@@ -25,7 +25,7 @@ class Tubo(Processes):
         self._machine = machine
         self._incarnation = incarnation
         self._capacity = capacity
-        self._said: tuple[str, ...] = ()
+        self._reported: tuple[str, ...] = ()
 
     # The FuxiMaster
 
@@ -33,9 +33,9 @@ class Tubo(Processes):
         """The Hello of this machine: everything about it, including what was not reported yet."""
         table = self.table
         self.news.included()
-        self._said = tuple(table.apps)
+        self._reported = tuple(table.apps)
         running, masters = table.running(), table.masters()
-        told = dict.fromkeys([running_unit.app for running_unit in running] + [master.app for master in masters])
+        reported = dict.fromkeys([running_unit.app for running_unit in running] + [master.app for master in masters])
         return Hello(
             self._machine,
             self._incarnation,
@@ -47,7 +47,7 @@ class Tubo(Processes):
             heard=table.heard,
             seq=self.news.seq,
             boot=table.boot,
-            others=tuple(name for name in self._said if name not in told),
+            others=tuple(name for name in self._reported if name not in reported),
         )
 
     def forget_launches(self) -> None:
@@ -65,7 +65,7 @@ class Tubo(Processes):
             return []
         if message.epoch > table.epoch:
             table.epoch, table.heard = message.epoch, 0
-            self.news.begin(message.epoch)
+            self.news.start(message.epoch)
             # Allowances of the FuxiMaster before that have not arrived will never come.
             for app in list(table.apps.values()):
                 for unit in app.units.values():
@@ -74,7 +74,7 @@ class Tubo(Processes):
         # An allowance that was sent before this machine was lost may still be in flight.
         table.heard = max(table.heard, message.settled)
         known = dict.fromkeys(message.known)
-        for name in self._said:
+        for name in self._reported:
             here = table.apps.get(name)
             if here is not None and name not in known:
                 self._end(here, now_ns)
@@ -100,15 +100,15 @@ class Tubo(Processes):
         if change.delta > 0:
             unit.allowed += change.delta
             if app.ended:
-                self._give_back(unit, unit.unused)
+                self._return_unused(unit, unit.unused)
                 return
             if unit.forgone:
                 given = min(unit.forgone, change.delta) if now_ns <= unit.forgone_until_ns else 0
                 unit.forgone = unit.forgone - given if given else 0
-                self._give_back(unit, given)
+                self._return_unused(unit, given)
             self._serve(unit, now_ns)
             return
-        self._give_back(unit, unit.revoke(-change.delta, now_ns + grace_ns))
+        self._return_unused(unit, unit.revoke(-change.delta, now_ns + grace_ns))
         self.due.of_unit(unit)
 
     def start_master(self, message: StartMaster, now_ns: int) -> tuple[Heard | str, list[Effect]]:
@@ -152,7 +152,7 @@ class Tubo(Processes):
         for worker in list(app.workers.values()):
             self._end_process(worker, "ended")
         for unit in app.units.values():
-            self._give_back(unit, unit.unused)
+            self._return_unused(unit, unit.unused)
         self.table.forget_if_done(app)
 
     # Applications' masters
@@ -160,9 +160,9 @@ class Tubo(Processes):
     def start_workers(self, message: StartWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
         """Start workers as soon as they are allowed. A string as the answer is the reason for a rejection."""
         app = self.table.app(message.app)
-        refused = self._refused(app, message.attempt)
-        if refused:
-            return refused, []
+        rejected = self._rejected(app, message.attempt)
+        if rejected:
+            return rejected, []
         app.address = message.address
         spec = message.spec
         unit = app.unit(spec.unit, spec.vector)
@@ -180,9 +180,9 @@ class Tubo(Processes):
     def stop_workers(self, message: StopWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
         """End workers, and return what is allowed and not used."""
         app = self.table.app(message.app)
-        refused = self._refused(app, message.attempt)
-        if refused:
-            return refused, []
+        rejected = self._rejected(app, message.attempt)
+        if rejected:
+            return rejected, []
         for number in message.workers:
             worker = app.workers.get(number)
             if worker is None:
@@ -197,11 +197,11 @@ class Tubo(Processes):
             unit = app.units.get(number)
             if unit is not None:
                 given = min(count, unit.unused)
-                self._give_back(unit, given)
+                self._return_unused(unit, given)
                 self._forgo(unit, count - given, now_ns)
         return Heard(self.table.epoch), self._take()
 
-    def _refused(self, app: AppHere, attempt: int) -> str:
+    def _rejected(self, app: AppHere, attempt: int) -> str:
         if app.ended:
             return f"{app.name} has ended"
         if attempt < app.attempt:

@@ -38,7 +38,7 @@ class _Computation:
 class WorkerCores:
     """The cores of one worker, with its computations in progress."""
 
-    __slots__ = ("_account", "_app", "_computing", "_millicores", "_owner", "_pace", "_sim", "_under_way", "_work")
+    __slots__ = ("_account", "_app", "_computing", "_in_flight", "_millicores", "_owner", "_pace", "_sim", "_work")
 
     def __init__(self, computing: Computing, worker: WorkerProcess, owner: Owner) -> None:
         self._computing = computing
@@ -51,17 +51,17 @@ class WorkerCores:
         self._account = None if accounts is None else accounts.of(owner)
         # The number of its work in the energy account, 0 while it is idle.
         self._work = 0
-        self._under_way: dict[_Computation, None] = {}
+        self._in_flight: dict[_Computation, None] = {}
 
-    def begin(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
+    def start(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
         """Compute for ``duration_ns`` on a healthy machine, then call."""
         if not self._work:
             computing = self._computing
-            self._work = computing.energy.begin(self._app, computing.power, self._millicores)
+            self._work = computing.energy.start(self._app, computing.power, self._millicores)
             if self._account is not None:
                 self._account.cpu.change(self._millicores)
         computation = _Computation(duration_ns, self._sim.now, then, args)
-        self._under_way[computation] = None
+        self._in_flight[computation] = None
         self._go(computation)
 
     def _go(self, computation: _Computation) -> None:
@@ -71,10 +71,10 @@ class WorkerCores:
     def _over(self, computation: _Computation, parts: int) -> None:
         if parts < computation.parts:
             return
-        del self._under_way[computation]
+        del self._in_flight[computation]
         computation.then(*computation.args)
         # Only after the callback, which may have started the next work.
-        if not self._under_way:
+        if not self._in_flight:
             self.rest()
 
     def rest(self) -> None:
@@ -88,7 +88,7 @@ class WorkerCores:
     def change_pace(self, pace: float) -> None:
         """Continue the computations with another slowdown factor."""
         before, self._pace = self._pace, pace
-        for computation in self._under_way:
+        for computation in self._in_flight:
             done_ns = self._sim.now - computation.since_ns
             computation.left_ns = max(0, computation.left_ns - (done_ns if before == 1.0 else int(done_ns / before)))
             computation.since_ns = self._sim.now

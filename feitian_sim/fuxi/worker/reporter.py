@@ -21,7 +21,16 @@ class Reporter:
     """Reports to an application master. ``take``: gives workers the work that is in an answer."""
 
     __slots__ = (
-        "_config", "_endpoint", "_is_stopped", "_ready", "_results", "_take", "_unbegun", "_under_way", "address", "app",
+        "_config",
+        "_endpoint",
+        "_in_flight",
+        "_is_stopped",
+        "_ready",
+        "_results",
+        "_take",
+        "_unbegun",
+        "address",
+        "app",
     )  # fmt: skip
 
     def __init__(
@@ -37,7 +46,7 @@ class Reporter:
         self._results: list[Result] = []
         self._unbegun: list[tuple[int, Any]] = []
         # The report that is in flight or will be retried.
-        self._under_way: WorkersReady | Results | None = None
+        self._in_flight: WorkersReady | Results | None = None
         self._is_stopped = False
 
     def stop(self) -> None:
@@ -47,14 +56,14 @@ class Reporter:
     def ready(self, worker: WorkerProcess) -> None:
         """A worker is ready and idle."""
         self._ready.append(worker)
-        if self._under_way is None:
+        if self._in_flight is None:
             self._report()
 
     def ended(self, results: Iterable[Result], unbegun: Iterable[tuple[int, Any]] = ()) -> None:
         """A worker's work has ended; ``unbegun``: (worker, piece) of unstarted work that it hands back."""
         self._results += results
         self._unbegun += unbegun
-        if self._under_way is None:
+        if self._in_flight is None:
             self._report()
 
     def _report(self) -> None:
@@ -63,7 +72,7 @@ class Reporter:
         if self._results or self._unbegun:
             results, self._results = tuple(self._results), []
             unbegun, self._unbegun = tuple(self._unbegun), []
-            self._under_way = Results(name, machine, results, unbegun)
+            self._in_flight = Results(name, machine, results, unbegun)
             self._send()
             return
         ready = [worker for worker in self._ready if worker.state == RUNNING]
@@ -71,7 +80,7 @@ class Reporter:
             unit = ready[0].unit
             self._ready = [worker for worker in ready if worker.unit is not unit]
             workers = tuple(worker.number for worker in ready if worker.unit is unit)
-            self._under_way = WorkersReady(name, machine, unit.number, workers)
+            self._in_flight = WorkersReady(name, machine, unit.number, workers)
             self._send()
 
     def _send(self) -> None:
@@ -79,27 +88,27 @@ class Reporter:
             return
 
         self.address = self.app.address
-        self._endpoint.call(self.address, self._under_way, self._config.call, self._answered, self._failed)
+        self._endpoint.call(self.address, self._in_flight, self._config.call, self._answered, self._failed)
 
     def _failed(self, _: CallError) -> None:
         self._endpoint.owner.call_later(self._config.retry, self._send_again)
 
     def _send_again(self) -> None:
         """Repeat the report, without the workers that have ended meanwhile: a new master would adopt them."""
-        report, workers = self._under_way, self.app.workers
+        report, workers = self._in_flight, self.app.workers
         if type(report) is WorkersReady:
             left = tuple(number for number in report.workers if number in workers and workers[number].state == RUNNING)
             if not left:
-                self._under_way = None
+                self._in_flight = None
                 self._report()
                 return
-            self._under_way = replace(report, workers=left)
+            self._in_flight = replace(report, workers=left)
         self._send()
 
     def _answered(self, answer: Assign | Heard) -> None:
-        self._under_way = None
+        self._in_flight = None
         # A later master gives the workers work itself.
         if type(answer) is Assign and not self.app.ended and answer.attempt >= self.app.attempt:
             self._take(self.app, answer)
-        if self._under_way is None and (self._results or self._unbegun or self._ready):
+        if self._in_flight is None and (self._results or self._unbegun or self._ready):
             self._report()

@@ -16,7 +16,7 @@ from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.messages import Heard
-from feitian_sim.fuxi.permissions import BE_HEARD_BY_WORKERS
+from feitian_sim.fuxi.permissions import NOTIFY_WORKERS
 from feitian_sim.fuxi.ports import WORKER_PORT, WORKER_ROLE
 from feitian_sim.fuxi.process_table import RUNNING, AppHere, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.trace_facts import WorkBegun, WorkDone
@@ -80,9 +80,9 @@ class WorkerRuntime:
         self.endpoint: Endpoint = self._kuafu.endpoint(
             owner, self.machine, WORKER_PORT, self._identities.module(WORKER_ROLE, self.machine.name)
         )
-        handlers = {Assign: self._assign, Forget: self._forget, Recall: self._recall, AskWorkers: self._ask}
+        handlers = {Assign: self._assign, Forget: self._forget, Recall: self._recall, AskWorkers: self._request}
         for message, handler in handlers.items():
-            self.endpoint.serve(message, handler, BE_HEARD_BY_WORKERS)
+            self.endpoint.serve(message, handler, NOTIFY_WORKERS)
         owner.on_death(self._died)
 
     def _died(self) -> None:
@@ -112,7 +112,7 @@ class WorkerRuntime:
         """A worker is up: notify its application master."""
         if self.daemon.alive and worker.queue:
             # It has work already. Its result will show that the worker is ready.
-            self._begin_next(worker)
+            self._start_next(worker)
         elif self.daemon.alive:
             self._reporter_of(worker.app).ready(worker)
         elif worker.owner is not None:
@@ -149,25 +149,25 @@ class WorkerRuntime:
         for number, work in message.work:
             worker = app.workers.get(number)
             if worker is not None and worker.state == RUNNING:
-                self._give(worker, work)
+                self._deliver(worker, work)
                 if message.batch_ns and worker.queue and worker.batch is None and worker.owner is not None:
                     worker.batch = worker.owner.timer(message.batch_ns, self._end_batch, worker)
 
-    def _give(self, worker: WorkerProcess, work: Work) -> None:
+    def _deliver(self, worker: WorkerProcess, work: Work) -> None:
         piece = work.piece
         kept = worker.kept.get(piece)
         if kept is not None:
             # The work is done already; the result may have been lost with a master.
             self._reporter_of(worker.app).ended((kept,))
         elif worker.piece is None:
-            self._begin(worker, work)
+            self._start(worker, work)
         elif worker.piece != piece and piece not in worker.queue:
             worker.queue[piece] = work
 
-    def _begin_next(self, worker: WorkerProcess) -> None:
-        self._begin(worker, worker.queue.pop(next(iter(worker.queue))))
+    def _start_next(self, worker: WorkerProcess) -> None:
+        self._start(worker, worker.queue.pop(next(iter(worker.queue))))
 
-    def _begin(self, worker: WorkerProcess, work: Work) -> None:
+    def _start(self, worker: WorkerProcess, work: Work) -> None:
         worker.piece = piece = work.piece
         worker.began_ns = self.sim.now
         if self.sim.facts.wants(WorkBegun):
@@ -176,12 +176,12 @@ class WorkerRuntime:
             worker.context = RunningWorker(self, worker)
         work.start(worker.context, partial(self._done, worker, piece))
 
-    def _done(self, worker: WorkerProcess, piece: Any, ok: bool, why: str, output: Any) -> None:
+    def _done(self, worker: WorkerProcess, piece: Any, ok: bool, reason: str, output: Any) -> None:
         if worker.piece != piece or worker.owner is None or not worker.owner.alive:
             return
         if self.sim.facts.wants(WorkDone):
             self.sim.emit(WorkDone(*self._names(worker), _named(piece), ok))
-        result = Result(worker.number, piece, ok, why, worker.began_ns, output, self.sim.now)
+        result = Result(worker.number, piece, ok, reason, worker.began_ns, output, self.sim.now)
         worker.kept[piece] = result
         worker.piece = None
         worker.ended.append(result)
@@ -190,7 +190,7 @@ class WorkerRuntime:
         elif not ok or not worker.queue:
             self._end_batch(worker)
         if worker.queue:
-            self._begin_next(worker)
+            self._start_next(worker)
 
     def _end_batch(self, worker: WorkerProcess) -> None:
         """Report a batch that is done, has failed, is recalled or has timed out; hand back unstarted work."""
@@ -232,7 +232,7 @@ class WorkerRuntime:
                 for piece in pieces:
                     kept.pop(piece, None)
 
-    def _ask(self, call: IncomingCall) -> None:
+    def _request(self, call: IncomingCall) -> None:
         message: AskWorkers = call.message
         app = self._table.apps.get(message.app)
         if app is not None and message.attempt < app.attempt:
@@ -322,7 +322,7 @@ class RunningWorker:
         if owner is not None and owner.alive:
             if self._cores is None:
                 self._cores = self._runtime.computing.cores_of(self._worker, owner)
-            self._cores.begin(duration_ns, then, args)
+            self._cores.start(duration_ns, then, args)
 
     def pangu(self, traffic_class: TrafficClass = "normal") -> PanguClient:
         """The machine's client of Pangu for a traffic class."""

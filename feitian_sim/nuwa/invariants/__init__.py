@@ -18,7 +18,7 @@ from feitian_sim.nuwa.invariants.coordination import (
 from feitian_sim.nuwa.invariants.histories import LinearizableNodes
 from feitian_sim.nuwa.invariants.liveness import NodesAreServedAgain, NoticesArrive, OneLeaderStays, SilentSessionsEnd
 from feitian_sim.nuwa.invariants.member_changes import ChangesOfMembersEnd
-from feitian_sim.nuwa.invariants.read_freshness import FreshReadsAreFresh, ReadsAskTheNewestLeader
+from feitian_sim.nuwa.invariants.read_freshness import FreshReadsAreFresh, ReadsQueryTheNewestLeader
 from feitian_sim.nuwa.invariants.service_discovery import FoundAgain, NobodyDeadIsListed
 
 
@@ -37,7 +37,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         CommandsAreAsSent(),
         LinearizableNodes(),
         FreshReadsAreFresh(),
-        ReadsAskTheNewestLeader(),
+        ReadsQueryTheNewestLeader(),
     ]
     if context.core is None:
         return safety

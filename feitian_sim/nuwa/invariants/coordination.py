@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from feitian_sim.nuwa import facts
 
 #: Results that show the state of the tree.
-_TELLING = ("", "no-node", "exists", "bad-version", "not-empty")
+_REPORTING = ("", "no-node", "exists", "bad-version", "not-empty")
 _TRUE_RATE_PPB = 1_000_000_000
 _READS = ("get", "stat", "names", "values")
 
@@ -65,7 +65,7 @@ class TreeIsAsCommanded(Invariant):
             found = f"{fact.error or 'ok'} {fact.result}".strip()
             must = f"{expected[0] or 'ok'} {expected[1]}".strip()
             text = f"server {fact.server} answered {fact.op} {fact.path} (slot {fact.slot}) with {found}, not with {must}"
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
 
 
 class CommandsAreAsSent(Invariant):
@@ -83,7 +83,7 @@ class CommandsAreAsSent(Invariant):
         self._sent: dict[tuple[int, int], tuple[Any, ...]] = {}
 
     @on("nuwa.command_sent")
-    def _asked(self, now_ns: int, fact: facts.CommandSent) -> None:
+    def _on_request(self, now_ns: int, fact: facts.CommandSent) -> None:
         self._sent[fact.session, fact.sequence] = _change_of(fact)
 
     @on("nuwa.applied")
@@ -95,7 +95,7 @@ class CommandsAreAsSent(Invariant):
         found, sent = _change_of(fact), self._sent.get((fact.session, fact.sequence), "nothing")
         if found != sent:
             text = f"server {fact.server} applied {found} as number {fact.sequence} of session {fact.session}"
-            self.broken(now_ns, f"{text}, whose client sent {sent}")
+            self.violate(now_ns, f"{text}, whose client sent {sent}")
 
 
 def _change_of(fact: facts.CommandSent | facts.CommandApplied) -> tuple[Any, ...]:
@@ -116,13 +116,13 @@ class StateIsTheLog(Invariant):
         self._tree = tree
 
     @on("nuwa.state")
-    def _told(self, now_ns: int, fact: facts.StateTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.StateTold) -> None:
         expected = self._tree.model.sums.get(fact.slot)
         if expected is None:
             return
         self.evaluated += 1
         if fact.sum != expected:
-            self.broken(
+            self.violate(
                 now_ns, f"server {fact.server} has another tree at slot {fact.slot} ({fact.why}) than the log makes"
             )
 
@@ -139,35 +139,35 @@ class ReadsNeverGoBack(Invariant):
     def __init__(self) -> None:
         super().__init__()
         # The newest slots that each session has seen, and when.
-        self._told: dict[str, list[tuple[int, int]]] = {}
+        self._reported: dict[str, list[tuple[int, int]]] = {}
 
     @on("nuwa.session_opened")
     def _opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
         # A new session has seen nothing yet.
-        self._told.pop(fact.owner, None)
+        self._reported.pop(fact.owner, None)
 
     @on("nuwa.operation")
     def _answered(self, now_ns: int, fact: facts.Operation) -> None:
-        if fact.error not in _TELLING:
+        if fact.error not in _REPORTING:
             return
-        told = self._told.setdefault(fact.owner, [])
+        reported = self._reported.setdefault(fact.owner, [])
         if fact.op.removeprefix("fresh ") in _READS:
             self.evaluated += 1
             # An answer at the same instant as the call may have come after the call.
-            known = next((zxid for since_ns, zxid in reversed(told) if since_ns < fact.start_ns), 0)
+            known = next((zxid for since_ns, zxid in reversed(reported) if since_ns < fact.start_ns), 0)
             if fact.zxid < known:
                 text = f"{fact.owner} was shown {fact.path} as of slot {fact.zxid}, having already seen slot {known}"
-                self.broken(now_ns, text)
-        self._note(told, now_ns, fact.zxid)
+                self.violate(now_ns, text)
+        self._note(reported, now_ns, fact.zxid)
 
     @on("nuwa.notice")
     def _noticed(self, now_ns: int, fact: facts.NoticeTold) -> None:
-        self._note(self._told.setdefault(fact.owner, []), now_ns, fact.zxid)
+        self._note(self._reported.setdefault(fact.owner, []), now_ns, fact.zxid)
 
     @staticmethod
-    def _note(told: list[tuple[int, int]], now_ns: int, zxid: int) -> None:
-        if not told or zxid > told[-1][1]:
-            told.append((now_ns, zxid))
+    def _note(reported: list[tuple[int, int]], now_ns: int, zxid: int) -> None:
+        if not reported or zxid > reported[-1][1]:
+            reported.append((now_ns, zxid))
 
 
 class NoticesInOrder(Invariant):
@@ -187,11 +187,11 @@ class NoticesInOrder(Invariant):
         self._fired: dict[tuple[int, int], None] = {}
 
     @on("nuwa.watch_set")
-    def _asked(self, now_ns: int, fact: facts.WatchSet) -> None:
+    def _on_request(self, now_ns: int, fact: facts.WatchSet) -> None:
         self._set[fact.session, fact.number] = fact
 
     @on("nuwa.notice")
-    def _told(self, now_ns: int, fact: facts.NoticeTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.NoticeTold) -> None:
         self.evaluated += 1
         watch = self._set.get((fact.session, fact.number))
         if watch is None:
@@ -199,10 +199,10 @@ class NoticesInOrder(Invariant):
             return
         if watch.what != "below":
             if (fact.session, fact.number) in self._fired:
-                self.broken(now_ns, f"watch {fact.number} of {fact.owner} fired twice for {fact.path}")
+                self.violate(now_ns, f"watch {fact.number} of {fact.owner} fired twice for {fact.path}")
             self._fired[fact.session, fact.number] = None
         if fact.zxid < self._last.get(fact.session, 0):
-            self.broken(now_ns, f"{fact.owner} was notified of slot {fact.zxid} after slot {self._last[fact.session]}")
+            self.violate(now_ns, f"{fact.owner} was notified of slot {fact.zxid} after slot {self._last[fact.session]}")
         self._last[fact.session] = fact.zxid
 
 
@@ -220,16 +220,16 @@ class NoticeBeforeEffect(Invariant):
         self._tree = tree
         # By client: watches that have not fired, each with the slot shown by the read that set it.
         self._open: dict[str, dict[int, tuple[str, int]]] = {}
-        self._asked: dict[str, list[tuple[int, str]]] = {}
+        self._requested: dict[str, list[tuple[int, str]]] = {}
         self._fired: dict[tuple[str, int], None] = {}
 
     @on("nuwa.watch_set")
     def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
         if fact.what == "node":
-            self._asked.setdefault(fact.owner, []).append((fact.number, fact.path))
+            self._requested.setdefault(fact.owner, []).append((fact.number, fact.path))
 
     @on("nuwa.notice")
-    def _told(self, now_ns: int, fact: facts.NoticeTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.NoticeTold) -> None:
         self._fired[fact.owner, fact.number] = None
         path, since = self._open.get(fact.owner, {}).pop(fact.number, ("", 0))
         self.evaluated += bool(path)
@@ -237,17 +237,17 @@ class NoticeBeforeEffect(Invariant):
             text = (
                 f"{fact.owner} was notified that {path} changed by slot {fact.zxid}, and nothing has since slot {since}"
             )
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
 
     @on("nuwa.session_lost")
     def _lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._open.pop(fact.owner, None)
-        self._asked.pop(fact.owner, None)
+        self._requested.pop(fact.owner, None)
 
     @on("nuwa.operation")
     def _read(self, now_ns: int, fact: facts.Operation) -> None:
         # A fresh read is answered by the leader, which may be ahead of the server that sends the notifications.
-        if fact.op not in _READS or fact.error not in _TELLING:
+        if fact.op not in _READS or fact.error not in _REPORTING:
             return
         for path, since in list(self._open.get(fact.owner, {}).values()):
             if path != fact.path:
@@ -256,10 +256,10 @@ class NoticeBeforeEffect(Invariant):
             changed = [slot for slot in self._tree.model.changes.get(path, ()) if since < slot <= fact.zxid]
             if changed:
                 text = f"{fact.owner} was shown {path} as of slot {fact.zxid} and never notified of its change in slot"
-                self.broken(now_ns, f"{text} {changed[0]}")
-        asked = self._asked.get(fact.owner)
-        if asked and asked[0][1] == fact.path and fact.op == "get":
-            number, path = asked.pop(0)
+                self.violate(now_ns, f"{text} {changed[0]}")
+        requested = self._requested.get(fact.owner)
+        if requested and requested[0][1] == fact.path and fact.op == "get":
+            number, path = requested.pop(0)
             if (fact.owner, number) not in self._fired:
                 self._open.setdefault(fact.owner, {})[number] = (path, fact.zxid)
 
@@ -286,11 +286,11 @@ class FencedExclusion(Invariant):
             return
         newest = self._newest.get(fact.lock, -1)
         if fact.token < newest:
-            self.broken(now_ns, f"{fact.lock} took work of {fact.owner} under token {fact.token} after {newest}")
+            self.violate(now_ns, f"{fact.lock} took work of {fact.owner} under token {fact.token} after {newest}")
         self._newest[fact.lock] = fact.token
         holder = self._holders.setdefault((fact.lock, fact.token), fact.owner)
         if holder != fact.owner:
-            self.broken(now_ns, f"{holder} and {fact.owner} hold {fact.lock} under token {fact.token}")
+            self.violate(now_ns, f"{holder} and {fact.owner} hold {fact.lock} under token {fact.token}")
 
     @on("nuwa.elected")
     def _elected(self, now_ns: int, fact: facts.Elected) -> None:
@@ -298,7 +298,7 @@ class FencedExclusion(Invariant):
         before, holder = self._offices.get(fact.path, (-1, ""))
         # A leader that stepped down while it was cut off may be elected again with the same candidacy.
         if fact.token < before or (fact.token == before and fact.owner != holder):
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.owner} holds {fact.path} under token {fact.token}, not above {before} of {holder}"
             )
         self._offices[fact.path] = (fact.token, fact.owner)
@@ -333,7 +333,7 @@ class SessionsEndLate(Invariant):
         self._contact_ns[fact.session] = max(fact.sent_ns, self._contact_ns.get(fact.session, 0))
 
     @on("nuwa.session_founded")
-    def _began(self, now_ns: int, fact: facts.SessionFounded) -> None:
+    def _on_started(self, now_ns: int, fact: facts.SessionFounded) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
     @on("nuwa.session_expired")
@@ -343,7 +343,7 @@ class SessionsEndLate(Invariant):
             self.evaluated += 1
             if fact.silent_ns < timeout_ns:
                 text = f"session {fact.session} was declared over after {fact.silent_ns} ns of {timeout_ns} ns"
-                self.broken(now_ns, text)
+                self.violate(now_ns, text)
 
     @on("nuwa.applied")
     def _ended(self, now_ns: int, fact: facts.CommandApplied) -> None:
@@ -355,7 +355,7 @@ class SessionsEndLate(Invariant):
         silent_ns = now_ns - self._contact_ns.get(fact.session, 0)
         if silent_ns * self._rate_ppb // _TRUE_RATE_PPB + self._jumped_ns < timeout_ns:
             text = f"session {fact.session} ended {silent_ns} ns after it was confirmed for {timeout_ns} ns"
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
 
 
 #: Answers that may replace the first one: the client already has that, or its session is over.
@@ -393,4 +393,4 @@ class CommandsOnce(Invariant):
         if (error, result) != (fact.error, fact.result):
             before, now = f"{error or 'ok'} {result}".strip(), f"{fact.error or 'ok'} {fact.result}".strip()
             text = f"{fact.op} {fact.path}, number {fact.sequence} of session {fact.session}, was answered with {before} "
-            self.broken(now_ns, f"{text}in slot {slot}, with {now} in slot {fact.slot} at server {fact.server}")
+            self.violate(now_ns, f"{text}in slot {slot}, with {now} in slot {fact.slot} at server {fact.server}")

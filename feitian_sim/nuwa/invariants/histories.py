@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
-from feitian_sim.checking.models import Deterministic, Refusal, State
+from feitian_sim.checking.models import Deterministic, Rejection, State
 
 
 class TreeNode(Deterministic):
@@ -29,11 +29,11 @@ class TreeNode(Deterministic):
         """See the class docstring."""
         match op:
             case "create":
-                return (None, (argument, 0)) if state is None else (Refusal.EXISTS, state)
+                return (None, (argument, 0)) if state is None else (Rejection.EXISTS, state)
             case "exists":
                 return state is not None, state
             case "get" | "stat" | "put" | "cas" | "delete":
-                return (Refusal.NO_NODE, None) if state is None else self._of_node(state, op, argument)
+                return (Rejection.NO_NODE, None) if state is None else self._of_node(state, op, argument)
         raise ValueError(f"a node has no operation {op}")
 
     @staticmethod
@@ -47,9 +47,9 @@ class TreeNode(Deterministic):
             case "put":
                 return version + 1, (argument, version + 1)
             case "delete":
-                return (None, None) if argument is None or argument == version else (Refusal.BAD_VERSION, state)
+                return (None, None) if argument is None or argument == version else (Rejection.BAD_VERSION, state)
         new, expected = argument
-        return (version + 1, (new, version + 1)) if expected == version else (Refusal.BAD_VERSION, state)
+        return (version + 1, (new, version + 1)) if expected == version else (Rejection.BAD_VERSION, state)
 
 
 class LinearizableNodes(Linearizable):
@@ -66,7 +66,7 @@ class LinearizableNodes(Linearizable):
         **{op: op for op in ("put", "cas", "create", "delete", "stat")},
     }
 
-    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """The object of the operation, and its argument."""
         return f"{fact.load}/{fact.key}", _argument(op, fact.argument)
 
@@ -86,7 +86,7 @@ def _argument(op: str, text: str) -> Any:
 
 def _result(op: str, text: str) -> Any:
     if text.startswith("!"):
-        return Refusal(text[1:])
+        return Rejection(text[1:])
     match op:
         case "put" | "cas" | "stat":
             return int(text)

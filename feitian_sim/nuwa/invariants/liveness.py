@@ -74,9 +74,9 @@ class OneLeaderStays(Invariant):
             return
         # One election may still follow from earlier faults, and a second one from the first.
         elections = self._elections[fact.group] = self._elections.get(fact.group, 0) + 1
-        if elections > _ELECTIONS and not self._recoverable.why_not():
+        if elections > _ELECTIONS and not self._recoverable.rejection_reason():
             late_s = (now_ns - self._from_ns) / 1e9
-            self.broken(now_ns, f"member {fact.member} of {fact.group} was elected {late_s:.2f} s after the bound")
+            self.violate(now_ns, f"member {fact.member} of {fact.group} was elected {late_s:.2f} s after the bound")
 
 
 class SilentSessionsEnd(Invariant):
@@ -100,7 +100,7 @@ class SilentSessionsEnd(Invariant):
         self._lost: dict[int, int] = {}
 
     @on("nuwa.session_founded")
-    def _began(self, now_ns: int, fact: facts.SessionFounded) -> None:
+    def _on_started(self, now_ns: int, fact: facts.SessionFounded) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
     @on("nuwa.session_lost")
@@ -124,8 +124,8 @@ class SilentSessionsEnd(Invariant):
             if due_ns > now_ns:
                 continue
             self.evaluated += 1
-            if not self._recoverable.why_not():
-                self.broken(
+            if not self._recoverable.rejection_reason():
+                self.violate(
                     now_ns, f"session {session} is still open {(now_ns - lost_ns) / 1e9:.1f} s after its client was gone"
                 )
 
@@ -152,7 +152,7 @@ class NoticesArrive(Invariant):
         # By watch: the slot shown by the read that set it. By client: watches whose read has no answer yet, by path and
         # time of the read, since the later of two reads may be answered first.
         self._since: dict[tuple[str, int], int] = {}
-        self._asked: dict[str, dict[tuple[str, int], int]] = {}
+        self._requested: dict[str, dict[tuple[str, int], int]] = {}
         self._over: dict[str, None] = {}
         self._times: dict[int, int] = {}
 
@@ -162,13 +162,13 @@ class NoticesArrive(Invariant):
         _, is_server, machine = fact.owner.partition("@")
         if fact.what == "node" and (not is_server or machine in self._core):
             self._waiting[fact.owner, fact.number] = fact
-            self._asked.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
+            self._requested.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
 
     @on("nuwa.operation")
     def _read(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op not in ("get", "stat"):
             return
-        number = self._asked.get(fact.owner, {}).pop((fact.path, fact.start_ns), None)
+        number = self._requested.get(fact.owner, {}).pop((fact.path, fact.start_ns), None)
         if number is None:
             return
         if fact.error in ("", "no-node"):
@@ -177,7 +177,7 @@ class NoticesArrive(Invariant):
             self._waiting.pop((fact.owner, number), None)
 
     @on("nuwa.notice")
-    def _told(self, now_ns: int, fact: facts.NoticeTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.NoticeTold) -> None:
         if self._waiting.pop((fact.owner, fact.number), None) is not None:
             self.evaluated += 1
 
@@ -201,7 +201,7 @@ class NoticesArrive(Invariant):
             del self._waiting[key]
             self._since.pop(key, None)
         if gone:
-            self._asked.pop(owner, None)
+            self._requested.pop(owner, None)
 
     @on("nuwa.applied")
     def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
@@ -230,6 +230,6 @@ class NoticesArrive(Invariant):
         """Check the notifications that are due."""
         for watch, since, changed in self._owed():
             due_ns = max(self._times.get(changed, 0), self._healed_ns) + self._bound_ns
-            if due_ns <= now_ns and not self._recoverable.why_not():
+            if due_ns <= now_ns and not self._recoverable.rejection_reason():
                 text = f"watch {watch.number} of {watch.owner} never told that {watch.path} changed in slot {changed}"
-                self.broken(now_ns, f"{text}, after slot {since}")
+                self.violate(now_ns, f"{text}, after slot {since}")

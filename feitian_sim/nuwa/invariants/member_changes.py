@@ -37,7 +37,7 @@ class ChangesOfMembersEnd(Invariant):
         self._able.discard(fact.disk.rpartition("/")[0])
 
     @on("nuwa.change_begun")
-    def _begun(self, now_ns: int, fact: facts.ChangeBegun) -> None:
+    def _on_started(self, now_ns: int, fact: facts.ChangeBegun) -> None:
         self._open = (now_ns, fact)
 
     @on("nuwa.server_replaced")
@@ -51,12 +51,12 @@ class ChangesOfMembersEnd(Invariant):
 
     def at_end(self, now_ns: int) -> None:
         """Check the change that is in progress."""
-        if self._open is None or self._recoverable.why_not():
+        if self._open is None or self._recoverable.rejection_reason():
             return
-        begun_ns, change = self._open
-        waited_ns = now_ns - max(begun_ns, self._healed_ns)
+        started_ns, change = self._open
+        waited_ns = now_ns - max(started_ns, self._healed_ns)
         if waited_ns >= self._bound_ns and change.joining in self._able:
             what = f"{change.leaving or 'no server'} leaves and {change.joining or 'none'} joins"
-            self.broken(
+            self.violate(
                 now_ns, f"the change in which {what} has not ended after {waited_ns / 1e9:.1f} s in a healthy core"
             )

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from feitian_sim.replog import facts as replog_facts
 
 #: Results of a read that show a state.
-_TELLING = ("", "no-node")
+_REPORTING = ("", "no-node")
 _WRITES = ("create", "put", "delete", "multi")
 
 
@@ -41,18 +41,18 @@ class FreshReadsAreFresh(Invariant):
             if not fact.error and (not self._slots or fact.zxid > self._slots[-1]):
                 self._times_ns.append(now_ns)
                 self._slots.append(fact.zxid)
-        elif fact.op.startswith("fresh ") and fact.error in _TELLING:
+        elif fact.op.startswith("fresh ") and fact.error in _REPORTING:
             self.evaluated += 1
             known = bisect_left(self._times_ns, fact.start_ns)
             if known and self._slots[known - 1] > fact.zxid:
-                self.broken(
+                self.violate(
                     now_ns,
                     f"{fact.op} {fact.path} of {fact.owner} shows slot {fact.zxid}, and slot {self._slots[known - 1]} "
                     f"had been acknowledged before it started",
                 )
 
 
-class ReadsAskTheNewestLeader(Invariant):
+class ReadsQueryTheNewestLeader(Invariant):
     """NW6b: read leases are safe (Gray and Cheriton, SOSP 1989)."""
 
     id = "NW6b"
@@ -85,8 +85,9 @@ class ReadsAskTheNewestLeader(Invariant):
             return
         newest, own = self._ballots[fact.group][known - 1], self._of.get((fact.group, fact.member), -1)
         if own < newest:
-            self.broken(
+            self.violate(
                 now_ns,
-                f"member {fact.member} of {fact.group}, elected under ballot {own}, allows a read that was requested after "
+                f"member {fact.member} of {fact.group}, elected under ballot {own}, allows a read that was requested "
+                "after "
                 f"another was elected under ballot {newest}",
             )

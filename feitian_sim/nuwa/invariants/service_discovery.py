@@ -73,7 +73,7 @@ class _Names(Invariant):
         self._known: dict[tuple[str, str], tuple[str, ...]] = {}
 
     @on("kuafu.server_began")
-    def _began(self, now_ns: int, fact: _ServerBegan) -> None:
+    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
         self._servers[fact.service, fact.address] = Server(now_ns)
 
     @on("kuafu.server_over")
@@ -106,12 +106,12 @@ class NobodyDeadIsListed(_Names):
             for address in addresses:
                 server = self._servers.get((service, address))
                 self.evaluated += 1
-                if server is None or server.over_ns < 0 or self._recoverable.why_not():
+                if server is None or server.over_ns < 0 or self._recoverable.rejection_reason():
                     continue
                 due_ns = max(server.over_ns, self._healed_ns) + self._bound_ns
                 if due_ns <= now_ns:
                     late_s = (now_ns - server.over_ns) / 1e9
-                    self.broken(now_ns, f"{machine} lists {address} under {service}, {late_s:.1f} s after it was over")
+                    self.violate(now_ns, f"{machine} lists {address} under {service}, {late_s:.1f} s after it was over")
 
 
 class FoundAgain(_Names):
@@ -129,21 +129,21 @@ class FoundAgain(_Names):
         self._even: dict[str, None] = {}
         self._agreed = False
 
-    def _began(self, now_ns: int, fact: _ServerBegan) -> None:
-        super()._began(now_ns, fact)
+    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
+        super()._on_started(now_ns, fact)
         if fact.balance == "round-robin":
             self._even[fact.service] = None
-        self._begin_anew(now_ns)
+        self._restart(now_ns)
 
     def _over(self, now_ns: int, fact: _ServerOver) -> None:
-        self._judge_spread(now_ns)
-        self._judge_listed(now_ns, fact.service, fact.address)
+        self._evaluate_spread(now_ns)
+        self._evaluate_listed(now_ns, fact.service, fact.address)
         super()._over(now_ns, fact)
-        self._begin_anew(now_ns)
+        self._restart(now_ns)
 
     def _resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
         super()._resolved(now_ns, fact)
-        self._begin_anew(now_ns)
+        self._restart(now_ns)
 
     # Calls succeed
 
@@ -155,12 +155,12 @@ class FoundAgain(_Names):
         if not all(self._in_core(address) for (of, address) in self._servers if of == service):
             return
         self.evaluated += 1
-        if fact.error and not self._recoverable.why_not():
-            self.broken(now_ns, f"a call of {fact.server}, started in a healthy core, ended as {fact.error}")
+        if fact.error and not self._recoverable.rejection_reason():
+            self.violate(now_ns, f"a call of {fact.server}, started in a healthy core, ended as {fact.error}")
 
     # Calls are spread over the servers
 
-    def _begin_anew(self, now_ns: int) -> None:
+    def _restart(self, now_ns: int) -> None:
         self._runs.clear()
         lives: dict[str, dict[str, None]] = {}
         for (service, address), server in self._servers.items():
@@ -176,7 +176,7 @@ class FoundAgain(_Names):
         if self._agreed:
             self._runs[fact.server] = self._runs.get(fact.server, 0) + 1
 
-    def _judge_spread(self, now_ns: int) -> None:
+    def _evaluate_spread(self, now_ns: int) -> None:
         if not self._agreed or len(self._even) != 1:
             return
         lives = [address for (_, address), server in self._servers.items() if server.over_ns < 0]
@@ -188,11 +188,11 @@ class FoundAgain(_Names):
             self.evaluated += 1
             share = self._runs.get(address, 0)
             if not mean <= share * _TOLERANCE <= mean * _TOLERANCE**2:
-                self.broken(now_ns, f"{address} has run {share} of {runs} calls that {len(lives)} servers share")
+                self.violate(now_ns, f"{address} has run {share} of {runs} calls that {len(lives)} servers share")
 
     # All servers are found
 
-    def _judge_listed(self, now_ns: int, service: str, address: str) -> None:
+    def _evaluate_listed(self, now_ns: int, service: str, address: str) -> None:
         """Check that each machine that knows the name lists the server, if it has been up for the bound."""
         server = self._servers[service, address]
         due_ns = max(server.since_ns, self._healed_ns) + self._bound_ns
@@ -202,12 +202,14 @@ class FoundAgain(_Names):
             if known != service or machine not in self._core:
                 continue
             self.evaluated += 1
-            if address not in addresses and not self._recoverable.why_not():
+            if address not in addresses and not self._recoverable.rejection_reason():
                 lived_s = (now_ns - server.since_ns) / 1e9
-                self.broken(now_ns, f"{machine} does not list {address} under {service}, which has lived {lived_s:.1f} s")
+                self.violate(
+                    now_ns, f"{machine} does not list {address} under {service}, which has lived {lived_s:.1f} s"
+                )
 
     def at_end(self, now_ns: int) -> None:
         """Check the live servers."""
-        self._judge_spread(now_ns)
+        self._evaluate_spread(now_ns)
         for service, address in self._servers:
-            self._judge_listed(now_ns, service, address)
+            self._evaluate_listed(now_ns, service, address)

@@ -26,7 +26,7 @@ PLACE_BITS = 15
 #: Its data cannot be read now, and is not lost.
 UNAVAILABLE = 16
 #: Lazy repair has started on it, and continues until it is complete.
-BEGUN = 32
+STARTED = 32
 
 # Places in ``Table.counts``.
 FREE_PAGES, LOST_GROUPS, LOST_CHUNKS, LOST_BYTES, UNAVAILABLE_GROUPS, DESTROYED_PIECES, DESTROYED_BYTES = range(7)
@@ -143,7 +143,7 @@ class Copies(NamedTuple):
     # Links of the network: [disks, (read, write, head)], -1 for one that limits nothing; [servers, (up, down)];
     # [racks, uplinks, (up, down)]. The last two count only if ``NETWORK_LIMITS`` is set.
     disk_links: Numbers
-    card_links: Numbers
+    nic_links: Numbers
     rack_links: Numbers
     #: Bytes per second of each link, the running copies on it, and until when their bytes would take all of it.
     capacity: Floats

@@ -84,7 +84,7 @@ class BatchedCell:
         self._is_settling = False
         self._has_gained = False
         # The counts of the table that were published last.
-        self._told = np.zeros(a.TABLE_COUNTS, dtype=np.int64)
+        self._reported = np.zeros(a.TABLE_COUNTS, dtype=np.int64)
         self._unreadable_chunks = 0
         self._at_risk = False
         # Pieces that the master found missing, less those that came back with a dead server.
@@ -102,9 +102,9 @@ class BatchedCell:
             disk.contents = ContentsOfDisk(self.table, number, destroy)
         for server in self._out:
             self._set_state(server, a.DEAD)
-        self._tell_filled()
-        self.scheduler.after_run += [self._tell_filled, self._emit_risk]
-        self._sim.facts.subscribe(DiskReplaced, lambda _, told: self._later(self._note_room, numbers[told.disk]))
+        self._emit_filled()
+        self.scheduler.after_run += [self._emit_filled, self._emit_risk]
+        self._sim.facts.subscribe(DiskReplaced, lambda _, reported: self._later(self._note_room, numbers[reported.disk]))
         self._datacenter.on_change(self._note_machine)
         daemons = [
             Daemon(machine, f"chunkserver@{machine.name}", CHUNK_SERVER_ROLE, partial(self._boot, machine))
@@ -124,14 +124,14 @@ class BatchedCell:
 
     # Disk usage as reported to the hardware
 
-    def _tell_filled(self) -> None:
+    def _emit_filled(self) -> None:
         """Faults that damage data need to know which disks have some."""
         copied = sum(self.scheduler.copies.lanes[:, a.PIECES].tolist())
         if copied != self._copied:
             self._copied, empty = copied, np.flatnonzero(self._empty)
-            self.tell_use(empty[self.table.arrays.used_bytes[empty] > 0])
+            self.set_disk_use(empty[self.table.arrays.used_bytes[empty] > 0])
 
-    def tell_use(self, disks: Ints) -> None:
+    def set_disk_use(self, disks: Ints) -> None:
         """Set the space that is used on these disks of the hardware."""
         for number, used_bytes in zip(disks.tolist(), self.table.arrays.used_bytes[disks].tolist(), strict=True):
             disk = self.disks[number]
@@ -181,7 +181,7 @@ class BatchedCell:
         if len(self._latent) and self.scheduler.open_count:
             for disk, group in self._latent.take_queued().tolist():
                 self._found(disk, group, "repair")
-        self._tell_losses()
+        self._emit_losses()
         self._emit_risk()
         if self.scheduler.open_count or self._has_gained:
             self._balancing.wake()
@@ -220,8 +220,8 @@ class BatchedCell:
             return
         self._set_state(server, a.SILENT)
         now_ns, beat = self._sim.now, self._config.heartbeat
-        heard_ns = max(0, self._beats.last_arrival_ns(self.view.names[server], now_ns))
-        due_ns = -(-max(heard_ns + beat.timeout, now_ns + 1) // beat.scan) * beat.scan
+        last_seen_ns = max(0, self._beats.last_arrival_ns(self.view.names[server], now_ns))
+        due_ns = -(-max(last_seen_ns + beat.timeout, now_ns + 1) // beat.scan) * beat.scan
         self.silent[server] = now_ns, self._sim.timer(due_ns - now_ns, self._later, self._declare_dead, server)
 
     def _declare_dead(self, server: int) -> None:
@@ -288,9 +288,9 @@ class BatchedCell:
         self._sim.emit(CorruptionFound(machine.name, group, by or machine.name))
         self._report(machine.index, "damage", np.array([group], dtype=np.int32))
 
-    def _tell_losses(self) -> None:
+    def _emit_losses(self) -> None:
         counts = self.table.arrays.counts
-        more, self._told = (counts - self._told).tolist(), counts.copy()
+        more, self._reported = (counts - self._reported).tolist(), counts.copy()
         if more[a.LOST_CHUNKS]:
             self._sim.emit(DataLost(more[a.LOST_CHUNKS], more[a.LOST_BYTES]))
         if more[a.UNAVAILABLE_GROUPS]:

@@ -26,7 +26,7 @@ from feitian_sim.pangu.redundancy import Redundancy
 #: Pieces that are placed in one step, and files that are drawn in one.
 _BLOCK = 3 << 20
 #: Groups are numbered with 32 bits.
-_MOST_GROUPS = (1 << 31) - 1
+_MAX_GROUPS = (1 << 31) - 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,8 +106,8 @@ def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
         files += len(sizes)
         parts.append(cut(sizes, config.chunk_size).lengths.astype(kind))
     chunks, k = sum(map(len, parts)), config.scheme.data_count
-    if chunks > _MOST_GROUPS * k:
-        raise ScenarioError(f"the dataset has {chunks:,} chunks, and at most {_MOST_GROUPS * k:,} can be simulated")
+    if chunks > _MAX_GROUPS * k:
+        raise ScenarioError(f"the dataset has {chunks:,} chunks, and at most {_MAX_GROUPS * k:,} can be simulated")
     return files, chunks, np.concatenate([*parts, np.zeros(-chunks % k, dtype=kind)]).reshape(-1, k)
 
 

@@ -22,11 +22,11 @@ from feitian_sim.pangu.placement.disks import position as disk_position
 
 F = TypeVar("F", bound=Callable[..., Any])
 #: Maximum number of planned copies scanned for one that can start, as in the explicit planner.
-_LOOK_AT_MOST = 64
+_MAX_CHECKS = 64
 #: Copies share a row of the log if their recovery times differ by less than 1 / _LOG_PARTS.
 _LOG_PARTS = 100
 #: Number of log rows scanned for one to merge with.
-_LOG_LOOK = 12
+_LOG_CHECK = 12
 #: Prefetch distance in groups; about the number of cache misses that a core can have in flight.
 _AHEAD = 32
 _LINE_BYTES = 64
@@ -406,11 +406,11 @@ def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, ru
             continue
         if was >= a.PLANNED or (ticket < 0 and was == a.IDLE):
             continue
-        lacking = _missing(t, group, a.DEAD)
-        left = _margin(t, lacking)
-        is_lazy = 0 < lazy_below <= left + 1 and not t.states[group] & a.BEGUN
-        if not lacking or is_lazy or (left < 0 and _margin(t, _missing(t, group, a.GONE)) < 0):
-            t.states[group] &= 255 - a.BEGUN
+        missing = _missing(t, group, a.DEAD)
+        left = _margin(t, missing)
+        is_lazy = 0 < lazy_below <= left + 1 and not t.states[group] & a.STARTED
+        if not missing or is_lazy or (left < 0 and _margin(t, _missing(t, group, a.GONE)) < 0):
+            t.states[group] &= 255 - a.STARTED
             _set_place(t, group, a.IDLE)
             continue
         place = min(max(left, 0) + 1, a.QUEUES) if by_priority else 1
@@ -419,7 +419,7 @@ def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, ru
         if left > 0 and c.ticket_ns[t.tickets[group]] > due_ns:
             place = a.DELAYED
         elif lazy_below:
-            t.states[group] |= a.BEGUN
+            t.states[group] |= a.STARTED
         if place != was:
             _set_place(t, group, place)
             places[row] = place
@@ -446,18 +446,18 @@ def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Int
     """
     for row in range(len(groups)):
         _prefetch(t.disks, _ahead(groups, row))
-        group, count, moving, lacking = groups[row], 0, -1, 0
+        group, count, moving, missing = groups[row], 0, -1, 0
         for piece in range(_width(t)):
             disk = t.disks[group, piece]
             if t.disk_states[disk] >= a.DEAD:
-                lacking |= 1 << piece
+                missing |= 1 << piece
             elif t.server_of[disk] == leaving[row]:
                 moving = piece
             else:
                 holders[row, count] = t.server_of[disk]
                 count += 1
         found[row, 0], found[row, 1] = count, _size(t, group, _width(t))
-        found[row, 2], found[row, 3] = moving, _margin(t, lacking)
+        found[row, 2], found[row, 3] = moving, _margin(t, missing)
 
 
 # Copies
@@ -509,11 +509,11 @@ def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free:
 
 
 @_inlined
-def _next_piece(t: Table, group: int, lacking: int, unreadable: int) -> int:
+def _next_piece(t: Table, group: int, missing: int, unreadable: int) -> int:
     """The piece to rebuild. Preference: locally reconstructible, then permanently lost, then the first."""
     best, lowest = -1, 4
     for piece in range(_width(t)):
-        if lacking >> piece & 1:
+        if missing >> piece & 1:
             score = 0 if _is_local(t, piece, unreadable) else 2
             score += 0 if t.disk_states[t.disks[group, piece]] == a.GONE else 1
             if score < lowest:
@@ -525,13 +525,13 @@ def _next_piece(t: Table, group: int, lacking: int, unreadable: int) -> int:
 def _emptiest_disk(t: Table, c: Copies, server: int, size_bytes: int) -> int:
     """The working disk with room whose free share is largest, the first of equals; -1 if there is none."""
     for may_hang in range(2):
-        emptiest, most = -1, 0.0
+        emptiest, maximum = -1, 0.0
         for disk in range(c.first_disk[server], c.first_disk[server + 1]):
             free_bytes = c.room_bytes[disk] - t.used_bytes[disk] - c.reserved_bytes[disk]
             share = (free_bytes >= size_bytes) * free_bytes / max(c.room_bytes[disk], 1)
             if may_hang and not _works(c, disk):
                 continue
-            emptiest, most = disk if share > most else emptiest, max(share, most)
+            emptiest, maximum = disk if share > maximum else emptiest, max(share, maximum)
         if emptiest < 0 or _works(c, emptiest):
             break
     return emptiest
@@ -610,7 +610,7 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
                 takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns, disks))
             if c.counts[a.NETWORK_LIMITS]:
                 uplink = _uplink(c, c.rack[server], group, 0) if is_far else np.int32(-1)
-                for link, limit in ((c.card_links[server, 0], nics), (uplink, uplinks)):
+                for link, limit in ((c.nic_links[server, 0], nics), (uplink, uplinks)):
                     takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns, limit))
     c.running[row, a.CROSSING], c.running[row, a.READ] = crossing, read_bytes
     if c.counts[a.NETWORK_LIMITS]:
@@ -618,7 +618,7 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
         for link, carried_bytes, limit in (
             (core, crossing, np.int64(limits.CORE)),
             (uplink, crossing, uplinks),
-            (c.card_links[target, 1], read_bytes, nics),
+            (c.nic_links[target, 1], read_bytes, nics),
         ):
             if carried_bytes:
                 takes_ns = max(takes_ns, _carry(c, row, link, carried_bytes, alone_ns, limit))
@@ -661,7 +661,7 @@ def _use_slots(t: Table, c: Copies, row: int, by: int) -> None:
 
 
 @_inlined
-def _give_back(t: Table, c: Copies, group: int) -> None:
+def _release(t: Table, c: Copies, group: int) -> None:
     _set_place(t, group, a.PARKED)
     c.returned[c.counts[a.RETURNED]] = group
     c.counts[a.RETURNED] += 1
@@ -751,13 +751,13 @@ def _prefetch_ends(t: Table, c: Copies) -> None:
 @_inlined
 def _start(t: Table, c: Copies, lane: int, place: int) -> int:
     """Start the planned copy at a place of the lane's batch, if its servers have slots."""
-    group, piece, lacking = c.planned[lane, place, a.GROUP], c.planned[lane, place, a.PIECE], 0
+    group, piece, missing = c.planned[lane, place, a.GROUP], c.planned[lane, place, a.PIECE], 0
     target = _free_target(c, lane, place)
     if target < 0:
         return _BUSY
     if lane == a.REPAIR:
-        lacking = _missing(t, group, a.DEAD)
-        piece = _next_piece(t, group, lacking, _missing(t, group, a.SILENT))
+        missing = _missing(t, group, a.DEAD)
+        piece = _next_piece(t, group, missing, _missing(t, group, a.SILENT))
     sources = _sources(t, c, lane, group, target, piece)
     if not sources:
         return _BUSY
@@ -765,14 +765,14 @@ def _start(t: Table, c: Copies, lane: int, place: int) -> int:
     disk = _emptiest_disk(t, c, target, size_bytes)
     if sources < 0 or disk < 0:
         c.is_full[target] |= disk < 0
-        _give_back(t, c, group)
+        _release(t, c, group)
         c.returned[c.counts[a.RETURNED] - 1] = ~group if sources < 0 else group
         return _RETURNED
     now_ns, position = c.counts[a.CLOCK_NS], c.counts[a.HEAP]
     row = c.heap_rows[position]
     c.running[row, a.GROUP], c.running[row, a.TARGET], c.running[row, a.PIECE] = group, disk, piece
     c.running[row, a.LANE], c.running[row, a.SOURCES], c.running[row, a.SIZE] = lane, sources, size_bytes
-    c.running[row, a.STARTED_NS], c.running[row, a.LEFT] = now_ns, _width(t) - _bits(lacking)
+    c.running[row, a.STARTED_NS], c.running[row, a.LEFT] = now_ns, _width(t) - _bits(missing)
     for source in range(_width(t)):
         c.read_from[row, source] = t.disks[group, source]
     takes_ns = _transfer(t, c, row)
@@ -813,7 +813,7 @@ def _log(c: Copies, row: int, queued_ns: int) -> None:
     now_ns, lane, count = c.counts[a.CLOCK_NS], c.running[row, a.LANE], c.counts[a.LOGGED]
     within_ns = (now_ns - queued_ns) // _LOG_PARTS
     line = count
-    for other in range(count - 1, max(count - _LOG_LOOK * c.counts[a.MERGES], 0) - 1, -1):
+    for other in range(count - 1, max(count - _LOG_CHECK * c.counts[a.MERGES], 0) - 1, -1):
         apart_ns = now_ns - c.log[other, a.LOG_FIRST_NS] + abs(queued_ns - c.log[other, a.LOG_QUEUED_NS])
         is_alike = c.log[other, a.LOG_LANE] == lane and c.log[other, a.LOG_LEFT] == c.running[row, a.LEFT]
         if is_alike and apart_ns <= within_ns:
@@ -858,7 +858,7 @@ def _finish(t: Table, c: Copies, row: int) -> None:
     if len(c.log):
         _log(c, row, queued_ns)
     if not _missing(t, group, a.DEAD):
-        t.states[group] &= 255 - a.BEGUN
+        t.states[group] &= 255 - a.STARTED
         _set_place(t, group, a.IDLE)
         return
     # Its next piece waits from now on.
@@ -866,14 +866,14 @@ def _finish(t: Table, c: Copies, row: int) -> None:
         c.ticket_ns[c.counts[a.TICKETS]] = now_ns
         c.counts[a.TICKETS] += 1
     t.tickets[group] = c.counts[a.TICKETS] - 1
-    _give_back(t, c, group)
+    _release(t, c, group)
 
 
 @_inlined
 def _dispatch(t: Table, c: Copies, lane: int) -> None:
     """Start copies of a lane in their order, as far as slots are free; busy ones keep their place."""
     first = place = c.lanes[lane, a.NEXT]
-    while c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT] and place < min(c.lanes[lane, a.END], first + _LOOK_AT_MOST):
+    while c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT] and place < min(c.lanes[lane, a.END], first + _MAX_CHECKS):
         if _start(t, c, lane, place) != _BUSY:
             for skipped in range(place, first, -1):
                 for column in range(a.TARGET + a.CHOICES):
@@ -923,7 +923,7 @@ def advance(t: Table, c: Copies, until_ns: int) -> int:
             if c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT]:
                 _dispatch(t, c, lane)
                 wants_more = c.lanes[lane, a.WANTS_MORE] or (lane == a.REPAIR and c.counts[a.RETURNED])
-                is_low = c.lanes[lane, a.END] - c.lanes[lane, a.NEXT] < _LOOK_AT_MOST
+                is_low = c.lanes[lane, a.END] - c.lanes[lane, a.NEXT] < _MAX_CHECKS
                 if wants_more and is_low and c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT]:
                     return lane
         c.counts[a.WAITS_FOR] = _waits_for(c)
@@ -948,13 +948,13 @@ def abort(t: Table, c: Copies) -> None:
     for position in range(count):
         row, end_ns = c.heap_rows[position], c.heap_ns[position]
         group, disk = c.running[row, a.GROUP], c.running[row, a.TARGET]
-        goes_on = t.disk_states[disk] == a.READABLE and c.room_bytes[disk] > 0
-        goes_on &= not _missing(t, group, a.SILENT) & c.running[row, a.SOURCES]
-        is_lacking = t.disk_states[t.disks[group, c.running[row, a.PIECE]]] >= a.DEAD
-        if goes_on and is_lacking == (c.running[row, a.LANE] == a.REPAIR):
+        continues = t.disk_states[disk] == a.READABLE and c.room_bytes[disk] > 0
+        continues &= not _missing(t, group, a.SILENT) & c.running[row, a.SOURCES]
+        is_missing = t.disk_states[t.disks[group, c.running[row, a.PIECE]]] >= a.DEAD
+        if continues and is_missing == (c.running[row, a.LANE] == a.REPAIR):
             c.heap_rows[position] = c.heap_rows[c.counts[a.HEAP]]
             _rise(c, c.counts[a.HEAP], row, end_ns)
             c.counts[a.HEAP] += 1
         else:
             _use_slots(t, c, row, -1)
-            _give_back(t, c, group)
+            _release(t, c, group)

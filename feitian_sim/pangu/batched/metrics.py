@@ -39,12 +39,12 @@ def unavailable_s(tables: Tables) -> float | None:
     return AtLeast(total_s) if changes["groups"][-1] else total_s
 
 
-def _audited(column: str, label: str, words: str, *, of_repair: bool = False) -> Metric:
+def _audited(column: str, label: str, text: str, *, of_repair: bool = False) -> Metric:
     def compute(tables: Tables) -> float | None:
         amount = tables.last(_AUDIT, column)
         return repair_total(amount, tables) if of_repair and amount is not None else amount
 
-    return Metric(f"pangu.{column}", "B", f"{words} ({_AUDIT}).", compute, label=label, category="total")
+    return Metric(f"pangu.{column}", "B", f"{text} ({_AUDIT}).", compute, label=label, category="total")
 
 
 METRICS: tuple[Metric, ...] = (

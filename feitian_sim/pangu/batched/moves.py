@@ -58,7 +58,7 @@ class _Lane:
         may = is_idle & (found[:, 0] == self._table.scheme.width - 1) & (found[:, 2] >= 0)
         return moves[may], holders[may, :-1], found[may]
 
-    def _begin(self, groups: Ints, targets: Ints, pieces: Ints) -> None:
+    def _start(self, groups: Ints, targets: Ints, pieces: Ints) -> None:
         numbers = groups.astype(np.int32)
         loops.shift(self._table.arrays, numbers, a.IDLE, a.PLANNED)
         ticket = self._scheduler.ticket()
@@ -97,7 +97,7 @@ class Drains(_Lane):
         self._moved = 0
         self._blocked: dict[int, None] = {}
         scheduler.feeds[a.DRAIN] = self._feed
-        scheduler.after_run.append(self._look)
+        scheduler.after_run.append(self._check)
 
     def order(self, machines: Sequence[Machine], action: Action) -> None:
         """Execute a command of the operator, while the scheduler is interrupted."""
@@ -114,14 +114,14 @@ class Drains(_Lane):
                 roster.set(server, "draining" if action == "drain" else "decommissioning", sim.now)
         self._scheduler.accepting[:] = roster.accepting(len(self._machines))
         self._pause_ns = self._config.retry_after
-        self._begin_round()
+        self._start_round()
 
     def _next_round(self) -> None:
         self._scheduler.interrupt()
-        self._begin_round()
+        self._start_round()
         self._scheduler.resume(has_gained=True)
 
-    def _begin_round(self) -> None:
+    def _start_round(self) -> None:
         if self._round is not None:
             self._round.cancel()
         self._moved = self._scheduler.total(a.DRAIN, a.PIECES)
@@ -147,12 +147,14 @@ class Drains(_Lane):
         for server, count in zip(*np.unique(moves[~fits, 1], return_counts=True), strict=True):
             if server not in self._blocked:
                 self._blocked[server] = None
-                told = DrainBlocked(self._view.names[server], int(count), "no server can take them under the placement")
-                self._sim.call_at(self._scheduler.clock_ns, self._sim.emit, told)
-        choices = self._targets.with_stand_ins(holders[fits], targets[fits], self._config.per_cluster)
-        self._begin(moves[fits, 0], choices, found[fits, 2])
+                reported = DrainBlocked(
+                    self._view.names[server], int(count), "no server can take them under the placement"
+                )
+                self._sim.call_at(self._scheduler.clock_ns, self._sim.emit, reported)
+        choices = self._targets.with_substitutes(holders[fits], targets[fits], self._config.per_cluster)
+        self._start(moves[fits, 0], choices, found[fits, 2])
 
-    def _look(self) -> None:
+    def _check(self) -> None:
         """When a round is over, end the drains of empty servers, and start another round for the others."""
         if not self.roster.leaving() or not self.is_idle or (self._round is not None and self._round.active):
             return
@@ -161,9 +163,9 @@ class Drains(_Lane):
             is_for_good = self.roster.mode(server) == "decommissioning"
             if not held[server] and (self._view.alive[server] or is_for_good):
                 goal = "decommission" if is_for_good else "drain"
-                told = ServerDrained(self._view.names[server], goal, self.roster.since_ns(server))
+                reported = ServerDrained(self._view.names[server], goal, self.roster.since_ns(server))
                 self.roster.set(server, "retired" if is_for_good else "drained", time_ns)
-                self._sim.call_at(time_ns, self._sim.emit, told)
+                self._sim.call_at(time_ns, self._sim.emit, reported)
                 self._sim.call_at(time_ns + self._config.linger, self._switch_off, server)
         if self.roster.leaving():
             has_moved = self._scheduler.total(a.DRAIN, a.PIECES) > self._moved
@@ -230,7 +232,7 @@ class Balancing(_Lane):
         moves, holders, found = self._next()
         targets = moves[:, 2]
         fits = self._view.alive[targets] & self._view.accepting[targets] & not_taken(targets, holders)
-        self._begin(moves[fits, 0], targets[fits, np.newaxis], found[fits, 2])
+        self._start(moves[fits, 0], targets[fits, np.newaxis], found[fits, 2])
 
     @cached_property
     def _lengths(self) -> Ints:

@@ -19,18 +19,18 @@ from feitian_sim.pangu.move_facts import Balance, ReplicaMoved
 from feitian_sim.pangu.observer.open_work import with_open_traffic
 from feitian_sim.pangu.repair_limits import emit_limits
 
-_WHY = {a.DRAIN: "drain", a.BALANCE: "balance"}
+_REASONS = {a.DRAIN: "drain", a.BALANCE: "balance"}
 
 
 def publish_copies(sim: Simulation, log: Ints) -> None:
     """Publish rows of the scheduler's log, each at the end of its last copy. A row has many sources and targets."""
     for lane, group, left, queued_ns, started_ns, _, last_ns, pieces, size_bytes in log.tolist():
-        told: Fact = (
+        reported: Fact = (
             Repair(group, pieces, left, "*", "*", size_bytes, queued_ns, started_ns)
             if lane == a.REPAIR
-            else MovedInBatch(_WHY[lane], pieces, size_bytes, started_ns)
+            else MovedInBatch(_REASONS[lane], pieces, size_bytes, started_ns)
         )
-        sim.call_at(last_ns, sim.emit, told)
+        sim.call_at(last_ns, sim.emit, reported)
 
 
 class Observer:
@@ -41,7 +41,7 @@ class Observer:
         self._cell = cell
         self._chunks = chunks
         sim.probes.append(self._sample)
-        sim.final_probes += [self._account, self._tell_unfinished]
+        sim.final_probes += [self._account, self._emit_unfinished]
 
     def _sample(self) -> None:
         emit, cell = self._sim.emit, self._cell
@@ -82,9 +82,9 @@ class Observer:
         self._sim.emit(Audit(table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes, miscounted))
         self._sim.emit(Survival(self._chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
         emit_limits(self._sim, cell.scheduler.limit_durations_s())
-        cell.tell_use(np.arange(len(cell.disks)))
+        cell.set_disk_use(np.arange(len(cell.disks)))
 
-    def _tell_unfinished(self) -> None:
+    def _emit_unfinished(self) -> None:
         is_undetected = bool(self._cell.silent) and self._cell.table.is_at_risk
         for entry in with_open_traffic(self._unfinished(), self._sim.now if is_undetected else None):
             self._sim.emit(entry)
@@ -99,7 +99,7 @@ class Observer:
         table, copies = cell.table.arrays, cell.scheduler.copies
         for row in copies.running[copies.heap_rows[: copies.counts[a.HEAP]]].tolist():
             if row[a.LANE] != a.REPAIR:
-                yield Unfinished(ReplicaMoved.kind, _WHY[row[a.LANE]], "", row[a.STARTED_NS], 1)
+                yield Unfinished(ReplicaMoved.kind, _REASONS[row[a.LANE]], "", row[a.STARTED_NS], 1)
         for group, found_ns in cell.damage_found_ns.items():
             if (table.disk_states[table.disks[group]] == a.GONE).any():
                 yield Unfinished(CorruptionRepaired.kind, "", "", found_ns, 1)

@@ -249,7 +249,7 @@ class Scheduler:
             holders, found = self.described(groups, np.full(len(groups), -2))
             counts, targets = found[:, 0], np.full((len(groups), a.CHOICES), -1)
             is_possible = (found[:, 3] >= 0) & (counts < self._table.scheme.width)
-            is_blocked = is_possible & self._lack_target(holders, counts, found[:, 1])
+            is_blocked = is_possible & self._without_target(holders, counts, found[:, 1])
             is_possible &= ~is_blocked
             for count in np.flatnonzero(np.bincount(counts[is_possible])).tolist():
                 rows = np.flatnonzero(is_possible & (counts == count))
@@ -269,7 +269,7 @@ class Scheduler:
             self.plan(a.REPAIR, groups, targets, -1)
         self.copies.lanes[a.REPAIR, a.WANTS_MORE] = any(self._queues)
 
-    def _lack_target(self, holders: Ints, counts: Ints, sizes: Ints) -> a.Mask:
+    def _without_target(self, holders: Ints, counts: Ints, sizes: Ints) -> a.Mask:
         """Mask of the groups whose first ``counts`` holders include every server with a disk that has room for them."""
         view, table = self._view, self._table
         free_bytes = np.r_[self.copies.room_bytes - table.arrays.used_bytes[:-1], 0]
@@ -279,8 +279,8 @@ class Scheduler:
             return np.zeros(len(counts), dtype=np.bool_)
         is_holder = np.arange(holders.shape[1]) < counts[:, np.newaxis]
         holders_with_room = ((room[holders * is_holder] >= sizes[:, np.newaxis]) & is_holder).sum(axis=1)
-        lacking: a.Mask = holders_with_room == len(room) - np.searchsorted(np.sort(room), sizes)
-        return lacking
+        missing: a.Mask = holders_with_room == len(room) - np.searchsorted(np.sort(room), sizes)
+        return missing
 
     def plan(self, lane: int, groups: Numbers, targets: Ints, pieces: Ints | int) -> None:
         """Add at most :data:`BATCH` copies to a lane that has requested more. Their groups are marked as planned.
@@ -377,9 +377,9 @@ def _copies(
     network, machines = datacenter.network, datacenter.machines
     disks = [disk for machine in machines for disk in machine.disks]
     pairs = network.topology.pairs
-    most = np.array([view.by_disks(limits.per_server) for limits in (config, *moves)])
+    maximum = np.array([view.by_disks(limits.per_server) for limits in (config, *moves)])
     # Every copy takes a slot of its target.
-    slots, rows = int(most.sum()), BATCH + 64
+    slots, rows = int(maximum.sum()), BATCH + 64
     counts = np.zeros(a.COPY_COUNTS, dtype=np.int64)
     counts[a.TICKETS], counts[a.DISPATCH_NS] = 1, config.dispatch_cost
     counts[a.SOURCE_RULE], counts[a.CORE_LINK] = _SOURCE_RULES[config.source], pairs.get("core", [-1])[0]
@@ -407,7 +407,7 @@ def _copies(
         log=np.empty((log_rows, a.LOG_COLUMNS), dtype=np.int64),
         ticket_ns=np.zeros(1024, dtype=np.int64),
         rack=view.rack,
-        most=most,
+        most=maximum,
         taken=np.zeros((len(a.LANES), view.count), dtype=np.int32),
         clones_in=np.zeros(view.count, dtype=np.int32),
         is_full=np.zeros(view.count, dtype=np.bool_),
@@ -415,7 +415,7 @@ def _copies(
         room_bytes=np.array([disk.capacity_bytes for disk in disks], dtype=np.int64),
         reserved_bytes=np.zeros(len(disks), dtype=np.int64),
         disk_links=np.array([_links(disk) for disk in disks], dtype=np.int32).reshape(-1, 3),
-        card_links=np.array([pairs[f"{machine.name}/nic"] for machine in machines], dtype=np.int32),
+        nic_links=np.array([pairs[f"{machine.name}/nic"] for machine in machines], dtype=np.int32),
         rack_links=uplinks.reshape(len(uplinks), -1, 2),
         capacity=network.links.capacity,
         on_link=np.zeros(len(network.links.capacity), dtype=np.int32),
@@ -436,7 +436,7 @@ def _links(disk: Disk) -> tuple[int, int, int]:
 
 def _is_network_ample(copies: Copies) -> bool:
     """Whether no NIC or uplink saturates even with every slot in use; False if the core has a limit."""
-    most = (copies.most * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
-    by_rack = np.bincount(copies.rack, weights=most, minlength=len(copies.rack_links))
-    fit = [most <= copies.capacity[copies.card_links[:, 0]], by_rack <= copies.capacity[copies.rack_links[:, 0, 0]]]
+    maximum = (copies.most * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
+    by_rack = np.bincount(copies.rack, weights=maximum, minlength=len(copies.rack_links))
+    fit = [maximum <= copies.capacity[copies.nic_links[:, 0]], by_rack <= copies.capacity[copies.rack_links[:, 0, 0]]]
     return bool(np.concatenate(fit).all() and copies.counts[a.CORE_LINK] < 0)

@@ -33,7 +33,7 @@ class Targets:
         self._view = view
         self._policy = policy
         self._stream = stream
-        self._most_clones = view.by_disks(config.per_server)
+        self._max_clones = view.by_disks(config.per_server)
         #: Clones that each server has been given in the present recovery.
         self.received = np.zeros(view.count, dtype=np.int64)
 
@@ -69,9 +69,9 @@ class Targets:
                 drawn = np.where((second >= 0) & (self.received[second] < self.received[drawn]), second, drawn)
             targets[rows] = drawn
             np.add.at(self.received, drawn[drawn >= 0], 1)
-        return self.with_stand_ins(holders, targets, slots, is_near=is_near)
+        return self.with_substitutes(holders, targets, slots, is_near=is_near)
 
-    def with_stand_ins(self, holders: Ints, targets: Ints, slots: int, *, is_near: bool = False) -> Ints:
+    def with_substitutes(self, holders: Ints, targets: Ints, slots: int, *, is_near: bool = False) -> Ints:
         """The targets and their alternatives: int64[n, CHOICES], -1 for none.
 
         The explicit planner chooses among the servers with a free slot. So where a target is likely to have none when its
@@ -82,15 +82,15 @@ class Targets:
         choices[:, 0] = targets
         given = np.bincount(targets[targets >= 0], minlength=self._view.count)
         # Each server's share of the clones that run at once, against its slots.
-        is_tight = 2 * given * min(slots, len(targets)) > self._most_clones * len(targets)
+        is_tight = 2 * given * min(slots, len(targets)) > self._max_clones * len(targets)
         rows = np.flatnonzero((targets >= 0) & is_tight[targets])
-        for column in range(1, CHOICES if len(rows) and len(targets) > self._most_clones.min() else 0):
+        for column in range(1, CHOICES if len(rows) and len(targets) > self._max_clones.min() else 0):
             # The racks of the holders take turns.
             beside = np.roll(holders[rows], column, axis=1) if is_near else holders[rows]
-            choices[rows, column] = self._stand_ins(beside, targets[rows], is_near=is_near)
+            choices[rows, column] = self._substitutes(beside, targets[rows], is_near=is_near)
         return choices
 
-    def _stand_ins(self, holders: Ints, targets: Ints, *, is_near: bool) -> Ints:
+    def _substitutes(self, holders: Ints, targets: Ints, *, is_near: bool) -> Ints:
         """For each row another server that the policy allows; its target where none is found quickly."""
         free, found = self._view.candidates(), np.full(len(holders), -1)
         if not len(free):
@@ -117,10 +117,10 @@ class Targets:
             # The policy is not called for groups that are on every free server already.
             rows = rows[np.isin(holders[rows], free).sum(axis=1) < len(free)]
         for row in rows.tolist() if len(free) else ():
-            busy = np.flatnonzero(taken >= self._most_clones).tolist()
-            asked = holders[row].tolist(), int(sizes[row])
-            target = self._one(*asked, busy)
-            targets[row] = target = self._one(*asked, []) if target < 0 and busy else target
+            busy = np.flatnonzero(taken >= self._max_clones).tolist()
+            requested = holders[row].tolist(), int(sizes[row])
+            target = self._one(*requested, busy)
+            targets[row] = target = self._one(*requested, []) if target < 0 and busy else target
             if target >= 0:
                 recent.append(target)
                 taken[target] += 1
@@ -139,18 +139,18 @@ class Targets:
 
     def _try(self, holders: Ints, targets: Ints, propose: Callable[[int, Ints, Ints], Ints]) -> None:
         """Fill in ``targets`` with proposals that obey the policy: ``propose(attempt, rows, last rejected)``."""
-        rows, refused, in_vain = np.flatnonzero(targets < 0), targets[:0], 0
+        rows, rejected, in_vain = np.flatnonzero(targets < 0), targets[:0], 0
         for attempt in range(_TRIES):
             # A rule that rejects hundreds of proposals in a row cannot be satisfied by chance.
             if not len(rows) or in_vain > 256:
                 break
-            proposed, beside = propose(attempt, rows, refused), holders[rows]
+            proposed, beside = propose(attempt, rows, rejected), holders[rows]
             fits: Mask = not_taken(proposed, beside) & obeying(
                 self._policy, self._view, np.column_stack([beside, proposed])
             )
             targets[rows[fits]] = proposed[fits]
             in_vain = 0 if fits.any() else in_vain + len(rows)
-            rows, refused = rows[~fits], proposed[~fits]
+            rows, rejected = rows[~fits], proposed[~fits]
 
     def _in_turn(self, free: Ints, count: int) -> Callable[[int, Ints, Ints], Ints]:
         """Proposes servers for ``count`` groups in turn: first those with the fewest clones, of these the emptiest."""
@@ -163,10 +163,10 @@ class Targets:
         order = free[np.argsort(keys, kind="stable")]
         turn = 0
 
-        def propose(attempt: int, rows: Ints, refused: Ints) -> Ints:
+        def propose(attempt: int, rows: Ints, rejected: Ints) -> Ints:
             nonlocal turn
             if 0 < attempt <= _EXCHANGES and len(rows) > 1:
-                return _rolled(refused, attempt if len(rows) > attempt else 1)
+                return _rolled(rejected, attempt if len(rows) > attempt else 1)
             turn += len(rows)
             proposed: Ints = order[np.arange(turn - len(rows), turn) % len(order)]
             return proposed
@@ -184,7 +184,7 @@ class Targets:
         rack = self._view.rack
         by_rack = free[np.argsort(rack[free], kind="stable")]
 
-        def propose(attempt: int, rows: Ints, _refused: Ints) -> Ints:
+        def propose(attempt: int, rows: Ints, _rejected: Ints) -> Ints:
             holder = holders[rows, (rows + attempt) % holders.shape[1]]
             first, after = (np.searchsorted(rack[by_rack], rack[holder], side=side) for side in ("left", "right"))
             drawn = first + (self._stream.uniforms(len(rows)) * (after - first)).astype(np.int64)

@@ -47,7 +47,7 @@ from feitian_sim.runtime.fencing import Fence
 
 _JOURNAL = "pangu.blocks"
 #: Timeout of a copy, as a multiple of its duration at its rate.
-_PATIENCE = 10
+_TIMEOUT = 10
 
 
 @record
@@ -90,7 +90,7 @@ class BlockReplicas:
         self,
         endpoint: Endpoint,
         datacenter: DataCenter,
-        keeper: LocalReplicas,
+        replicas: LocalReplicas,
         config: PanguConfig,
         address_of: Callable[[int], str],
         fence: Fence,
@@ -100,7 +100,7 @@ class BlockReplicas:
         self._endpoint = endpoint
         self._owner = endpoint.owner
         self._datacenter = datacenter
-        self._keeper = keeper
+        self._replicas = replicas
         self._config = config
         self._address_of = address_of
         self._fence = fence
@@ -109,7 +109,7 @@ class BlockReplicas:
         self._open: dict[int, _OpenReplica] = {}  # by chunk
         # Disks whose journal this process has read.
         self._recovered: dict[Disk, None] = {}
-        self._owner.on_death(self._give_all_back)
+        self._owner.on_death(self._release_all)
         endpoint.serve(OpenReplica, self._serve_open, BE_SERVER)
         endpoint.serve(WriteBlocks, self._serve_write, WRITE_CHUNK)
         endpoint.serve(PreloadBlocks, self._serve_preload, WRITE_CHUNK)
@@ -137,7 +137,7 @@ class BlockReplicas:
     def _is_late(self, call: IncomingCall) -> bool:
         """Whether a command to open a replica is late or a duplicate; if so, it is answered here."""
         order: OpenReplica = call.message
-        known, replica = self._open.get(order.chunk), self._keeper.store.get(order.chunk)
+        known, replica = self._open.get(order.chunk), self._replicas.store.get(order.chunk)
         newest = max(0 if known is None else known.version, 0 if replica is None else replica.version)
         is_made = known is not None and (not order.make or known.table.version == order.version)
         if known is not None and known.version == order.version and is_made:
@@ -151,8 +151,8 @@ class BlockReplicas:
     def _disk_for(self, order: OpenReplica) -> Disk:
         """The disk of the replica, or one with room for it. Raises :class:`SimulatedError`."""
         if order.make:
-            return self._keeper.emptiest_disk(order.length_bytes)
-        return self._keeper.disk_for_write(order.chunk, 0)
+            return self._replicas.emptiest_disk(order.length_bytes)
+        return self._replicas.disk_for_write(order.chunk, 0)
 
     def _take_version(self, call: IncomingCall, disk: Disk) -> None:
         order: OpenReplica = call.message
@@ -168,11 +168,11 @@ class BlockReplicas:
             except SimulatedError as error:
                 call.reply(Failed(str(error)))
                 return
-        elif self._keeper.take_version(order.chunk, order.version, order.floor) is None:
+        elif self._replicas.take_version(order.chunk, order.version, order.floor) is None:
             call.reply(Failed("there is no good replica of the version before", code=NO_REPLICA))
             return
         else:
-            replica = self._keeper.store.get(order.chunk)
+            replica = self._replicas.store.get(order.chunk)
             assert replica is not None, f"there is no replica of chunk {order.chunk} here"
             assert replica.blocks is not None, f"chunk {order.chunk} has no blocks"
             before = self._open.get(order.chunk)
@@ -187,15 +187,15 @@ class BlockReplicas:
         """Make a new replica in place of any that is here. Raises :class:`SimulatedError` when there is no room."""
         chunk = order.chunk
         self.dropped(chunk)
-        if self._keeper.store.get(chunk) is not None:
-            self._keeper.drop(np.array([chunk], dtype=np.int64))
+        if self._replicas.store.get(chunk) is not None:
+            self._replicas.drop(np.array([chunk], dtype=np.int64))
         disk.allocate(order.length_bytes)
         made = _OpenReplica(order.version, disk, order.length_bytes, BlockTable(order.version), order.make == "copy")
         self._open[chunk] = made
         if made.is_joining:
             self._owner.call_later(self._config.lease, self._expire, chunk, made)
         else:
-            self._keeper.put_blocks(chunk, made.version, disk, made.length_bytes, made.table)
+            self._replicas.put_blocks(chunk, made.version, disk, made.length_bytes, made.table)
 
     # Clients
 
@@ -206,7 +206,7 @@ class BlockReplicas:
         if found is None or found.version != request.version:
             here = "not open" if found is None else f"of version {found.version}"
             call.reply(BlocksRefused(f"the replica is {here}", closed=True))
-        elif self._keeper.is_set_aside(request.chunk):
+        elif self._replicas.is_set_aside(request.chunk):
             call.reply(BlocksRefused("the replica here is damaged", damaged=True))
         else:
             return found
@@ -273,7 +273,7 @@ class BlockReplicas:
         size_bytes = sum([block.extent.length_bytes for place, block in blocks if place not in found.recent])
         size_bytes += found.table.preloaded.unwritten_bytes(places, blocks)
         reply = BlocksRead(blocks, request.length_bytes)
-        self._tell_served(call, blocks)
+        self._emit_served(call, blocks)
         sim = self._endpoint.sim
         if size_bytes < request.length_bytes and sim.facts.wants(ReadWithoutDisk):
             sim.emit(ReadWithoutDisk(self._endpoint.machine.name, request.length_bytes - size_bytes))
@@ -286,13 +286,13 @@ class BlockReplicas:
 
     def _are_sound(self, chunk: int, blocks: Placed) -> bool:
         """Whether blocks can be read and match their checksums; damage is reported."""
-        replica = self._keeper.store.get(chunk)
+        replica = self._replicas.store.get(chunk)
         if (replica is None or replica.readable) and all(block.is_sound for _, block in blocks):
             return True
         self._on_damage(chunk)
         return False
 
-    def _tell_served(self, call: IncomingCall, blocks: Placed) -> None:
+    def _emit_served(self, call: IncomingCall, blocks: Placed) -> None:
         sim = self._endpoint.sim
         if sim.facts.wants(ReplicaServed):
             is_sound = all(checksum((block.extent,)) == block.crc for _, block in blocks)
@@ -328,7 +328,7 @@ class BlockReplicas:
         return True
 
     def _keep(self, written: _Written) -> None:
-        found, replica = self._open.get(written.chunk), self._keeper.store.get(written.chunk)
+        found, replica = self._open.get(written.chunk), self._replicas.store.get(written.chunk)
         table = found.table if found is not None else replica.blocks if replica is not None else None
         if table is None or table.version != written.made_version:
             # The replica was dropped.
@@ -357,7 +357,7 @@ class BlockReplicas:
         self._endpoint.call(
             self._address_of(order.source),
             PullBlocks(order.chunk, order.version, found.disk.name, rate_bps),
-            self._config.client.data_deadline + _PATIENCE * at_rate_ns,
+            self._config.client.data_deadline + _TIMEOUT * at_rate_ns,
             partial(self._pulled, call, found),
             partial(self._unanswered, call, found),
         )
@@ -393,7 +393,7 @@ class BlockReplicas:
             self._copy_failed(call, found, "the replica was dropped")
             return
         found.is_joining = False
-        self._keeper.put_blocks(chunk, found.version, found.disk, found.length_bytes, found.table)
+        self._replicas.put_blocks(chunk, found.version, found.disk, found.length_bytes, found.table)
         call.reply(Cloned(chunk, found.version, found.length_bytes))
 
     def _serve_pull(self, call: IncomingCall) -> None:
@@ -407,7 +407,7 @@ class BlockReplicas:
             return
         preloaded = found.table.preloaded
         reply = BlocksRead(blocks, 0, found.table.settled, preloaded)
-        self._tell_served(call, blocks)
+        self._emit_served(call, blocks)
         size_bytes = sum([block.extent.length_bytes for _, block in blocks])
         size_bytes += preloaded.unwritten_bytes(preloaded.places, blocks)
         if not size_bytes:
@@ -453,7 +453,7 @@ class BlockReplicas:
         for chunk in [chunk for chunk, found in self._open.items() if found.disk is disk]:
             del self._open[chunk]
 
-    def _give_all_back(self) -> None:
+    def _release_all(self) -> None:
         for chunk, found in list(self._open.items()):
             self._give_up(chunk, found)
         self._open.clear()

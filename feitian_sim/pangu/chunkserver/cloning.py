@@ -25,27 +25,27 @@ from feitian_sim.pangu.trace_facts import CloneStored
 from feitian_sim.runtime.fencing import Fence
 
 #: Timeout of a clone, as a multiple of its duration at its rate.
-_PATIENCE = 10
+_TIMEOUT = 10
 DEPOSED = "another master has been elected since"
 
 
-def room_for(call: IncomingCall, fence: Fence, keeper: LocalReplicas, refused: str) -> Disk | None:
+def room_for(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str) -> Disk | None:
     """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`); returns the disk.
 
-    None when the command was rejected and answered. ``refused``: why this server makes no such copy, "" if it does. Only
+    None when the command was rejected and answered. ``rejected``: why this server makes no such copy, "" if it does. Only
     a master that still leads gets this reason.
     """
     order = call.message
     if not fence.admits(order.epoch):
-        refused = DEPOSED
-    elif not refused:
+        rejected = DEPOSED
+    elif not rejected:
         try:
-            disk = keeper.emptiest_disk(order.length_bytes)
+            disk = replicas.emptiest_disk(order.length_bytes)
             disk.allocate(order.length_bytes)
             return disk
         except SimulatedError as error:
-            refused = str(error)
-    call.reply(CloneFailed(order.chunk, refused))
+            rejected = str(error)
+    call.reply(CloneFailed(order.chunk, rejected))
     return None
 
 
@@ -66,7 +66,7 @@ class Cloning:
     def __init__(
         self,
         endpoint: Endpoint,
-        keeper: LocalReplicas,
+        replicas: LocalReplicas,
         config: PanguConfig,
         address_of: Callable[[int], str],
         fence: Fence,
@@ -77,7 +77,7 @@ class Cloning:
         self._on_stored = on_stored
         self._endpoint = endpoint
         self._owner = endpoint.owner
-        self._keeper = keeper
+        self._replicas = replicas
         self._blocks = blocks
         self._repair = config.repair
         self._call_ns = config.client.data_deadline
@@ -85,7 +85,7 @@ class Cloning:
         self._fence = fence
         # Space reserved for clones in progress; the death of the process frees it.
         self._rooms: dict[int, _Room] = {}
-        self._owner.on_death(self._give_all_back)
+        self._owner.on_death(self._release_all)
         endpoint.serve(CloneChunk, self._serve, BE_SERVER)
 
     def _serve(self, call: IncomingCall) -> None:
@@ -93,8 +93,8 @@ class Cloning:
         if self._blocks.is_joining(order.chunk):
             self._blocks.copy(call)
             return
-        refused = "a clone of it is under way here" if order.chunk in self._rooms else ""
-        disk = room_for(call, self._fence, self._keeper, refused)
+        rejected = "a clone of it is under way here" if order.chunk in self._rooms else ""
+        disk = room_for(call, self._fence, self._replicas, rejected)
         if disk is None:
             return
         self._rooms[order.chunk] = _Room(call, disk, order.length_bytes, self._endpoint.sim.now)
@@ -104,7 +104,7 @@ class Cloning:
         self._endpoint.call(
             self._address_of(order.source),
             request,
-            self._call_ns + _PATIENCE * at_rate_ns,
+            self._call_ns + _TIMEOUT * at_rate_ns,
             partial(self._pulled, call),
             partial(self._unanswered, call),
         )
@@ -123,11 +123,11 @@ class Cloning:
             room.took_ns = self._endpoint.sim.now - room.began_ns
             room.disk.sync(self._owner, self._synced, call, reply)
 
-    def _tell(self, order: CloneChunk, pulled: ChunkPulled, took_ns: int) -> None:
+    def _emit(self, order: CloneChunk, pulled: ChunkPulled, took_ns: int) -> None:
         sim = self._endpoint.sim
         if sim.facts.wants(CloneStored):
-            most_bps = order.rate_bps or self._repair.rate
-            sim.emit(CloneStored(self._endpoint.machine.name, order.chunk, pulled.moved_bytes, took_ns, most_bps))
+            max_bps = order.rate_bps or self._repair.rate
+            sim.emit(CloneStored(self._endpoint.machine.name, order.chunk, pulled.moved_bytes, took_ns, max_bps))
 
     def _unanswered(self, call: IncomingCall, error: CallError) -> None:
         self._fail(call, str(error))
@@ -144,8 +144,8 @@ class Cloning:
         except SimulatedError as error:
             call.reply(CloneFailed(order.chunk, str(error)))
             return
-        self._keeper.put_clone(order.chunk, pulled.version, room.disk, pulled.extents, pulled.crc)
-        self._tell(order, pulled, room.took_ns)
+        self._replicas.put_clone(order.chunk, pulled.version, room.disk, pulled.extents, pulled.crc)
+        self._emit(order, pulled, room.took_ns)
         call.reply(Cloned(order.chunk, pulled.version, pulled.length_bytes))
         self._on_stored(order.epoch)
 
@@ -163,7 +163,7 @@ class Cloning:
                 if room.syncing:
                     room.call.reply(CloneFailed(chunk, f"{disk.name} has failed"))
 
-    def _give_all_back(self) -> None:
+    def _release_all(self) -> None:
         for room in self._rooms.values():
             room.disk.release(room.size_bytes)
         self._rooms.clear()

@@ -20,7 +20,7 @@ from feitian_sim.pangu.move_facts import DiskMoved
 from feitian_sim.pangu.rebalance.rebalancer import DiskBalance
 
 #: Maximum number of replicas of the fullest disk that are scanned for one that can move.
-_LOOK_AT_MOST = 32
+_MAX_CHECKS = 32
 
 
 def fullest_and_emptiest(
@@ -38,8 +38,8 @@ def fullest_and_emptiest(
     if max(ratios[fullest] - mean, mean - ratios[emptiest]) <= threshold:
         return None
     difference = ratios[fullest] - ratios[emptiest]
-    most_bytes = int(difference / (1 / max(1, capacity_bytes[fullest]) + 1 / max(1, capacity_bytes[emptiest])))
-    return fullest, emptiest, most_bytes
+    max_bytes = int(difference / (1 / max(1, capacity_bytes[fullest]) + 1 / max(1, capacity_bytes[emptiest])))
+    return fullest, emptiest, max_bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,29 +61,29 @@ class DiskBalancer:
         sim: Simulation,
         datacenter: DataCenter,
         owner: Owner,
-        keeper: LocalReplicas,
+        replicas: LocalReplicas,
         is_writing: Callable[[int], bool],
         config: DiskBalance,
     ) -> None:
         self._sim = sim
         self._network = datacenter.network
         self._owner = owner
-        self._keeper = keeper
+        self._replicas = replicas
         # Whether something is being added to a chunk here.
         self._is_writing = is_writing
         self._config = config
         self._job: _Job | None = None
-        owner.on_death(self._give_back)
-        phase = sim.stream("pangu.disk_balance", keeper.machine.name).at(0)
-        owner.call_later(int(phase * config.interval), self._look)
+        owner.on_death(self._release)
+        phase = sim.stream("pangu.disk_balance", replicas.machine.name).at(0)
+        owner.call_later(int(phase * config.interval), self._check)
 
-    def _look(self) -> None:
-        self._owner.call_later(self._config.interval, self._look)
+    def _check(self) -> None:
+        self._owner.call_later(self._config.interval, self._check)
         if self._job is None:
             self._next()
 
     def _next(self) -> None:
-        disks = [disk for disk in self._keeper.machine.disks if not disk.failed]
+        disks = [disk for disk in self._replicas.machine.disks if not disk.failed]
         found = fullest_and_emptiest(
             [disk.used_bytes for disk in disks], [disk.capacity_bytes for disk in disks], self._config.threshold
         )
@@ -98,9 +98,9 @@ class DiskBalancer:
             target.allocate(replica.length_bytes)
         except SimulatedError:
             return
-        number = self._sim.unfinished.begin(self._sim.now, DiskMoved.kind, "")
+        number = self._sim.unfinished.start(self._sim.now, DiskMoved.kind, "")
         job = self._job = _Job(chunk, replica, source, target, self._sim.now, number)
-        machine = self._keeper.machine
+        machine = self._replicas.machine
         self._network.transfer(
             machine,
             machine,
@@ -114,16 +114,16 @@ class DiskBalancer:
             on_fail=partial(self._failed, job),
         )
 
-    def _choose(self, source: Disk, most_bytes: int) -> tuple[int, Replica] | None:
+    def _choose(self, source: Disk, max_bytes: int) -> tuple[int, Replica] | None:
         """The first replica of the disk that is sound, small enough and not being written."""
-        for chunk in self._keeper.store.on_disk(source.index)[:_LOOK_AT_MOST].tolist():
-            replica = self._keeper.store.get(chunk)
-            if replica is None or not self._keeper.is_intact(chunk, replica.version) or self._is_writing(chunk):
+        for chunk in self._replicas.store.on_disk(source.index)[:_MAX_CHECKS].tolist():
+            replica = self._replicas.store.get(chunk)
+            if replica is None or not self._replicas.is_intact(chunk, replica.version) or self._is_writing(chunk):
                 continue
             if replica.blocks is not None:
                 # It may be overwritten at any time.
                 continue
-            if 0 < replica.length_bytes <= most_bytes:
+            if 0 < replica.length_bytes <= max_bytes:
                 return chunk, replica
         return None
 
@@ -135,26 +135,26 @@ class DiskBalancer:
         if self._job is not job:
             return
         self._end_job(job)
-        unchanged = self._keeper.store.get(job.chunk) == job.replica and not self._is_writing(job.chunk)
+        unchanged = self._replicas.store.get(job.chunk) == job.replica and not self._is_writing(job.chunk)
         if not unchanged:
             job.target.release(job.replica.length_bytes)
             return
-        self._keeper.change_disk(job.chunk, job.target)
+        self._replicas.change_disk(job.chunk, job.target)
         size_bytes = job.replica.length_bytes
-        server = self._keeper.machine.name
+        server = self._replicas.machine.name
         self._sim.emit(DiskMoved(job.chunk, server, job.source.name, job.target.name, size_bytes, job.started_ns))
         self._next()
 
     def _failed(self, job: _Job, *_: object) -> None:
         if self._job is job:
-            self._give_back()
+            self._release()
 
     def disk_lost(self, disk: Disk) -> None:
         """A disk has failed: give up a copy from it or to it."""
         if self._job is not None and disk in (self._job.source, self._job.target):
-            self._give_back()
+            self._release()
 
-    def _give_back(self) -> None:
+    def _release(self) -> None:
         if self._job is not None:
             self._job.target.release(self._job.replica.length_bytes)
             self._end_job(self._job)

@@ -39,7 +39,7 @@ class GroupCommit:
                 self._groups.pop(disk, None)
             disk.write(size_bytes, self._owner)
         group = self._groups.get(disk)
-        if group is not None and not group[0].has_begun:
+        if group is not None and not group[0].has_started:
             group[1].append((callback, args))
             return
         calls = [(callback, args)]

@@ -66,36 +66,36 @@ class _Copy:
 
 
 class HotCopies:
-    """The temporary copies of one chunk-server process. ``tell`` sends to the master, retrying until answered."""
+    """The temporary copies of one chunk-server process. ``notify`` sends to the master, retrying until answered."""
 
     def __init__(
         self,
         endpoint: Endpoint,
-        keeper: LocalReplicas,
+        replicas: LocalReplicas,
         config: HotConfig,
         data_deadline_ns: int,
         address_of: Callable[[int], str],
         fence: Fence,
-        tell: Callable[[HeatReport], object],
+        notify: Callable[[HeatReport], object],
     ) -> None:
         self._endpoint = endpoint
         self._owner = endpoint.owner
-        self._keeper = keeper
+        self._replicas = replicas
         self._config = config
         self._deadline_ns = data_deadline_ns
         self._address_of = address_of
         self._fence = fence
-        self._tell = tell
+        self._emit = notify
         self._heat = ReadCounter(config.window, config.above)
         self._copies: dict[int, _Copy] = {}
-        self._owner.on_death(self._give_all_back)
+        self._owner.on_death(self._release_all)
         endpoint.serve(CopyHot, self._serve, BE_SERVER)
 
     # Reading
 
     def stored(self, chunk: int) -> Stored | None:
         """The replica of a chunk, or else its temporary copy."""
-        found = self._keeper.stored(chunk)
+        found = self._replicas.stored(chunk)
         copy = self._copies.get(chunk) if found is None else None
         return found if copy is None else copy.stored
 
@@ -108,13 +108,13 @@ class HotCopies:
             copy.reads += 1
         reads = self._heat.read(chunk, now_ns)
         if reads:
-            self._tell(HeatReport(self._keeper.machine.index, chunk, reads, hot=True))
+            self._emit(HeatReport(self._replicas.machine.index, chunk, reads, hot=True))
 
     def is_hot(self, chunk: int) -> bool:
         """Whether a chunk is read too often here."""
         return self._heat.is_hot(chunk, self._endpoint.sim.now)
 
-    def _look(self, chunk: int, copy: _Copy) -> None:
+    def _check(self, chunk: int, copy: _Copy) -> None:
         """Every window: drop the copy if it is no longer read, else report its reads."""
         if self._copies.get(chunk) is not copy:
             return
@@ -122,16 +122,16 @@ class HotCopies:
             self._drop(chunk)
             return
         if copy.reads:
-            self._tell(HeatReport(self._keeper.machine.index, chunk, copy.reads, hot=False))
+            self._emit(HeatReport(self._replicas.machine.index, chunk, copy.reads, hot=False))
             copy.reads = 0
-        self._owner.call_later(self._config.window, self._look, chunk, copy)
+        self._owner.call_later(self._config.window, self._check, chunk, copy)
 
     # Making copies
 
     def _serve(self, call: IncomingCall) -> None:
         order: CopyHot = call.message
-        refused = "there is one here, or one comes" if order.chunk in self._copies else ""
-        disk = room_for(call, self._fence, self._keeper, refused)
+        rejected = "there is one here, or one comes" if order.chunk in self._copies else ""
+        disk = room_for(call, self._fence, self._replicas, rejected)
         if disk is None:
             return
         copy = self._copies[order.chunk] = _Copy(disk, order.length_bytes, self._endpoint.sim.now)
@@ -155,7 +155,7 @@ class HotCopies:
         else:
             copy.stored = Stored(copy.disk, reply.version, reply.length_bytes, reply.extents, reply.crc, True)
             copy.read_ns = self._endpoint.sim.now
-            self._owner.call_later(self._config.window, self._look, order.chunk, copy)
+            self._owner.call_later(self._config.window, self._check, order.chunk, copy)
             call.reply(Cloned(order.chunk, reply.version, reply.length_bytes))
 
     def _failed(self, call: IncomingCall, copy: _Copy, error: CallError) -> None:
@@ -173,14 +173,14 @@ class HotCopies:
     def _drop(self, chunk: int) -> None:
         copy = self._copies.pop(chunk)
         copy.disk.release(copy.size_bytes)
-        self._endpoint.sim.emit(HotCopyDropped(chunk, self._keeper.machine.name))
+        self._endpoint.sim.emit(HotCopyDropped(chunk, self._replicas.machine.name))
 
     def disk_lost(self, disk: Disk) -> None:
         """A disk has failed, with the copies on it."""
         for chunk in [chunk for chunk, copy in self._copies.items() if copy.disk is disk]:
             del self._copies[chunk]
 
-    def _give_all_back(self) -> None:
+    def _release_all(self) -> None:
         for copy in self._copies.values():
             copy.disk.release(copy.size_bytes)
         self._copies.clear()

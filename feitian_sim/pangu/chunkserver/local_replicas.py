@@ -155,14 +155,14 @@ class LocalReplicas:
 
     def emptiest_disk(self, length_bytes: int) -> Disk:
         """The working disk with room whose free share is largest, the first of equals. Raises :class:`DiskFull`."""
-        emptiest, most = None, -1.0
+        emptiest, maximum = None, -1.0
         for disk in self.machine.disks:
             whole_bytes = disk.capacity_bytes
             # Faults only take space away, so they matter only for a disk that is the emptiest without them.
-            if (whole_bytes - disk.used_bytes) / whole_bytes > most:
+            if (whole_bytes - disk.used_bytes) / whole_bytes > maximum:
                 free_bytes = disk.free_bytes
-                if free_bytes >= length_bytes and free_bytes / whole_bytes > most:
-                    emptiest, most = disk, free_bytes / whole_bytes
+                if free_bytes >= length_bytes and free_bytes / whole_bytes > maximum:
+                    emptiest, maximum = disk, free_bytes / whole_bytes
         if emptiest is None:
             raise DiskFull(f"no disk of {self.machine.name} has {length_bytes} bytes left")
         return emptiest
@@ -301,8 +301,8 @@ class LocalReplicas:
 class ContentsOfDisk:
     """The contents of one disk, as its faults see them (the interface ``DiskContents``)."""
 
-    def __init__(self, keeper: LocalReplicas, disk: Disk) -> None:
-        self._keeper = keeper
+    def __init__(self, replicas: LocalReplicas, disk: Disk) -> None:
+        self._replicas = replicas
         self._disk = disk
 
     def rot(self, uniform: float) -> str | None:
@@ -310,17 +310,17 @@ class ContentsOfDisk:
         chunk, extents = self._at(uniform)
         if not extents:
             return None
-        self._keeper.store.rot(chunk, uniform)
-        self._keeper.damage(chunk)
+        self._replicas.store.rot(chunk, uniform)
+        self._replicas.damage(chunk)
         return f"chunk {chunk}"
 
     def sector_error(self, uniform: float) -> str | None:
         """Make a sector of the replica at quantile ``uniform`` unreadable."""
-        chunk = self._keeper.store.at_quantile(uniform, self._disk.index)
+        chunk = self._replicas.store.at_quantile(uniform, self._disk.index)
         if chunk is None:
             return None
-        self._keeper.store.make_unreadable(chunk)
-        self._keeper.damage(chunk)
+        self._replicas.store.make_unreadable(chunk)
+        self._replicas.damage(chunk)
         return f"chunk {chunk}"
 
     def lose_write(self, uniform: float) -> str | None:
@@ -335,15 +335,15 @@ class ContentsOfDisk:
     def misdirect(self, meant: float, hit: float) -> str | None:
         """Write the last extent of one replica over one of another; None when there are no two on the disk."""
         chunk, extents = self._at(meant)
-        chunks = self._keeper.store.on_disk(self._disk.index).tolist()
+        chunks = self._replicas.store.on_disk(self._disk.index).tolist()
         first = int(hit * len(chunks))
         # The first replica after the draw that is another one, and not empty.
         others = (other for other in (*chunks[first:], *chunks[:first]) if other != chunk and self._extents(other))
         victim = next(others, None) if extents else None
         if victim is None:
             return None
-        struck = self._extents(victim)
-        self._alter(victim, overwritten(struck, int(hit * len(struck)), extents[-1]))
+        affected = self._extents(victim)
+        self._alter(victim, overwritten(affected, int(hit * len(affected)), extents[-1]))
         self._alter(chunk, unwritten(extents, len(extents) - 1, len(extents)))
         return f"chunks {chunk} and {victim}"
 
@@ -359,25 +359,25 @@ class ContentsOfDisk:
         self._alter(chunk, stale)
 
         def end() -> None:
-            replica = self._keeper.store.get(chunk)
+            replica = self._replicas.store.get(chunk)
             # A replica that was restored meanwhile has right bytes already.
             if replica is not None and replica.disk == self._disk.index and replica.content == stale:
-                self._keeper.store.alter(chunk, extents)
+                self._replicas.store.alter(chunk, extents)
 
         return f"chunk {chunk}", end
 
     def _at(self, uniform: float) -> tuple[int, Sequence[Extent]]:
-        chunk = self._keeper.store.at_quantile(uniform, self._disk.index)
+        chunk = self._replicas.store.at_quantile(uniform, self._disk.index)
         return (-1, ()) if chunk is None else (chunk, self._extents(chunk))
 
     def _extents(self, chunk: int) -> Sequence[Extent]:
-        replica = self._keeper.store.get(chunk)
+        replica = self._replicas.store.get(chunk)
         return () if replica is None else replica.content
 
     def _alter(self, chunk: int, extents: Sequence[Extent]) -> None:
-        self._keeper.store.alter(chunk, extents)
-        self._keeper.damage(chunk)
+        self._replicas.store.alter(chunk, extents)
+        self._replicas.damage(chunk)
 
     def lost(self) -> int:
         """The disk has failed, or was emptied, with all that it held."""
-        return self._keeper.disk_lost(self._disk)
+        return self._replicas.disk_lost(self._disk)

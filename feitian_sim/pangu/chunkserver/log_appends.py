@@ -38,7 +38,7 @@ class LogAppends:
     """The appends to log files that one chunk-server process takes part in."""
 
     def __init__(
-        self, endpoint: Endpoint, replicas: LocalReplicas, commits: GroupCommit, chunk_size_bytes: int, patience_ns: int
+        self, endpoint: Endpoint, replicas: LocalReplicas, commits: GroupCommit, chunk_size_bytes: int, timeout_ns: int
     ) -> None:
         self._sim = endpoint.sim
         self._endpoint = endpoint
@@ -46,7 +46,7 @@ class LogAppends:
         self._replicas = replicas
         self._commits = commits
         self._chunk_size_bytes = chunk_size_bytes
-        self._patience_ns = patience_ns
+        self._timeout_ns = timeout_ns
         self._server = replicas.machine.index
         # The chunks to which clients may write here, each with its version.
         self._open: dict[int, int] = {}
@@ -54,7 +54,7 @@ class LogAppends:
         # Appends that have overtaken others, by chunk and offset.
         self._early: dict[tuple[int, int], IncomingCall] = {}
         # Allocated space belongs to the process: its death frees it.
-        self._owner.on_death(self._give_all_back)
+        self._owner.on_death(self._release_all)
         endpoint.serve(AppendLog, self._serve, WRITE_CHUNK)
 
     def open(self, chunk: int, version: int) -> None:
@@ -95,23 +95,23 @@ class LogAppends:
         request: AppendLog = call.message
         chunk, offset_bytes, size_bytes = request.chunk, request.offset_bytes, request.extent.length_bytes
         if self._open.get(chunk) != request.version:
-            self._refuse(call, "clients may not write to this version of the chunk here", fenced=True)
+            self._reject(call, "clients may not write to this version of the chunk here", fenced=True)
             return
         tail = self._tails.get(chunk)
         end_bytes = tail.end_bytes if tail is not None else self._replicas.length_for_write(chunk, request.version)
         if end_bytes is None:
-            self._refuse(call, "the replica is damaged")
+            self._reject(call, "the replica is damaged")
         elif offset_bytes > end_bytes:
             self._early[chunk, offset_bytes] = call
-            self._owner.call_later(self._patience_ns, self._give_up, call)
+            self._owner.call_later(self._timeout_ns, self._give_up, call)
         elif offset_bytes < end_bytes or end_bytes + size_bytes > self._chunk_size_bytes:
-            self._refuse(call, f"the chunk has {end_bytes} bytes: nothing can be added at {offset_bytes}")
+            self._reject(call, f"the chunk has {end_bytes} bytes: nothing can be added at {offset_bytes}")
         else:
             try:
                 disk = tail.disk if tail is not None else self._replicas.disk_for_write(chunk, size_bytes)
                 disk.allocate(size_bytes)
             except SimulatedError as error:
-                self._refuse(call, str(error))
+                self._reject(call, str(error))
                 return
             if tail is None:
                 tail = self._tails[chunk] = _Tail(disk, end_bytes)
@@ -146,7 +146,7 @@ class LogAppends:
         place = call.message.chunk, call.message.offset_bytes
         if self._early.get(place) is call:
             del self._early[place]
-            self._refuse(call, "the appends before it have not come")
+            self._reject(call, "the appends before it have not come")
 
     def _end(self, chunk: int, reason: str, *, fenced: bool = False) -> None:
         """Reject all pending appends to a chunk."""
@@ -157,12 +157,12 @@ class LogAppends:
         for place in [place for place in self._early if place[0] == chunk]:
             waiting.append(self._early.pop(place))
         for call in waiting:
-            self._refuse(call, reason, fenced=fenced)
+            self._reject(call, reason, fenced=fenced)
 
-    def _refuse(self, call: IncomingCall, reason: str, *, fenced: bool = False) -> None:
+    def _reject(self, call: IncomingCall, reason: str, *, fenced: bool = False) -> None:
         call.reply(AppendRefused(self._server, call.message.chunk, reason, fenced))
 
-    def _give_all_back(self) -> None:
+    def _release_all(self) -> None:
         for tail in self._tails.values():
             tail.disk.release(tail.reserved_bytes)
         self._tails.clear()

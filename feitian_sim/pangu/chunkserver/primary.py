@@ -95,13 +95,13 @@ class Primary:
         if chunk in self._sessions:
             self._queues.setdefault(chunk, deque()).append(call)
         else:
-            self._begin(call)
+            self._start(call)
 
-    def _begin(self, call: IncomingCall) -> None:
+    def _start(self, call: IncomingCall) -> None:
         request: OpenWrite = call.message
-        refusal = self._refusal(request)
-        if refusal is not None:
-            call.reply(refusal)
+        rejection = self._rejection_reason(request)
+        if rejection is not None:
+            call.reply(rejection)
             self._next(request.chunk)
             return
         offset_bytes = self._writes.length(request.chunk, request.version)
@@ -129,9 +129,9 @@ class Primary:
     def _reserve(self, session: WriteSession) -> None:
         request = session.request
         message = Reserve(request.chunk, request.version, session.offset_bytes, request.length_bytes)
-        self._ask_all(session, message, self._opened)
+        self._query_all(session, message, self._opened)
 
-    def _refusal(self, request: OpenWrite) -> WriteRefused | None:
+    def _rejection_reason(self, request: OpenWrite) -> WriteRefused | None:
         if not self._holds_lease(request.chunk, request.version):
             return WriteRefused("the lease is not here")
         length = self._writes.length(request.chunk, request.version)
@@ -161,7 +161,7 @@ class Primary:
         session.call = call
         request = session.request
         apply = Apply(request.chunk, request.version, session.offset_bytes, call.message.extents)
-        self._ask_all(session, apply, self._committed)
+        self._query_all(session, apply, self._committed)
 
     def _committed(self, session: WriteSession) -> None:
         if session.failed:
@@ -180,7 +180,7 @@ class Primary:
 
     # Both
 
-    def _ask_all(self, session: WriteSession, message: Reserve | Apply, then: Callable[[WriteSession], None]) -> None:
+    def _query_all(self, session: WriteSession, message: Reserve | Apply, then: Callable[[WriteSession], None]) -> None:
         """Send ``message`` to all replicas; failures are recorded in the session."""
         session.waiting = 1 + len(session.request.secondaries)
 
@@ -195,13 +195,13 @@ class Primary:
             one_done()
 
         for place, address in enumerate(session.request.secondaries, start=1):
-            self._ask_one(session, place, address, message, one_done)
+            self._query_one(session, place, address, message, one_done)
         if isinstance(message, Apply):
             self._writes.apply(message, own_done)
         else:
             one_done()
 
-    def _ask_one(
+    def _query_one(
         self, session: WriteSession, place: int, address: str, message: Reserve | Apply, done: Callable[[], None]
     ) -> None:
         def replied(reply: object) -> None:
@@ -220,7 +220,7 @@ class Primary:
         if session is not None and not session.committing:
             self._end(session, WriteRefused("the turn is over"))
 
-    def _end(self, session: WriteSession, refusal: WriteRefused) -> WriteRefused:
+    def _end(self, session: WriteSession, rejection: WriteRefused) -> WriteRefused:
         """End a session that has failed: free the reserved space, and start the next session."""
         chunk = session.request.chunk
         self._forget(session)
@@ -228,7 +228,7 @@ class Primary:
         for address in session.request.secondaries:
             self._endpoint.call(address, Abort(chunk), self._call_ns, noop, noop)
         self._next(chunk)
-        return refusal
+        return rejection
 
     def _forget(self, session: WriteSession) -> None:
         if session.timer is not None:
@@ -242,4 +242,4 @@ class Primary:
             call = queue.popleft()
             if not queue:
                 del self._queues[chunk]
-            self._begin(call)
+            self._start(call)

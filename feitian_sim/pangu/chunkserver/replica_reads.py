@@ -44,11 +44,11 @@ class Stored:
     #: Offset in the chunk at which the extents start.
     offset_bytes: int = 0
 
-    def part(self, begin_bytes: int, length_bytes: int) -> Stored:
+    def part(self, start_bytes: int, length_bytes: int) -> Stored:
         """The extents that start in a part of the chunk (negative length: to its end), with their checksum."""
-        end_bytes = self.length_bytes if length_bytes < 0 else begin_bytes + length_bytes
+        end_bytes = self.length_bytes if length_bytes < 0 else start_bytes + length_bytes
         extents = self.extents if isinstance(self.extents, StoredExtents) else StoredExtents(self.extents)
-        offset_bytes, found, sound = extents.part(begin_bytes, end_bytes)
+        offset_bytes, found, sound = extents.part(start_bytes, end_bytes)
         sound = self.sound or (self.readable and sound and extents is self.extents)
         return Stored(
             self.disk, self.version, self.length_bytes, found, checksum(found), sound, self.readable, offset_bytes
@@ -145,7 +145,7 @@ class ReplicaReads:
             stored.version, length_bytes, stored.extents, stored.crc, size_bytes, hot, offset_bytes, inline_bytes
         )
         if self._is_traced:
-            self._tell(call, pulled)
+            self._emit(call, pulled)
         if not size_bytes:
             call.reply(pulled)
             return
@@ -175,7 +175,7 @@ class ReplicaReads:
             # Clones and copies have a deadline for the whole transfer, and so has the command to make them.
             call.streams(flow)
 
-    def _tell(self, call: IncomingCall, pulled: ChunkPulled) -> None:
+    def _emit(self, call: IncomingCall, pulled: ChunkPulled) -> None:
         sim, server = self._endpoint.sim, self._endpoint.machine.name
         read_ns, is_sound = self._read_ns.pop(call, sim.now), checksum(pulled.extents) == pulled.crc
         sim.emit(ReplicaServed(server, call.message.chunk, call.sender, read_ns, is_sound, content_of(pulled.extents)))

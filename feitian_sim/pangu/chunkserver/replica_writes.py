@@ -62,7 +62,7 @@ class ReplicaWrites:
         self._rooms: dict[int, _Room] = {}  # by chunk
         self._syncing: dict[int, tuple[_Room, Callable[[int | None], object]]] = {}
         # Reserved space belongs to the process: its death frees it.
-        self._owner.on_death(self._give_all_back)
+        self._owner.on_death(self._release_all)
         endpoint.serve(Reserve, self._serve_reserve, WRITE_CHUNK)
         endpoint.serve(Apply, self._serve_apply, WRITE_CHUNK)
         endpoint.serve(Abort, self._serve_abort, WRITE_CHUNK)
@@ -144,7 +144,7 @@ class ReplicaWrites:
             room.disk.release(room.length_bytes)
             done(None)
 
-    def _give_all_back(self) -> None:
+    def _release_all(self) -> None:
         for room in [*self._rooms.values(), *(room for room, _ in self._syncing.values())]:
             room.disk.release(room.length_bytes)
         self._rooms.clear()

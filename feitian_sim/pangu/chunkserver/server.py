@@ -83,7 +83,7 @@ class ChunkServer:
         datacenter: DataCenter,
         kuafu: Kuafu,
         config: PanguConfig,
-        keeper: LocalReplicas,
+        replicas: LocalReplicas,
         identities: Identities,
         masters: ObservedMaster,
         directory: Callable[[Machine], LeaderDirectory],
@@ -94,8 +94,8 @@ class ChunkServer:
         self._sim = sim
         self._datacenter = datacenter
         self._config = config
-        self.keeper = keeper
-        self._machine = keeper.machine
+        self.replicas = replicas
+        self._machine = replicas.machine
         self._masters = masters
         self._directory = directory
         self._hearts = hearts
@@ -111,7 +111,7 @@ class ChunkServer:
 
     def _held_bytes(self) -> int:
         """The checksums of all replicas: 32 bits for each 64 KiB, in memory (GFS, SOSP 2003, sec. 5.2)."""
-        return self.keeper.used_bytes // (64 * KIB) * 4
+        return self.replicas.used_bytes // (64 * KIB) * 4
 
     def _start(self) -> None:
         self._leases: dict[int, tuple[int, int]] = {}
@@ -120,21 +120,21 @@ class ChunkServer:
         self._reported = 0
         self._fence = Fence()
         self._wire_services()
-        for chunk in self.keeper.set_aside_chunks():
-            self.process.later(self._config.report_every, self._tell_damaged, chunk)
+        for chunk in self.replicas.set_aside_chunks():
+            self.process.later(self._config.report_every, self._report_damaged, chunk)
         deadline_ns = self._config.client.call_deadline
         directory = self._directory(self._machine)
         self._registration = WorkerRegistration(self.process, self, directory, self._masters, self._hearts, deadline_ns)
-        self.process.owner.on_death(self.keeper.forget_process)
-        self._registration.begin()
+        self.process.owner.on_death(self.replicas.forget_process)
+        self._registration.start()
 
     def _wire_services(self) -> None:
         config = with_parameters(self._config, self.process.daemon.running)
-        endpoint, keeper, owner = self.process.endpoint, self.keeper, self.process.owner
-        self._writes = ReplicaWrites(endpoint, keeper, config.lease)
+        endpoint, replicas, owner = self.process.endpoint, self.replicas, self.process.owner
+        self._writes = ReplicaWrites(endpoint, replicas, config.lease)
         commits = self._commits = GroupCommit(owner)
-        patience_ns = config.log_file.slow_after
-        self._logs = LogAppends(endpoint, keeper, commits, config.chunk_size, patience_ns)
+        timeout_ns = config.log_file.slow_after
+        self._logs = LogAppends(endpoint, replicas, commits, config.chunk_size, timeout_ns)
         Primary(
             endpoint,
             self._writes,
@@ -147,39 +147,43 @@ class ChunkServer:
         self._blocks = BlockReplicas(
             endpoint,
             self._datacenter,
-            keeper,
+            replicas,
             config,
             self._address_of,
             self._fence,
             self._commits,
             self._found_damaged,
         )
-        self._cloning = Cloning(endpoint, keeper, config, self._address_of, self._fence, self._blocks, self._cloned)
+        self._cloning = Cloning(endpoint, replicas, config, self._address_of, self._fence, self._blocks, self._cloned)
         self._coding: StripeCoding | None = None
         if config.code is not None:
-            self._coding = StripeCoding(endpoint, self._datacenter, keeper, config, self._address_of, self._fence)
+            self._coding = StripeCoding(endpoint, self._datacenter, replicas, config, self._address_of, self._fence)
         self._hot: HotCopies | None = None
-        readable: ReadableReplicas = keeper
+        readable: ReadableReplicas = replicas
         if config.hot is not None and config.hot.copies:
             data_ns = config.client.data_deadline
-            self._hot = HotCopies(endpoint, keeper, config.hot, data_ns, self._address_of, self._fence, self._tell)
+            self._hot = HotCopies(
+                endpoint, replicas, config.hot, data_ns, self._address_of, self._fence, self._notify_master
+            )
             readable = self._hot
         self._reads = ReplicaReads(
             endpoint, readable, self._datacenter, self._found_damaged, config.request.read_cost, self._hot
         )
-        keeper.on_disk_lost = self._disk_lost
-        keeper.on_change = self._changed
-        keeper.serve(True)
+        replicas.on_disk_lost = self._disk_lost
+        replicas.on_change = self._changed
+        replicas.serve(True)
         self._disk_balancer: DiskBalancer | None = None
         if self._disks is not None:
-            self._disk_balancer = DiskBalancer(self._sim, self._datacenter, owner, keeper, self._is_writing, self._disks)
+            self._disk_balancer = DiskBalancer(
+                self._sim, self._datacenter, owner, replicas, self._is_writing, self._disks
+            )
         if config.scrub is not None:
             name = self._machine.name
             scrubber = Scrubber(self._sim, owner, name, config.scrub.every, self._check)
             if self._sim.facts.wants(ScrubBegun):
                 self._sim.emit(ScrubBegun(name, config.scrub.every))
-            keeper.on_damage = scrubber.damaged
-            for chunk in keeper.damaged_chunks():
+            replicas.on_damage = scrubber.damaged
+            for chunk in replicas.damaged_chunks():
                 scrubber.damaged(chunk)
 
     def _is_writing(self, chunk: int) -> bool:
@@ -201,12 +205,12 @@ class ChunkServer:
         if not self._fence.admits(order.epoch):
             call.reply(Failed(DEPOSED))
             return
-        if order.version == 1 and not self._registration.known_to and self.keeper.store.get(order.chunk) is None:
+        if order.version == 1 and not self._registration.known_to and self.replicas.store.get(order.chunk) is None:
             # The replica would be missing from the report in flight, so the master would not count it.
             call.reply(Failed("the server is registering just now"))
             return
         try:
-            disk = self.keeper.disk_for_write(order.chunk, 0)
+            disk = self.replicas.disk_for_write(order.chunk, 0)
             disk.admit(0)
         except SimulatedError as error:
             call.reply(Failed(str(error)))
@@ -220,10 +224,10 @@ class ChunkServer:
 
     def _raise_version(self, call: IncomingCall) -> None:
         order: NewVersion = call.message
-        before = self.keeper.store.get(order.chunk)
+        before = self.replicas.store.get(order.chunk)
         was_ahead = before is not None and before.version > order.floor
         try:
-            length_bytes = self.keeper.take_version(order.chunk, order.version, order.floor)
+            length_bytes = self.replicas.take_version(order.chunk, order.version, order.floor)
         except SimulatedError as error:
             call.reply(Failed(str(error)))
             return
@@ -256,7 +260,7 @@ class ChunkServer:
             self._writes.dropped(chunk)
             self._blocks.dropped(chunk)
             self._logs.close(chunk)
-        self.keeper.drop(chunks)
+        self.replicas.drop(chunks)
         if self._coding is not None:
             # A late command may hit a piece that was stored here since, and a piece has no second copy.
             self._changed()
@@ -264,22 +268,22 @@ class ChunkServer:
     # Damage and loss
 
     def _found_damaged(self, chunk: int) -> None:
-        if self.keeper.set_aside(chunk):
+        if self.replicas.set_aside(chunk):
             if self._sim.facts.wants(DamageNoticed):
                 self._sim.emit(DamageNoticed(self._machine.name, chunk))
-            self._tell_damaged(chunk)
+            self._report_damaged(chunk)
 
-    def _tell_damaged(self, chunk: int) -> None:
+    def _report_damaged(self, chunk: int) -> None:
         """Report a damaged replica until the master has it dropped: periodic reports omit replicas set aside."""
-        if self.keeper.is_set_aside(chunk):
+        if self.replicas.is_set_aside(chunk):
             # A clone may replace it before the master has learned of the damage.
-            self._tell(
-                BadReplica(chunk, self._machine.index, self._machine.name), partial(self.keeper.is_set_aside, chunk)
+            self._notify_master(
+                BadReplica(chunk, self._machine.index, self._machine.name), partial(self.replicas.is_set_aside, chunk)
             )
-            self.process.later(self._config.report_every, self._tell_damaged, chunk)
+            self.process.later(self._config.report_every, self._report_damaged, chunk)
 
     def _check(self, chunk: int) -> None:
-        if not self.keeper.is_intact(chunk, 0):
+        if not self.replicas.is_intact(chunk, 0):
             self._found_damaged(chunk)
 
     def _disk_lost(self, disk: Disk, chunks: Ints) -> None:
@@ -298,9 +302,9 @@ class ChunkServer:
         for chunk in chunks.tolist() if self._leases else ():
             self._leases.pop(chunk, None)
         if len(chunks):
-            self._tell(ReplicasGone(self._machine.index, f"{disk.name} has failed", chunks))
+            self._notify_master(ReplicasGone(self._machine.index, f"{disk.name} has failed", chunks))
 
-    def _tell(self, message: object, is_true_still: Callable[[], bool] = lambda: True) -> None:
+    def _notify_master(self, message: object, is_true_still: Callable[[], bool] = lambda: True) -> None:
         """Send a message to the master, retrying until it answers, as long as the message is still true."""
         call = partial(self._registration.finder.call, message, self._config.client.call_deadline)
         send_until_answered(self.process.owner, call, self._config.heartbeat.every, is_needed=is_true_still)
@@ -311,12 +315,12 @@ class ChunkServer:
         """The full report of the replicas on the disks."""
         # The master may no longer know the changes that an earlier answer acknowledged.
         self._reported = 0
-        return self._holdings(True, *self.keeper.holdings(), np.zeros(0, dtype=np.int64))
+        return self._holdings(True, *self.replicas.holdings(), np.zeros(0, dtype=np.int64))
 
     def _holdings(self, first: bool, chunks: Ints, versions: Ints, lengths: Ints, gone: Ints) -> Holdings:
-        keeper = self.keeper
-        server, changes = self._machine.index, len(keeper.store.changes)
-        sizes = keeper.capacity_bytes, keeper.used_bytes
+        replicas = self.replicas
+        server, changes = self._machine.index, len(replicas.store.changes)
+        sizes = replicas.capacity_bytes, replicas.used_bytes
         if self._sim.facts.wants(ReportMade):
             self._sim.emit(ReportMade(self._machine.name, " ".join(map(str, chunks.tolist()))))
         return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes)
@@ -328,7 +332,7 @@ class ChunkServer:
         self._reported = max(self._reported, reply.changes)
         if len(reply.drop):
             self._give_up(reply.drop)
-        if not reply.changes and self.keeper.store.changes:
+        if not reply.changes and self.replicas.store.changes:
             # The master could not evaluate all of them yet.
             self._changed()
         return reply.incarnation
@@ -355,7 +359,7 @@ class ChunkServer:
 
     def _report(self) -> None:
         if self._registration.known_to:
-            report = self._holdings(False, *self.keeper.changed_since(self._reported))
+            report = self._holdings(False, *self.replicas.changed_since(self._reported))
             if self._hearts.is_elided(self._registration) and self._masters.knows(report):
                 self._reported = report.changes
             else:
@@ -363,7 +367,7 @@ class ChunkServer:
 
     def heartbeat(self) -> Heartbeat:
         """A heartbeat says how full the disks are."""
-        return Heartbeat(self._machine.index, self.keeper.used_bytes, self.keeper.capacity_bytes)
+        return Heartbeat(self._machine.index, self.replicas.used_bytes, self.replicas.capacity_bytes)
 
     def epoch_in(self, reply: HeartbeatSeen) -> int:
         """The master's epoch, or 0 if it does not know this server."""

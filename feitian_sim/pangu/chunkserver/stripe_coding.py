@@ -27,7 +27,7 @@ from feitian_sim.pangu.trace_facts import CloneStored
 from feitian_sim.runtime.fencing import Fence
 
 #: Timeout of transfers, as a multiple of their duration at their rate.
-_PATIENCE = 10
+_TIMEOUT = 10
 
 
 @dataclass(slots=True)
@@ -47,20 +47,20 @@ class StripeCoding:
         self,
         endpoint: Endpoint,
         datacenter: DataCenter,
-        keeper: LocalReplicas,
+        replicas: LocalReplicas,
         config: PanguConfig,
         address_of: Callable[[int], str],
         fence: Fence,
     ) -> None:
         self._endpoint = endpoint
         self._network = datacenter.network
-        self._keeper = keeper
+        self._replicas = replicas
         self._config = config
         self._code = config.scheme
         self._address_of = address_of
         self._fence = fence
         self._rooms: dict[IncomingCall, _Room] = {}
-        endpoint.owner.on_death(self._give_all_back)
+        endpoint.owner.on_death(self._release_all)
         endpoint.serve(RebuildPiece, self._rebuild, BE_SERVER)
         endpoint.serve(EncodeStripe, self._encode, BE_SERVER)
         endpoint.serve(StorePiece, self._store, BE_SERVER)
@@ -121,7 +121,7 @@ class StripeCoding:
             contents[parity] = parity_of(self._code, stripe, parity, contents)
         waiting = {piece: None for piece, target in enumerate(order.targets) if target != stripe.servers[piece]}
         total_bytes = sum(stripe.lengths[piece] for piece in waiting)
-        deadline_ns = self._config.client.data_deadline + _PATIENCE * total_bytes * 8 * 1_000_000_000 // rate_bps
+        deadline_ns = self._config.client.data_deadline + _TIMEOUT * total_bytes * 8 * 1_000_000_000 // rate_bps
         at_fault: list[int] = []
         for piece in tuple(waiting):
             extents, length_bytes = contents[piece], stripe.lengths[piece]
@@ -159,11 +159,11 @@ class StripeCoding:
 
     # Writing a piece
 
-    def _reserve(self, call: IncomingCall, moved_bytes: int, most_bps: int) -> bool:
+    def _reserve(self, call: IncomingCall, moved_bytes: int, max_bps: int) -> bool:
         """Reserve space for the piece of a command; False when the command was rejected."""
-        disk = room_for(call, self._fence, self._keeper, "")
+        disk = room_for(call, self._fence, self._replicas, "")
         if disk is not None:
-            self._rooms[call] = _Room(disk, self._endpoint.sim.now, moved_bytes, most_bps)
+            self._rooms[call] = _Room(disk, self._endpoint.sim.now, moved_bytes, max_bps)
         return disk is not None
 
     def _write(
@@ -190,7 +190,7 @@ class StripeCoding:
         room, order, sim = self._rooms.pop(call, None), call.message, self._endpoint.sim
         if room is None:
             return
-        self._keeper.put_clone(order.chunk, version, room.disk, extents, crc)
+        self._replicas.put_clone(order.chunk, version, room.disk, extents, crc)
         if sim.facts.wants(CloneStored):
             name = self._endpoint.machine.name
             sim.emit(CloneStored(name, order.chunk, room.moved_bytes, sim.now - room.began_ns, room.most_bps))
@@ -208,7 +208,7 @@ class StripeCoding:
             del self._rooms[call]
             call.reply(CloneFailed(call.message.chunk, f"{disk.name} has failed"))
 
-    def _give_all_back(self) -> None:
+    def _release_all(self) -> None:
         for call, room in self._rooms.items():
             room.disk.release(call.message.length_bytes)
         self._rooms.clear()

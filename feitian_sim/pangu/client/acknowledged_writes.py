@@ -46,9 +46,9 @@ class AcknowledgedWrites:
         """Files that were acknowledged and not deleted since, in order of their acknowledgement."""
         return tuple(self._files.values())
 
-    def created(self, path: str, asked_ns: int) -> None:
-        """The master acknowledged that the file exists, to a request of ``asked_ns``."""
-        if self._is_untouched(path, asked_ns):
+    def created(self, path: str, requested_ns: int) -> None:
+        """The master acknowledged that the file exists, to a request of ``requested_ns``."""
+        if self._is_untouched(path, requested_ns):
             self._files.setdefault(path, AcknowledgedFile(path))
 
     def _is_untouched(self, path: str, since_ns: int) -> bool:
@@ -85,9 +85,9 @@ class AcknowledgedWrites:
                 self._by_chunk.pop(chunk, None)
                 self._forgotten.add(chunk)
 
-    def renamed(self, promised: AcknowledgedFile | None, path: str, asked_ns: int) -> None:
+    def renamed(self, promised: AcknowledgedFile | None, path: str, requested_ns: int) -> None:
         """The master acknowledged a renaming: what was acknowledged of the file is now under this path."""
-        if promised is not None and self._is_untouched(path, asked_ns):
+        if promised is not None and self._is_untouched(path, requested_ns):
             promised.path = path
             self._files[path] = promised
 

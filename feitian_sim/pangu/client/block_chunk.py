@@ -71,7 +71,7 @@ class BlockCalls:
         """Time limit for the answer of a replica."""
         return self.config.block_file.slow_after
 
-    def ask_all(self, servers: Sequence[int], message: object, deadline_ns: int) -> CallEvent:
+    def query_all(self, servers: Sequence[int], message: object, deadline_ns: int) -> CallEvent:
         """Call several replicas in parallel: an event with all replies, a :class:`CallError` for each failure."""
         ended, replies = CallEvent(self.sim), dict[int, Any]()
 
@@ -134,7 +134,7 @@ class BlockChunk:
             failed = yield from self._send(opened, blocks)
             if failed is None:
                 break
-            yield from self._go_on(opened, failed, since_ns, retry)
+            yield from self._advance(opened, failed, since_ns, retry)
         retry.progressed()
 
     def preload(self, first: int, count: int, retry: RetryPolicy) -> Steps:
@@ -143,10 +143,10 @@ class BlockChunk:
         while True:
             since_ns, opened = retry.now_ns, self._opened
             request = PreloadBlocks(opened.chunk, opened.version, blocks)
-            failed = yield from self._ask_all(opened.servers + opened.joining, request, self._calls.slow_after_ns)
+            failed = yield from self._query_all(opened.servers + opened.joining, request, self._calls.slow_after_ns)
             if failed is None:
                 break
-            yield from self._go_on(opened, failed, since_ns, retry)
+            yield from self._advance(opened, failed, since_ns, retry)
         retry.progressed()
 
     def read(self, first: int, count: int, retry: RetryPolicy) -> Generator[Any, Any, list[bytes]]:
@@ -161,7 +161,7 @@ class BlockChunk:
                 return [values.get(place, b"") for place in range(first, first + count)]
             if found is None:
                 yield from retry.wait(since_ns, reason)
-            yield from self._go_on(opened, (), since_ns, retry)
+            yield from self._advance(opened, (), since_ns, retry)
 
     def flush(self, retry: RetryPolicy) -> Steps:
         """Make all acknowledged writes durable on all replicas."""
@@ -170,7 +170,7 @@ class BlockChunk:
             failed = yield from self._sync(opened)
             if failed is None:
                 break
-            yield from self._go_on(opened, failed, since_ns, retry)
+            yield from self._advance(opened, failed, since_ns, retry)
         retry.reset_backoff()
 
     def written(self, retry: RetryPolicy) -> Generator[Any, Any, list[int]]:
@@ -179,12 +179,12 @@ class BlockChunk:
         while True:
             since_ns, opened = retry.now_ns, self._opened
             request = CompareBlocks(opened.chunk, opened.version, every=True)
-            replies = yield self._calls.ask_all(opened.servers, request, self._calls.slow_after_ns)
+            replies = yield self._calls.query_all(opened.servers, request, self._calls.slow_after_ns)
             failed = self._failures(replies, BlockNumbers)
             if failed is None:
                 retry.progressed()
                 return sorted(dict.fromkeys([place for reply in replies.values() for place, _ in reply.numbers]))
-            yield from self._go_on(opened, failed, since_ns, retry)
+            yield from self._advance(opened, failed, since_ns, retry)
 
     # Steps: each returns what has failed
 
@@ -203,7 +203,7 @@ class BlockChunk:
         for start in range(0, len(blocks), step):
             piece = blocks[start : start + step]
             request = WriteBlocks(opened.chunk, opened.version, piece)
-            failed = yield from self._ask_all(opened.servers + opened.joining, request, self._calls.slow_after_ns)
+            failed = yield from self._query_all(opened.servers + opened.joining, request, self._calls.slow_after_ns)
             if failed is not None:
                 return failed
             for place, block in piece:
@@ -217,7 +217,7 @@ class BlockChunk:
         taken = [(place, entry.block) for place, entry in self._unflushed.items() if entry.is_taken]
         deadline_ns = self._calls.slow_after_ns * (1 + self.unflushed_bytes // PIECE_BYTES)
         request = FlushBlocks(opened.chunk, opened.version, self._settled)
-        failed = yield from self._ask_all(opened.servers + opened.joining, request, deadline_ns)
+        failed = yield from self._query_all(opened.servers + opened.joining, request, deadline_ns)
         if failed is None:
             for place, block in taken:
                 entry = self._unflushed.get(place)
@@ -228,8 +228,8 @@ class BlockChunk:
             self._settled = min([entry.since for entry in self._unflushed.values()], default=self._number + 1) - 1
         return failed
 
-    def _ask_all(self, servers: tuple[int, ...], request: object, deadline_ns: int) -> Generator[Any, Any, Failures]:
-        replies = yield self._calls.ask_all(servers, request, deadline_ns)
+    def _query_all(self, servers: tuple[int, ...], request: object, deadline_ns: int) -> Generator[Any, Any, Failures]:
+        replies = yield self._calls.query_all(servers, request, deadline_ns)
         return self._failures(replies, BlocksTaken)
 
     def _failures(self, replies: dict[int, Any], expected: type) -> Failures:
@@ -237,7 +237,7 @@ class BlockChunk:
             return None
         others = {server: reply for server, reply in replies.items() if not isinstance(reply, expected)}
         self._reason = "; ".join(
-            [f"{self._calls.address_of(replica)}: {_said(reply)}" for replica, reply in others.items()]
+            [f"{self._calls.address_of(replica)}: {_reported(reply)}" for replica, reply in others.items()]
         )
         failed = tuple([server for server, reply in others.items() if not getattr(reply, "closed", False)])
         self._calls.suspects.failed(failed, self._calls.sim.now)
@@ -271,7 +271,7 @@ class BlockChunk:
 
     # Changes of the replicas
 
-    def _go_on(self, before: OpenChunk, failed: tuple[int, ...], since_ns: int, retry: RetryPolicy) -> Steps:
+    def _advance(self, before: OpenChunk, failed: tuple[int, ...], since_ns: int, retry: RetryPolicy) -> Steps:
         """Wait until the chunk is reopened in a newer version than ``before``, without the failed replicas.
 
         ``since_ns``: start of the failed attempt.
@@ -309,7 +309,7 @@ class BlockChunk:
         while True:
             since_ns = retry.now_ns
             request = ReopenChunk(self._path, self._holder, opened.chunk, opened.version, failed)
-            opened = yield from self._calls.master.ask(request, retry)
+            opened = yield from self._calls.master.query(request, retry)
             unflushed = tuple([(place, entry.block) for place, entry in self._unflushed.items()])
             missing = yield from self._send(opened, unflushed)
             if missing is None:
@@ -323,7 +323,7 @@ class BlockChunk:
         while True:
             since_ns, opened, calls = retry.now_ns, self._opened, self._calls
             request = CompareBlocks(opened.chunk, opened.version)
-            replies = yield calls.ask_all(opened.servers, request, calls.slow_after_ns)
+            replies = yield calls.query_all(opened.servers, request, calls.slow_after_ns)
             failed = self._failures(replies, BlockNumbers)
             if failed is None:
                 failed = yield from self._equalise(opened, replies)
@@ -333,11 +333,11 @@ class BlockChunk:
             retry.failed_at(since_ns)
             yield from self._change(failed, retry)
 
-    def _equalise(self, opened: OpenChunk, told: dict[int, BlockNumbers]) -> Generator[Any, Any, Failures]:
+    def _equalise(self, opened: OpenChunk, reported: dict[int, BlockNumbers]) -> Generator[Any, Any, Failures]:
         """Write the newest content of each block to all replicas, if it is missing on any, and flush it."""
-        self._number = max([self._number, *(reply.highest for reply in told.values())])
-        self._settled = max([self._settled, *(reply.settled for reply in told.values())])
-        numbers = {server: dict(reply.numbers) for server, reply in told.items()}
+        self._number = max([self._number, *(reply.highest for reply in reported.values())])
+        self._settled = max([self._settled, *(reply.settled for reply in reported.values())])
+        numbers = {server: dict(reply.numbers) for server, reply in reported.items()}
         newest: dict[int, tuple[int, int]] = {}
         for server, known in numbers.items():
             for place, number in known.items():
@@ -346,10 +346,10 @@ class BlockChunk:
             return None
         missing = []
         for place, (number, server) in newest.items():
-            if all(number <= told[other].settled or known.get(place) == number for other, known in numbers.items()):
+            if all(number <= reported[other].settled or known.get(place) == number for other, known in numbers.items()):
                 continue
             request = ReadBlocks(opened.chunk, opened.version, place, 1, self._block_bytes)
-            replies = yield self._calls.ask_all((server,), request, self._calls.slow_after_ns)
+            replies = yield self._calls.query_all((server,), request, self._calls.slow_after_ns)
             failed = self._failures(replies, BlocksRead)
             if failed is not None:
                 return failed
@@ -362,6 +362,6 @@ class BlockChunk:
         return failed if failed is not None else (yield from self._sync(opened))
 
 
-def _said(reply: object) -> str:
+def _reported(reply: object) -> str:
     """The reason in the answer of a failed replica."""
     return reply.reason if isinstance(reply, BlocksRefused) else str(reply)

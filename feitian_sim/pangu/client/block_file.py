@@ -24,7 +24,7 @@ from feitian_sim.pangu.trace_facts import BlocksFlushed, BlocksRead, BlocksSent,
 class BlockFile:
     """A random access file that is open for one client. Several operations may run at once."""
 
-    def __init__(self, calls: BlockCalls, path: str, holder: str, opened: BlocksOpened, asked_ns: int) -> None:
+    def __init__(self, calls: BlockCalls, path: str, holder: str, opened: BlocksOpened, requested_ns: int) -> None:
         self._sim = calls.sim
         self._calls = calls
         self.path = path
@@ -35,7 +35,7 @@ class BlockFile:
         self.block_bytes = opened.block_bytes
         self._chunks = [BlockChunk(calls, path, holder, chunk, opened.block_bytes) for chunk in opened.chunks]
         # Send time of the last lease request that the master has answered.
-        self._held_ns = asked_ns
+        self._held_ns = requested_ns
         self._is_renewing = False
         self._is_closed = False
         self._writes = 0
@@ -78,7 +78,7 @@ class BlockFile:
         yield from self.flush()
         self._is_closed = True
         request = CloseFile(self.path, self._holder, self._calls.token())
-        yield from self._calls.run("close", self.path, 0, lambda p: self._calls.master.ask(request, p))
+        yield from self._calls.run("close", self.path, 0, lambda p: self._calls.master.query(request, p))
 
     def _check(self, offset: int, length: int) -> None:
         """Raises :class:`PanguRefused` unless these are whole blocks within the file."""
@@ -103,14 +103,14 @@ class BlockFile:
             count -= here
 
     def _read(self, offset: int, length: int, retry: RetryPolicy) -> Steps:
-        first, began_ns, values = offset // self.block_bytes, self._sim.now, list[bytes]()
+        first, started_ns, values = offset // self.block_bytes, self._sim.now, list[bytes]()
         yield from self._hold(retry)
         for chunk, place, count in self._parts(first, length // self.block_bytes):
             values += yield from chunk.read(place, count, retry)
         # A replica that was left behind would not know of another writer.
         yield from self._hold(retry)
         if self._sim.facts.wants(BlocksRead):
-            self._sim.emit(BlocksRead(self._holder, self.path, began_ns, first, values_of(values)))
+            self._sim.emit(BlocksRead(self._holder, self.path, started_ns, first, values_of(values)))
         return values
 
     def _write(self, offset: int, values: Sequence[bytes], retry: RetryPolicy) -> Steps:
@@ -141,7 +141,7 @@ class BlockFile:
 
     def _flush(self, retry: RetryPolicy) -> Steps:
         yield from self._hold(retry)
-        began_ns = self._sim.now
+        started_ns = self._sim.now
         unflushed = [chunk for chunk in self._chunks if chunk.unflushed_bytes]
         if len(unflushed) == 1:
             yield from unflushed[0].flush(retry)
@@ -151,7 +151,7 @@ class BlockFile:
             for failure in [flush.value for flush in flushes if flush.value is not None]:
                 raise failure
         if self._sim.facts.wants(BlocksFlushed):
-            self._sim.emit(BlocksFlushed(self._holder, self.path, began_ns))
+            self._sim.emit(BlocksFlushed(self._holder, self.path, started_ns))
 
     # The lease
 
@@ -167,10 +167,10 @@ class BlockFile:
             self._sim.process(self._renew_beside())
 
     def _renew(self, retry: RetryPolicy) -> Steps:
-        asked_ns = self._sim.now
-        yield from self._calls.master.ask(KeepFile(self.path, self._holder), retry)
+        requested_ns = self._sim.now
+        yield from self._calls.master.query(KeepFile(self.path, self._holder), retry)
         retry.reset_backoff()
-        self._held_ns = max(self._held_ns, asked_ns)
+        self._held_ns = max(self._held_ns, requested_ns)
 
     def _renew_beside(self) -> Steps:
         """Renew the lease in the background. If that fails, the first operation that needs it gets the error."""

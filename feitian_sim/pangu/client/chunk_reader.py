@@ -77,8 +77,8 @@ class ReadPath:
         """
         first = self._address_of(servers[position])
         if self._hedged is None or position + 1 == len(servers):
-            return servers[position], (yield self._endpoint.ask(first, request, deadline_ns))
-        address, reply = yield self._hedged.ask(first, self._address_of(servers[position + 1]), request, deadline_ns)
+            return servers[position], (yield self._endpoint.query(first, request, deadline_ns))
+        address, reply = yield self._hedged.query(first, self._address_of(servers[position + 1]), request, deadline_ns)
         if address != first:
             servers[position], servers[position + 1] = servers[position + 1], servers[position]
         return servers[position], reply
@@ -121,6 +121,6 @@ class ReadPath:
                 reason = f"the bytes from {address} do not match their checksum"
                 self._on_damage(source.chunk, server)
             else:
-                refused: PullRefused = reply
-                reason = f"{address}: {refused.reason}"
+                rejected: PullRefused = reply
+                reason = f"{address}: {rejected.reason}"
         return Pull(None, len(source.servers), reason)

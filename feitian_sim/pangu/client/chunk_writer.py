@@ -45,17 +45,19 @@ class WritePath:
         """Write ``length_bytes`` at the end of the chunk; a failure at the other side is returned, never raised."""
         primary, *others = (self._address_of(server) for server in target.servers)
         try:
-            opened = yield self._endpoint.ask(
+            opened = yield self._endpoint.query(
                 primary, OpenWrite(target.chunk, target.version, length_bytes, tuple(others)), self._deadline_ns
             )
             if not isinstance(opened, WriteOpened):
-                refused: WriteRefused = opened
-                return refused
+                rejected: WriteRefused = opened
+                return rejected
             broken = yield self._flow(target, opened, length_bytes)
             if broken is not None:
                 return WriteRefused(f"the transfer failed: {broken}", failed=self._out_of_reach(target))
             extents = extents_at(opened.offset_bytes)
-            committed: Pushed = yield self._endpoint.ask(primary, CommitWrite(opened.session, extents), self._deadline_ns)
+            committed: Pushed = yield self._endpoint.query(
+                primary, CommitWrite(opened.session, extents), self._deadline_ns
+            )
         except CallFailed as error:
             return WriteRefused(str(error), failed=(primary,))
         return committed

@@ -169,12 +169,12 @@ class PanguClient:
         another one than ``normal``.
         """
         records: list[Extent] = []
-        began_ns = self._sim.now
+        started_ns = self._sim.now
         yield from self._operation(
             "read", path, length or 0, lambda p: self._reading.read_records(path, offset, length, p, records)
         )
         if length is None and not offset and self._sim.facts.wants(RecordsRead):
-            self._sim.emit(RecordsRead(self.name, path, began_ns, content_of(records)))
+            self._sim.emit(RecordsRead(self.name, path, started_ns, content_of(records)))
         return tuple(records)
 
     # Log files
@@ -182,21 +182,21 @@ class PanguClient:
     def create_log(self, path: str) -> Generator[Any, Any, LogWriter]:
         """Create a log file; only the writer that is returned adds to it."""
         writer = self._log_writer(path)
-        yield from self._operation("create", path, 0, lambda p: self._begin_log(writer, CreateLog(path, writer.name), p))
+        yield from self._operation("create", path, 0, lambda p: self._start_log(writer, CreateLog(path, writer.name), p))
         return writer
 
     def recover_log(self, path: str) -> Generator[Any, Any, LogWriter]:
         """Take over a log file and fence its previous writer. Returns the new writer."""
         writer = self._log_writer(path)
-        yield from self._operation("open", path, 0, lambda p: self._begin_log(writer, RecoverLog(path, writer.name), p))
+        yield from self._operation("open", path, 0, lambda p: self._start_log(writer, RecoverLog(path, writer.name), p))
         return writer
 
-    def _begin_log(self, writer: LogWriter, request: object, retry: RetryPolicy) -> Steps:
-        asked_ns = self._sim.now
-        yield from self._master.ask(request, retry)
+    def _start_log(self, writer: LogWriter, request: object, retry: RetryPolicy) -> Steps:
+        requested_ns = self._sim.now
+        yield from self._master.query(request, retry)
         retry.reset_backoff()
-        self._acknowledged.created(writer.path, asked_ns)
-        yield from writer.begin(retry)
+        self._acknowledged.created(writer.path, requested_ns)
+        yield from writer.start(retry)
 
     def _log_writer(self, path: str) -> LogWriter:
         return LogWriter(
@@ -255,13 +255,13 @@ class PanguClient:
         return (yield from self._open_blocks(OpenBlocks(path, self._token(), takes_over), is_new=False))
 
     def _open_blocks(self, request: CreateBlocks | OpenBlocks, *, is_new: bool) -> Generator[Any, Any, BlockFile]:
-        asked_ns, op = self._sim.now, "create" if is_new else "open"
-        opened = yield from self._operation(op, request.path, 0, lambda p: self._master.ask(request, p))
+        requested_ns, op = self._sim.now, "create" if is_new else "open"
+        opened = yield from self._operation(op, request.path, 0, lambda p: self._master.query(request, p))
         if is_new:
-            self._acknowledged.created(request.path, asked_ns)
+            self._acknowledged.created(request.path, requested_ns)
         if self._sim.facts.wants(BlocksOpened):
             self._sim.emit(BlocksOpened(request.holder, request.path, is_new))
-        return BlockFile(self._blocks, request.path, request.holder, opened, asked_ns)
+        return BlockFile(self._blocks, request.path, request.holder, opened, requested_ns)
 
     def make_directory(self, path: str) -> Steps:
         """Make a directory (``/a/b/``) and those above it; harmless when it is there."""
@@ -280,14 +280,14 @@ class PanguClient:
 
     def rename(self, path: str, new_path: str) -> Steps:
         """Rename a file; the new path must be free."""
-        promised, asked_ns = self._acknowledged.promise_of(path), self._sim.now
+        promised, requested_ns = self._acknowledged.promise_of(path), self._sim.now
         yield from self._take_away("rename", path, RenameFile(path, new_path, self._token()))
-        self._acknowledged.renamed(promised, new_path, asked_ns)
+        self._acknowledged.renamed(promised, new_path, requested_ns)
 
     def _change(self, op: str, path: str, message: object) -> Steps:
         # The master closes the file for it, which ends the lease that this client may have on its last chunk.
         self._writing.forget(path)
-        yield from self._operation(op, path, 0, lambda p: self._master.ask(message, p))
+        yield from self._operation(op, path, 0, lambda p: self._master.query(message, p))
 
     def _take_away(self, op: str, path: str, message: object) -> Steps:
         # From the request on, nothing of the file is acknowledged: the answer may get lost on its way.
@@ -307,39 +307,39 @@ class PanguClient:
     def exists(self, path: str) -> Generator[Any, Any, bool]:
         """Whether there is a file of this path."""
         try:
-            yield from self._ask(Locate(path, count=0))
-        except PanguRefused as refused:
-            if refused.code != "no-node":
+            yield from self._request(Locate(path, count=0))
+        except PanguRefused as rejected:
+            if rejected.code != "no-node":
                 raise
             return False
         return True
 
     def stat(self, path: str) -> Generator[Any, Any, int]:
         """The size of a file, as far as its chunks are sealed."""
-        located: Located = yield from self._ask(Locate(path, count=0))
+        located: Located = yield from self._request(Locate(path, count=0))
         return located.size_bytes
 
     def locate(self, path: str) -> Generator[Any, Any, Located]:
         """The size of a file, as far as its chunks are sealed, and where each chunk is."""
-        located: Located = yield from self._ask(Locate(path))
+        located: Located = yield from self._request(Locate(path))
         return located
 
     def list(self, path: str) -> Generator[Any, Any, tuple[str, ...]]:
         """Names in a directory."""
-        listed: DirectoryListed = yield from self._ask(ListDirectory(path))
+        listed: DirectoryListed = yield from self._request(ListDirectory(path))
         return listed.names
 
-    def _ask(self, message: object) -> Steps:
+    def _request(self, message: object) -> Steps:
         """Query the master without publishing an operation."""
         with self._retry_policy() as retry:
-            return (yield from self._master.ask(message, retry))
+            return (yield from self._master.query(message, retry))
 
     def _operation(self, op: str, path: str, size_bytes: int, steps: Callable[[RetryPolicy], Steps]) -> Steps:
         """Run an operation and publish its outcome."""
         retry = self._retry_policy()
         start_ns = self._sim.now
         unfinished = self._sim.unfinished
-        number = unfinished.begin(start_ns, Operation.kind, op, self.load or SERVICES)
+        number = unfinished.start(start_ns, Operation.kind, op, self.load or SERVICES)
         try:
             with retry:
                 result = yield from steps(retry)
@@ -371,7 +371,7 @@ class PanguClient:
         self._sim.emit(ClientPaused(self.name, self.load, pause_ns))
 
     def _report_damage(self, chunk: int, server: int) -> None:
-        self._master.tell(BadReplica(chunk, server, self.name))
+        self._master.notify(BadReplica(chunk, server, self.name))
 
     def _report_wrong(self, path: str, chunk: int) -> None:
         self._sim.emit(WrongBytes(self.name, path, chunk))

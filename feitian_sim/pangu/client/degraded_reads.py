@@ -60,7 +60,7 @@ class CodedReads:
             direct = yield from self._path.pull(place, offset_bytes, length_bytes, records=records)
             if direct.got is not None:
                 return direct
-        number = self._sim.unfinished.begin(start_ns, DegradedRead.kind, "")
+        number = self._sim.unfinished.start(start_ns, DegradedRead.kind, "")
         try:
             outcome = yield from self._decode(place, offset_bytes, length_bytes, start_ns, records)
         finally:
@@ -83,12 +83,12 @@ class CodedReads:
         while (wanted := self._still_wanted(stripe, piece, missing, list(got))) is not None:
             if not wanted:
                 self._sim.emit(DegradedRead(self._name, place.chunk, size_bytes, len(got), read_bytes, start_ns))
-                extents, begin_bytes = decoded(self._code, stripe, piece, got), 0
+                extents, start_bytes = decoded(self._code, stripe, piece, got), 0
                 if records:
-                    begin_bytes, extents, _ = StoredExtents(extents).part(offset_bytes, offset_bytes + size_bytes)
+                    start_bytes, extents, _ = StoredExtents(extents).part(offset_bytes, offset_bytes + size_bytes)
                     size_bytes = total_bytes(extents)
                 pulled = ChunkPulled(
-                    place.version, stripe.lengths[piece], extents, checksum(extents), size_bytes, offset_bytes=begin_bytes
+                    place.version, stripe.lengths[piece], extents, checksum(extents), size_bytes, offset_bytes=start_bytes
                 )
                 return Pull(pulled, failed)
             requests = {

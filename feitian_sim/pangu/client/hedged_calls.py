@@ -51,9 +51,9 @@ class HedgedCalls:
         #: Reads that were also sent to a second replica.
         self.hedged = 0
 
-    def ask(self, first: str, second: str, request: PullChunk | ReadBlocks, deadline_ns: int) -> CallEvent:
+    def query(self, first: str, second: str, request: PullChunk | ReadBlocks, deadline_ns: int) -> CallEvent:
         """Read from the first address, later perhaps also from the second: an event with (address, reply)."""
-        sim, began_ns = self._endpoint.sim, self._endpoint.sim.now
+        sim, started_ns = self._endpoint.sim, self._endpoint.sim.now
         usual = self._usual.setdefault(request.length_bytes.bit_length(), UsualTimes())
         ended, waiting = CallEvent(sim), [first]
         after_ns = usual.percentile_ns(self._share)
@@ -72,7 +72,7 @@ class HedgedCalls:
             if not ended.triggered:
                 if timer is not None:
                     timer.cancel()
-                usual.add(sim.now - began_ns)
+                usual.add(sim.now - started_ns)
                 ended.arrived((address, reply))
 
         def failed(address: str, error: CallError) -> None:

@@ -46,12 +46,12 @@ class _Append:
 
     __slots__ = ("began_ns", "crc", "end_bytes", "ended", "extent")
 
-    def __init__(self, extent: Extent, ended: Ended, began_ns: int) -> None:
+    def __init__(self, extent: Extent, ended: Ended, started_ns: int) -> None:
         self.extent = extent
         self.crc = checksum((extent,))
         self.end_bytes = 0
         self.ended = ended
-        self.began_ns = began_ns
+        self.began_ns = started_ns
 
 
 class LogWriter:
@@ -90,7 +90,7 @@ class LogWriter:
         self._new_policy = new_policy
         self._slow_ns = config.log_file.slow_after
         self._deadline_ns = config.client.data_deadline
-        self._card_bps = endpoint.machine.config.nic
+        self._nic_bps = endpoint.machine.config.nic
         self._chunk_size_bytes = config.chunk_size
         # As of GFS's record appends, so that the end of a chunk wastes little (section 3.3).
         self._largest_bytes = config.chunk_size // 4
@@ -104,7 +104,7 @@ class LogWriter:
         self._held: dict[int, int] = {}
         self._sent_bytes = self._acknowledged_bytes = 0
         # When each replica last answered, or got a request while idle; and the timer that checks for silent ones.
-        self._heard_ns: dict[int, int] = {}
+        self._last_seen_ns: dict[int, int] = {}
         self._watch: Timer | None = None
         # Appends that were sent, and those that wait for a new chunk, in order.
         self._sent: deque[_Append] = deque()
@@ -127,18 +127,18 @@ class LogWriter:
         be written within the operation's deadline. Then the record may be in the log or not.
         """
         # The end of the run may cut it off: then the simulation is gone already when it ends.
-        unfinished, began_ns = self._sim.unfinished, self._sim.now
-        number = unfinished.begin(began_ns, Operation.kind, "append", self._load or SERVICES)
+        unfinished, started_ns = self._sim.unfinished, self._sim.now
+        number = unfinished.start(started_ns, Operation.kind, "append", self._load or SERVICES)
         ended = self._sim.event()
         try:
             self._submit(size_bytes, value, partial(_trigger, ended))
             offset_bytes = yield ended
         except PanguError as failure:
-            self._tell("append", size_bytes, began_ns, str(failure))
+            self._emit("append", size_bytes, started_ns, str(failure))
             raise
         finally:
             unfinished.end(number)
-        self._tell("append", size_bytes, began_ns, "")
+        self._emit("append", size_bytes, started_ns, "")
         return offset_bytes
 
     def append_for(self, owner: Owner, size_bytes: int, value: bytes, done: Callable[[PanguError | None], object]) -> int:
@@ -147,7 +147,7 @@ class LogWriter:
         Returns the number of the unfinished operation. If the owner dies, it must end it.
         """
         now_ns = self._sim.now
-        number = self._sim.unfinished.begin(now_ns, Operation.kind, "append", self._load or SERVICES)
+        number = self._sim.unfinished.start(now_ns, Operation.kind, "append", self._load or SERVICES)
         ended = partial(self._sim.call_later, 0, owner.run, self._appended, number, size_bytes, now_ns, done)
         try:
             self._submit(size_bytes, value, ended)
@@ -159,18 +159,18 @@ class LogWriter:
         self,
         number: int,
         size_bytes: int,
-        began_ns: int,
+        started_ns: int,
         done: Callable[[PanguError | None], object],
         _: int,
         error: PanguError | None,
     ) -> None:
         self._sim.unfinished.end(number)
-        self._tell("append", size_bytes, began_ns, "" if error is None else str(error))
+        self._emit("append", size_bytes, started_ns, "" if error is None else str(error))
         done(error)
 
     def close(self) -> Steps:
         """Seal the log when all appends have ended. From then on nothing can be added to it."""
-        began_ns = self._sim.now
+        started_ns = self._sim.now
         if self._over is None:
             self._over = PanguRefused(f"{self.path} is sealed", "sealed")
         try:
@@ -182,19 +182,19 @@ class LogWriter:
             left = self._chunk.chunk
             request = SealLog(self.path, self.name, left, self._acknowledged_bytes, self._incomplete())
             with self._new_policy() as retry:
-                yield from self._master.ask(request, retry)
+                yield from self._master.query(request, retry)
         except PanguError as failure:
-            self._tell("close", 0, began_ns, str(failure))
+            self._emit("close", 0, started_ns, str(failure))
             raise
-        self._tell("close", 0, began_ns, "")
+        self._emit("close", 0, started_ns, "")
 
-    def begin(self, retry: RetryPolicy) -> Steps:
+    def start(self, retry: RetryPolicy) -> Steps:
         """Get the first chunk."""
         yield from self._extend(retry)
 
-    def _tell(self, op: str, size_bytes: int, began_ns: int, error: str) -> None:
+    def _emit(self, op: str, size_bytes: int, started_ns: int, error: str) -> None:
         self._sim.emit(
-            Operation(self._client, self._load, op, self.path, size_bytes, began_ns, not error, error, retries=0)
+            Operation(self._client, self._load, op, self.path, size_bytes, started_ns, not error, error, retries=0)
         )
 
     # Sending
@@ -231,10 +231,10 @@ class LogWriter:
         for address, server in self._addresses.items():
             if self._held[server] == message.offset_bytes:
                 # It had answered everything.
-                self._heard_ns[server] = now_ns
+                self._last_seen_ns[server] = now_ns
             self._endpoint.call(address, message, self._deadline_ns, self._replied, self._on_error)
         if self._watch is None:
-            self._watch = self._endpoint.owner.timer(self._slow_ns, self._look, chunk.chunk)
+            self._watch = self._endpoint.owner.timer(self._slow_ns, self._check, chunk.chunk)
 
     def _replied(self, reply: LogAppended | AppendRefused) -> None:
         """A replica has answered an append."""
@@ -249,7 +249,7 @@ class LogWriter:
         # Answers can overtake each other on their way.
         if length_bytes > held[server]:
             held[server] = length_bytes
-        self._heard_ns[server] = self._sim.now
+        self._last_seen_ns[server] = self._sim.now
         if self._sent and length_bytes >= self._sent[0].end_bytes:
             length_bytes = sorted(held.values())[-self._needed]
             if length_bytes > self._acknowledged_bytes:
@@ -263,7 +263,7 @@ class LogWriter:
             self._suspects.failed((server,), self._sim.now)
             self._failed(server, str(error))
 
-    def _look(self, chunk: int) -> None:
+    def _check(self, chunk: int) -> None:
         """Leave the chunk if a replica has timed out; otherwise check again at the next possible timeout."""
         self._watch = None
         if chunk != self._chunk.chunk or self._change is not None:
@@ -272,15 +272,15 @@ class LogWriter:
         for server, held in self._held.items():
             if held < self._sent_bytes and server not in self._at_fault:
                 # Data in flight passes this machine's NIC once for each replica.
-                sending_ns = (self._sent_bytes - held) * len(self._held) * 8 * SECOND // self._card_bps
-                silent_ns = self._heard_ns[server] + self._slow_ns + sending_ns
+                sending_ns = (self._sent_bytes - held) * len(self._held) * 8 * SECOND // self._nic_bps
+                silent_ns = self._last_seen_ns[server] + self._slow_ns + sending_ns
                 if silent_ns > now_ns:
                     next_ns = min(next_ns, silent_ns)
                     continue
                 self._suspects.failed((server,), now_ns)
                 self._failed(server, "a replica is too slow")
         if next_ns < _NEVER:
-            self._watch = self._endpoint.owner.timer(next_ns - now_ns, self._look, chunk)
+            self._watch = self._endpoint.owner.timer(next_ns - now_ns, self._check, chunk)
 
     def _failed(self, server: int, reason: str) -> None:
         """A replica has missed an append: leave the chunk."""
@@ -294,22 +294,22 @@ class LogWriter:
         chunk, sent = self._chunk, self._sent
         while sent and sent[0].end_bytes <= length_bytes:
             append = sent.popleft()
-            extent, begin_bytes = append.extent, append.end_bytes - append.extent.length_bytes
+            extent, start_bytes = append.extent, append.end_bytes - append.extent.length_bytes
             self._acknowledged.acknowledged(self.path, chunk.chunk, (extent,))
             if self._sim.facts.wants(BytesAcknowledged):
                 content = content_of((extent,))
-                self._sim.emit(BytesAcknowledged(self.name, chunk.chunk, begin_bytes, content))
+                self._sim.emit(BytesAcknowledged(self.name, chunk.chunk, start_bytes, content))
             if self._sim.facts.wants(LogRecordAcknowledged):
-                offset_bytes, content = chunk.offset_bytes + begin_bytes, content_of((extent,))
+                offset_bytes, content = chunk.offset_bytes + start_bytes, content_of((extent,))
                 self._sim.emit(LogRecordAcknowledged(self.name, self.path, offset_bytes, content))
-            append.ended(chunk.offset_bytes + begin_bytes, None)
+            append.ended(chunk.offset_bytes + start_bytes, None)
         if self._retry is not None:
             self._retry.progressed()
             self._retry = None
         if self._all_ended is not None:
-            self._tell_all_ended(self._all_ended)
+            self._notify_all_ended(self._all_ended)
 
-    def _tell_all_ended(self, event: Event) -> None:
+    def _notify_all_ended(self, event: Event) -> None:
         if not (self._sent or self._waiting):
             event.succeed()
             self._all_ended = None
@@ -340,7 +340,7 @@ class LogWriter:
             self.path, self.name, self._machine, self._chunk.chunk, self._acknowledged_bytes, self._incomplete()
         )
         wish = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
-        made: ChunkCreated = yield from self._master.ask(wish, retry, anywhere)
+        made: ChunkCreated = yield from self._master.query(wish, retry, anywhere)
         if self._chunk.chunk >= 0:
             sealed_bytes = made.offset_bytes - self._chunk.offset_bytes
             if sealed_bytes > self._acknowledged_bytes:
@@ -349,7 +349,7 @@ class LogWriter:
         self._addresses = {self._address_of(server): server for server in made.servers}
         self._on_error = partial(self._unanswered, made.chunk)
         self._held = dict.fromkeys(made.servers, 0)
-        self._heard_ns = {}
+        self._last_seen_ns = {}
         if self._watch is not None:
             self._watch.cancel()
             self._watch = None
@@ -377,7 +377,7 @@ class LogWriter:
         for append in failed:
             append.ended(0, error)
         if self._all_ended is not None:
-            self._tell_all_ended(self._all_ended)
+            self._notify_all_ended(self._all_ended)
 
 
 def _trigger(event: Event, offset_bytes: int, error: PanguError | None) -> None:

@@ -22,7 +22,7 @@ class MasterCalls:
         self._finder = finder
         self._call_ns = call_ns
 
-    def ask(self, message: object, retry: RetryPolicy, instead: object = None) -> Generator[Any, Any, Any]:
+    def query(self, message: object, retry: RetryPolicy, instead: object = None) -> Generator[Any, Any, Any]:
         """The master's answer to ``message``. Raises :class:`PanguError`, or :class:`PanguRefused` if rejected.
 
         ``instead`` is sent after the first rejection: the same request without its preferences.
@@ -34,14 +34,14 @@ class MasterCalls:
                 self._finder.call(message, retry.left_ns(self._call_ns), answer.arrived, answer.failed)
                 reply = yield answer
             except CallFailed as error:
-                news = CallEvent(self._sim)
-                self._finder.at_next_move(partial(news.arrived, None))
+                updates = CallEvent(self._sim)
+                self._finder.at_next_move(partial(updates.arrived, None))
                 # A new client first has to look up the master's address. That is not an outage.
                 is_lookup = not self._finder.is_resolved and not retry.retries
                 yield from retry.wait(
-                    None if is_lookup else since_ns, f"the master does not answer: {error}", sooner=news
+                    None if is_lookup else since_ns, f"the master does not answer: {error}", sooner=updates
                 )
-                if news.triggered:
+                if updates.triggered:
                     # The backoff has grown against the previous master; the new one may need only a moment to get ready.
                     retry.reset_backoff()
             else:
@@ -52,6 +52,6 @@ class MasterCalls:
                 message = message if instead is None else instead
                 yield from retry.wait(since_ns, reply.reason)
 
-    def tell(self, message: object) -> None:
+    def notify(self, message: object) -> None:
         """Send a message whose answer the client does not wait for."""
         self._finder.call(message, self._call_ns, noop, noop)

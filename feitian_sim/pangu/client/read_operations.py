@@ -115,7 +115,7 @@ class Reading:
         known = self._located.get(path)
         if known is not None and not fresh and retry.now_ns - known[1] < self._remember_ns:
             return known[0]
-        located: Located = yield from self._master.ask(Locate(path), retry)
+        located: Located = yield from self._master.query(Locate(path), retry)
         retry.reset_backoff()
         self._located[path] = (located, retry.now_ns)
         return located
@@ -131,7 +131,7 @@ class Reading:
             if position >= located.chunk_count:
                 return None
             place: ChunkPlace = located.places[position]
-            promised, began_ns = self._acknowledged.promised(place.chunk), self._sim.now
+            promised, started_ns = self._acknowledged.promised(place.chunk), self._sim.now
             replicas = 1 if place.length_bytes else self._replicas_of_open
             if place.stripe is None:
                 outcome = yield from self._path.pull(place, skip, wanted, records=records, replicas=replicas)
@@ -153,7 +153,7 @@ class Reading:
                     self._on_wrong(path, place.chunk)
                 if self._sim.facts.wants(ChunkRead):
                     content, end = content_of(extents), skip + wanted if records and wanted >= 0 else -1
-                    self._sim.emit(ChunkRead(self._name, path, place.chunk, began_ns, content, got.offset_bytes, end))
+                    self._sim.emit(ChunkRead(self._name, path, place.chunk, started_ns, content, got.offset_bytes, end))
                 return got
             fresh = True
             yield from retry.wait(since_ns, outcome.reason)

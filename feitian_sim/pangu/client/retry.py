@@ -34,12 +34,12 @@ class RetryPolicy:
     """
 
     __slots__ = (
-        "_at_most_ns",
         "_backoff_ns",
         "_delay_ns",
         "_held_up",
         "_held_up_ns",
         "_load",
+        "_max_ns",
         "_on_pause",
         "_sim",
         "_stream",
@@ -63,7 +63,7 @@ class RetryPolicy:
         self._stream = stream
         self._until_ns = sim.now + deadline_ns
         self._backoff_ns = backoff_ns
-        self._at_most_ns = backoff_max_ns
+        self._max_ns = backoff_max_ns
         self._on_pause = on_pause
         self._delay_ns = backoff_ns
         # When the operation was interrupted; negative while it is not.
@@ -90,15 +90,15 @@ class RetryPolicy:
         """The current simulated time."""
         return self._sim.now
 
-    def left_ns(self, at_most_ns: int) -> int:
-        """Timeout of one attempt: ``at_most_ns``, or the time left until the deadline if that is shorter."""
-        return max(1, min(at_most_ns, self._until_ns - self._sim.now))
+    def left_ns(self, max_ns: int) -> int:
+        """Timeout of one attempt: ``max_ns``, or the time left until the deadline if that is shorter."""
+        return max(1, min(max_ns, self._until_ns - self._sim.now))
 
     def failed_at(self, since_ns: int) -> None:
         """Record that the attempt started at ``since_ns`` failed. This opens an interruption if none is open."""
         if self._held_up_ns < 0:
             self._held_up_ns = since_ns
-            self._held_up = self._unfinished.begin(since_ns, ClientPaused.kind, "", self._load)
+            self._held_up = self._unfinished.start(since_ns, ClientPaused.kind, "", self._load)
 
     def wait(self, since_ns: int | None, reason: str, sooner: Any = None) -> Steps:
         """Back off before the next attempt, or until the event ``sooner`` fires.
@@ -109,7 +109,7 @@ class RetryPolicy:
         if since_ns is not None:
             self.failed_at(since_ns)
         delay_ns = int(self._delay_ns * (0.5 + self._stream.uniform()))
-        self._delay_ns = min(2 * self._delay_ns, self._at_most_ns)
+        self._delay_ns = min(2 * self._delay_ns, self._max_ns)
         if self._sim.now + delay_ns >= self._until_ns:
             raise PanguError(reason)
         self.retries += 1

@@ -64,9 +64,9 @@ class Writing:
     def create(self, path: str, retry: RetryPolicy) -> Steps:
         """Create an empty file."""
         self._writes += 1
-        asked_ns = retry.now_ns
-        yield from self._master.ask(CreateFile(path, self._token), retry)
-        self._acknowledged.created(path, asked_ns)
+        requested_ns = retry.now_ns
+        yield from self._master.query(CreateFile(path, self._token), retry)
+        self._acknowledged.created(path, requested_ns)
 
     @property
     def _token(self) -> str:
@@ -118,7 +118,7 @@ class Writing:
             safe.append((chunk, extents))
             length = total_bytes(extents)
             request = AddChunk(path, position + 1, self._writer, finished=chunk, length_bytes=length)
-        yield from self._master.ask(SealChunk(path, chunk, length), retry)
+        yield from self._master.query(SealChunk(path, chunk, length), retry)
         for chunk, extents in safe:
             self._acknowledge(path, chunk, 0, extents)
 
@@ -130,7 +130,7 @@ class Writing:
         while True:
             since_ns = retry.now_ns
             wish = replace(request, exclude=self._suspects.avoided(since_ns))
-            target: Leased = yield from self._master.ask(wish, retry, request)
+            target: Leased = yield from self._master.query(wish, retry, request)
             if not has_failed:
                 if isinstance(request, BeginFile):
                     retry.reset_backoff()
@@ -197,6 +197,6 @@ class Writing:
             return known
         anywhere = LeaseLast(path, self._writer, full=full, client=self._name)
         wish = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
-        leased: Leased = yield from self._master.ask(wish, retry, anywhere)
+        leased: Leased = yield from self._master.query(wish, retry, anywhere)
         self._leases[path] = leased
         return leased

@@ -108,7 +108,7 @@ class BlockedRepair:
         scheme, total = self._table.scheme, unblocked
         numbers = [number for number, source in enumerate(self._sources) if not source.times_s]
         sources = [self._sources[number] for number in numbers]
-        strikes = sum(
+        injections = sum(
             float(random_source.strikes.sum()) * len(random_source.sizes)
             for random_source in sources
             if random_source.effect != "outage"
@@ -121,7 +121,7 @@ class BlockedRepair:
                     float(distribution[deficit : None if is_last else deficit + 1].sum())
                     for distribution in self._deficits
                 )
-                if any_group * strikes <= _NEGLIGIBLE * min(
+                if any_group * injections <= _NEGLIGIBLE * min(
                     total.incidents.value, total.groups.value / self._table.groups
                 ):
                     continue
@@ -157,9 +157,9 @@ class BlockedRepair:
         for absence in self._absences(for_any_group=True):
             source = absence.source
             if source.effect == "loss" and spares.takes_servers(source):
-                strikes = float(source.strikes.sum()) * len(source.sizes)
-                rate += strikes
-                out_s += strikes * float((absence.seconds * absence.shares).sum())
+                injections = float(source.strikes.sum()) * len(source.sizes)
+                rate += injections
+                out_s += injections * float((absence.seconds * absence.shares).sum())
         if not rate:
             return 1.0
         others = max(0.0, throughout - rate * (spares.needed - deficit) / len(spares.servers))
@@ -200,7 +200,7 @@ class BlockedRepair:
         )
 
     @cached_property
-    def _strikes_by_server(self) -> Floats:
+    def _injections_by_server(self) -> Floats:
         """Expected losses of each server in the horizon, roughly: it only ranks the servers."""
         by_disk = np.zeros(self._table.disk_count)
         for source in self._sources:
@@ -209,7 +209,7 @@ class BlockedRepair:
         return np.bincount(self._spares.server_of, weights=by_disk) / np.maximum(self._spares.disks, 1)
 
     def _likeliest_first(self, servers: Ints, stream: Stream) -> Ints:
-        return servers[np.lexsort((stream.uniforms(len(servers)), -self._strikes_by_server[servers].round(12)))]
+        return servers[np.lexsort((stream.uniforms(len(servers)), -self._injections_by_server[servers].round(12)))]
 
     def _punctured(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
         """The groups missing ``deficit`` pieces, with those pieces removed, and a scale factor for their count."""
@@ -273,7 +273,7 @@ class BlockedRepair:
         """For each time, the expected number of earlier failure events in one domain whose members are still out."""
         source = absence.source
 
-        def strikes_before(limits_s: Floats) -> Floats:
+        def injections_before(limits_s: Floats) -> Floats:
             counts: Floats
             if source.times_s:
                 before = np.searchsorted(source.times_s, limits_s).astype(np.float64)
@@ -283,8 +283,8 @@ class BlockedRepair:
                 counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.strikes)])
             return counts
 
-        ended = strikes_before(times_s[:, np.newaxis] - absence.seconds)
-        pending: Floats = ((strikes_before(times_s)[:, np.newaxis] - ended) * absence.shares).sum(axis=1)
+        ended = injections_before(times_s[:, np.newaxis] - absence.seconds)
+        pending: Floats = ((injections_before(times_s)[:, np.newaxis] - ended) * absence.shares).sum(axis=1)
         return pending
 
     def _servers_out(self, times_s: Floats, *, for_any_group: bool) -> tuple[Floats, Floats]:
@@ -300,10 +300,10 @@ class BlockedRepair:
             members, mean = source.member[first_disks], np.zeros(len(times_s))
             if not spares.takes_servers(source):
                 if source.is_single and source.effect == "loss":
-                    struck = np.bincount(spares.server_of, weights=source.member >= 0).astype(np.int64)
+                    affected = np.bincount(spares.server_of, weights=source.member >= 0).astype(np.int64)
                     # Where one disk is too many, its pieces wait for its replacement and the server is not out.
                     fatal = np.where(spares.spare_disks > 0, spares.spare_disks + 1, spares.disks)
-                    kinds = np.stack([struck, fatal], axis=1)[spares.servers]
+                    kinds = np.stack([affected, fatal], axis=1)[spares.servers]
                     for disks, fewest in np.unique(kinds, axis=0).tolist():
                         enough = _binomial(chance, disks)[:, fewest:].sum(axis=1)
                         singles.append(((kinds == (disks, fewest)).all(axis=1), enough, True))
@@ -324,8 +324,8 @@ class BlockedRepair:
             kinds, counts = np.unique(np.stack([single[0] for single in singles], axis=1), axis=0, return_counts=True)
             for kind, count in zip(kinds, counts.tolist(), strict=True):
                 chance = np.zeros(len(times_s))
-                for (_, out_chance, is_lost), strikes in zip(singles, kind.tolist(), strict=True):
-                    more = strikes * out_chance * (1 - chance)
+                for (_, out_chance, is_lost), injections in zip(singles, kind.tolist(), strict=True):
+                    more = injections * out_chance * (1 - chance)
                     chance += more
                     lost, down = (lost + more * count, down) if is_lost else (lost, down + more * count)
                 out = _sum(out, _binomial(chance, count))

@@ -30,7 +30,7 @@ from feitian_sim.pangu.redundancy import Redundancy, mask_of
 
 Ints = npt.NDArray[np.int64]
 #: Maximum number of distinct failure events of a source that are enumerated.
-_MOST_STRIKES = 512
+_MAX_INJECTIONS = 512
 #: Maximum relative size of the next-order term for which the leading order is accepted.
 _NEXT_ORDER = 0.5
 #: Points of the integral over the age of a failure, and the first as a share of the longest wait.
@@ -48,13 +48,13 @@ def counted_losses(
     bursts = [source for source in destroying if source not in single]
     total, left_out = Losses(), []
     for source in bursts:
-        strikes = float(span.strikes(source).sum()) * len(source.sizes)
+        injections = float(span.strikes(source).sum()) * len(source.sizes)
         each = burst_losses(table, source, precision, stream.child(source.name))
         if each is None:
             left_out.append(f"the bursts of {source.name}")
-        elif strikes:
-            hazard = hazard_of(each.incidents, strikes) if source.times_s else each.incidents * strikes
-            total += Losses(each.incidents * strikes, hazard, each.groups * strikes, each.size_bytes * strikes)
+        elif injections:
+            hazard = hazard_of(each.incidents, injections) if source.times_s else each.incidents * injections
+            total += Losses(each.incidents * injections, hazard, each.groups * injections, each.size_bytes * injections)
     if single:
         total += _overlaps(
             table, [sources.index(single_source) for single_source in single], sources, waits, span, precision, stream
@@ -90,8 +90,8 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
     """The losses of one failure event on a table without missing pieces; None if they cannot be counted."""
     if source.taken is not None:
         ways = [math.comb(size, taken) for size, taken in zip(source.sizes.tolist(), source.taken.tolist(), strict=True)]
-        if sum(ways) <= _MOST_STRIKES:
-            return _looked_up(table, source, source.taken, ways)
+        if sum(ways) <= _MAX_INJECTIONS:
+            return _lookup_result(table, source, source.taken, ways)
     if len(source.sizes) > 1 or (source.member[table.pieces_on > 0] < 0).any() or not _is_apart(table, source):
         return None
     scheme = table.scheme
@@ -114,15 +114,15 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
     return Losses(incidents, hazard_of(incidents), groups, Amount.exact(table.groups * chunks * table.mean_length))
 
 
-def _looked_up(table: PieceTable, source: Source, taken: Ints, ways: list[int]) -> Losses:
-    strikes = [
+def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[int]) -> Losses:
+    injections = [
         (np.array(members, dtype=np.int64), 1 / (ways[domain] * len(ways)))
         for domain in range(len(ways))
         for members in combinations(np.flatnonzero(source.domain == domain).tolist(), int(taken[domain]))
     ]
     sums = np.zeros(3)
-    for first in range(0, len(strikes), SETS_AT_ONCE):
-        some = strikes[first : first + SETS_AT_ONCE]
+    for first in range(0, len(injections), SETS_AT_ONCE):
+        some = injections[first : first + SETS_AT_ONCE]
         failed = failed_disks(table, [[(source, members)] for members, _ in some])
         chance = np.array([chance for _, chance in some])
         sets, groups = table.destroyed(failed)
@@ -134,9 +134,9 @@ def _looked_up(table: PieceTable, source: Source, taken: Ints, ways: list[int]) 
 
 def _exactly(source: Source, count: int, width: int) -> float:
     """The probability that a failure event takes ``count`` given members of ``width``, and not the others."""
-    looked_at = np.arange(width)
-    chances = source.next_chance(np.zeros(width, dtype=np.int64), looked_at, np.minimum(looked_at, count))
-    return float(math.prod(np.where(looked_at < count, chances, 1 - chances).tolist()))
+    checked = np.arange(width)
+    chances = source.next_chance(np.zeros(width, dtype=np.int64), checked, np.minimum(checked, count))
+    return float(math.prod(np.where(checked < count, chances, 1 - chances).tolist()))
 
 
 def _fatal_first(scheme: Redundancy, count: int, stream: Stream) -> Ints:
@@ -169,8 +169,8 @@ def _overlaps(
         # Orderings of ``count`` pieces in which the last one makes the set fatal.
         already = scheme.fatal_sets(count - 1) * (scheme.width - count + 1)
         orders = (scheme.fatal_sets(count) * count - already) * math.factorial(count - 1)
-        for strikes, repeat in zip(rates, repeats.tolist(), strict=True):
-            each = exposure * strikes / span.bin_s
+        for injections, repeat in zip(rates, repeats.tolist(), strict=True):
+            each = exposure * injections / span.bin_s
             found = orders * repeat * span.bin_s * table.groups * integral.of(each, pieces / pieces.sum(), count)
             groups += found
             chunks += found * scheme.mean_chunks_lost(count)
@@ -203,8 +203,8 @@ class _OverlapIntegral:
         # After a failure that is detected sooner than others, the master may see a lower level than the true one.
         known_s = waits.known_s[numbers]
         is_sooner = (known_s < known_s[np.isfinite(known_s)].max(initial=0.0))[:, np.newaxis]
-        least, most = (np.where(is_sooner, pick.accumulate(waiting), waiting) for pick in (np.minimum, np.maximum))
-        self._waiting = (waiting, least, most)
+        minimum, maximum = (np.where(is_sooner, pick.accumulate(waiting), waiting) for pick in (np.minimum, np.maximum))
+        self._waiting = (waiting, minimum, maximum)
         self._in_horizon = 1 - ages_s / horizon_s
 
     def of(self, rates: Floats, shares: Floats, count: int) -> Floats:

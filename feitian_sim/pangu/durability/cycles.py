@@ -26,7 +26,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.pangu.durability.config import DurabilityConfig
 from feitian_sim.pangu.durability.estimates import Amount, Degenerate, Floats, Losses, hazard_of
-from feitian_sim.pangu.durability.incidents import Episode, Strike, incidents_per_group
+from feitian_sim.pangu.durability.incidents import Episode, Injection, incidents_per_group
 from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, Span, drawn_cells
 from feitian_sim.pangu.durability.table import PieceTable, masks_of
 from feitian_sim.pangu.durability.waits import Waits
@@ -37,7 +37,7 @@ Flags = npt.NDArray[np.bool_]
 #: The probability of a failure before the next repair, and the share of the choice of its source that stays balanced.
 _BIAS, _BALANCED = 0.75, 0.25
 #: Cycles per batch, rounds of pilot cycles, and the number of events after which a cycle is abandoned.
-_BATCH, _PILOTS, _MOST_STEPS = 8192, 3, 80
+_BATCH, _PILOTS, _MAX_STEPS = 8192, 3, 80
 #: The error that cycles may cause by being cut off, or by being long against the horizon, as a share of the estimate.
 _TOLERATED = 0.05
 
@@ -116,8 +116,10 @@ def biased_losses(
         groups = Amount.mean_of(part.weight, count)
         sizes = table.lengths[part.group] * table.scheme.lost_counts(masks_of(part.lost)).astype(np.int64)
         incidents = groups * _incidents_per_group(table, sources, waits, part, config.precision, stream)
-        strikes = float(span.strikes(sources[scheduled]).sum()) * len(sources[scheduled].sizes) if scheduled >= 0 else 0
-        hazard = hazard_of(incidents * (1 / strikes), strikes) if strikes else incidents
+        injections = (
+            float(span.strikes(sources[scheduled]).sum()) * len(sources[scheduled].sizes) if scheduled >= 0 else 0
+        )
+        hazard = hazard_of(incidents * (1 / injections), injections) if injections else incidents
         total += Losses(incidents, hazard, groups, Amount.mean_of(part.weight * sizes, count))
     return total.widened(doubt)
 
@@ -144,11 +146,11 @@ class _Sampler:
 
     def run(self, count: int) -> _Cycles:
         """Draw ``count`` cycles; returns those that ended in a loss, in their state at the loss."""
-        cycles = self._begin(count)
+        cycles = self._start(count)
         self.count += count
         self.begun += float(cycles.weight.sum())
         lost, estimate = [], 0.0
-        for step in range(1, _MOST_STEPS):
+        for step in range(1, _MAX_STEPS):
             is_fatal = self._table.scheme.fatal(masks_of(cycles.lost))
             lost.append(cycles[is_fatal & (cycles.weight > 0)])
             # Russian roulette: cycles lighter than the running estimate continue only by chance, with a higher weight.
@@ -162,7 +164,7 @@ class _Sampler:
         self.given_up += float(cycles.weight.sum())
         return _Cycles(*(np.concatenate([getattr(batch, part.name) for batch in lost]) for part in fields(_Cycles)))
 
-    def _begin(self, count: int) -> _Cycles:
+    def _start(self, count: int) -> _Cycles:
         """Cycles after their first failure. A weight is the number of such cycles of one group in the span."""
         group = self._table.drawn(self._stream, count)
         disks = self._table.disks[group].astype(np.int64)
@@ -176,10 +178,10 @@ class _Sampler:
             *(np.full(disks.shape, math.inf) for _ in range(4)),
         )  # fmt: skip
         rows = np.arange(count)
-        strikes = np.array([self._span.strikes(source) for source in self._sources])
-        chosen = self._choose(cycles, rows, exposure.sum(axis=2) * strikes.sum(axis=1))
+        injections = np.array([self._span.strikes(source) for source in self._sources])
+        chosen = self._choose(cycles, rows, exposure.sum(axis=2) * injections.sum(axis=1))
         # Cycles start more often in bins in which any source has a higher failure rate.
-        shares = strikes / np.maximum(strikes.sum(axis=1, keepdims=True), 1e-300)
+        shares = injections / np.maximum(injections.sum(axis=1, keepdims=True), 1e-300)
         activity = shares.sum(axis=0)
         bins = _picked((shares * activity)[chosen], self._stream)
         cycles.weight *= (shares * activity).sum(axis=1)[chosen] / np.maximum(activity[bins], 1e-300)
@@ -202,8 +204,8 @@ class _Sampler:
         for column in range(disks.shape[1]):
             together = domains == domains[:, [column]]
             leads[:, column] = (members[:, column] >= 0) & (members[:, :column] != members[:, [column]]).all(axis=1)
-            looked_at = (together & leads)[:, :column].sum(axis=1)
-            chance = leads[:, column] * source.next_chance(domains[:, column], looked_at, np.zeros_like(looked_at))
+            checked = (together & leads)[:, :column].sum(axis=1)
+            chance = leads[:, column] * source.next_chance(domains[:, column], checked, np.zeros_like(checked))
             exposure[:, column] = spared[:, column] * chance
             spared *= 1 - together * chance[:, np.newaxis]
             alone[:, column] = together.sum(axis=1) == 1
@@ -215,7 +217,7 @@ class _Sampler:
         until = np.minimum(np.minimum(cycles.due, cycles.back).min(axis=1), horizon_s)
         window = until - cycles.now
         exposure = cycles.exposure * ~(cycles.alone & cycles.lost[:, np.newaxis, :])
-        expected = exposure.sum(axis=2) * self._strikes_between(cycles.now, until)
+        expected = exposure.sum(axis=2) * self._injections_between(cycles.now, until)
         # Scheduled failures are further apart than a cycle lasts.
         expected[(cycles.scheduled >= 0)[:, np.newaxis] & self._is_scheduled] = 0
         total = expected.sum(axis=1)
@@ -239,7 +241,7 @@ class _Sampler:
         chosen = self._choose(cycles, rows, expected[rows] / total[rows, np.newaxis])
         self._fail(cycles, rows, chosen, exposure[rows, chosen], step)
 
-    def _strikes_between(self, start: Floats, end: Floats) -> Floats:
+    def _injections_between(self, start: Floats, end: Floats) -> Floats:
         """Expected failure events per domain of each source between two times: [cycles, sources]."""
         first, last = (np.minimum((time / self._span.bin_s).astype(np.int64), BINS - 1) for time in (start, end))
         columns = []
@@ -271,27 +273,27 @@ class _Sampler:
             own = (chosen == number) & (cycles.weight[rows] > 0)
             if not own.any():
                 continue
-            struck = rows[own]
-            members = source.member[self._table.disks[cycles.group[struck]]]
+            affected = rows[own]
+            members = source.member[self._table.disks[cycles.group[affected]]]
             hit, inside, ratio = self._hit(source, members, first[own])
-            cycles.weight[struck] *= ratio
-            lost, missing = cycles.lost[struck], cycles.missing[struck]
+            cycles.weight[affected] *= ratio
+            lost, missing = cycles.lost[affected], cycles.missing[affected]
             is_outage = source.effect == "outage"
             fresh = hit & ~(missing if is_outage else lost)
             if source.down_s is not None:
                 down = (hit if is_outage else inside & ~hit) & ~lost
-                cells, ratio = drawn_cells(TAILED, self._stream, len(struck))
+                cells, ratio = drawn_cells(TAILED, self._stream, len(affected))
                 if source.down_s[0] < source.down_s[-1]:
-                    cycles.weight[struck] *= ratio
-                back = cycles.now[struck] + source.down_s[cells]
-                later = np.maximum(np.where(missing, cycles.back[struck], 0.0), back[:, np.newaxis])
-                cycles.back[struck] = np.where(down, later, cycles.back[struck])
+                    cycles.weight[affected] *= ratio
+                back = cycles.now[affected] + source.down_s[cells]
+                later = np.maximum(np.where(missing, cycles.back[affected], 0.0), back[:, np.newaxis])
+                cycles.back[affected] = np.where(down, later, cycles.back[affected])
             if not is_outage:
-                cycles.lost[struck] |= fresh
-                cycles.back[struck] = np.where(fresh, math.inf, cycles.back[struck])
-            cycles.known[struck] = np.where(fresh, math.inf, cycles.known[struck])
+                cycles.lost[affected] |= fresh
+                cycles.back[affected] = np.where(fresh, math.inf, cycles.back[affected])
+            cycles.known[affected] = np.where(fresh, math.inf, cycles.known[affected])
             for column in np.flatnonzero(fresh.any(axis=0)).tolist():
-                self._start_clock(cycles, struck[fresh[:, column]], column, number, step)
+                self._start_clock(cycles, affected[fresh[:, column]], column, number, step)
 
     def _hit(self, source: Source, members: Ints, first: Ints) -> tuple[Flags, Flags, Floats]:
         """The pieces that an event takes, given its ``first``; the pieces in its domain; and the likelihood ratio."""
@@ -302,18 +304,18 @@ class _Sampler:
             return hit, hit, ratio
         domain = source.domain[members[rows, first]]
         inside = (members >= 0) & (source.domain[members] == domain[:, np.newaxis])
-        looked_at, hits = np.zeros(len(first), dtype=np.int64), np.ones(len(first), dtype=np.int64)
+        checked, hits = np.zeros(len(first), dtype=np.int64), np.ones(len(first), dtype=np.int64)
         scheme = self._table.scheme
         # A burst is made to take about as many pieces as a loss needs.
         bias = 0.0 if source.effect == "outage" else min(0.6, scheme.fewest_fatal / scheme.width)
         for column in range(members.shape[1]):
             leads = inside[:, column] & (members[:, :column] != members[:, [column]]).all(axis=1)
-            chance = np.where(leads & (column > first), source.next_chance(domain, looked_at, hits), 0.0)
+            chance = np.where(leads & (column > first), source.next_chance(domain, checked, hits), 0.0)
             biased = np.where(chance > 0, np.maximum(chance, bias * (hits < scheme.fewest_fatal)), 0.0)
             taken = self._stream.uniforms(len(first)) < biased
             ratio *= np.where(taken, chance, 1 - chance) / np.where(taken, biased, 1 - biased)
             hit |= taken[:, np.newaxis] & (members == members[:, [column]])
-            looked_at += leads
+            checked += leads
             hits += taken
         return hit, inside, ratio
 
@@ -325,14 +327,14 @@ class _Sampler:
         is_found = cycles.lost[rows] & self._is_damage[cycles.cause[rows]]
         is_found[:, column] = False
         level = 1 + (is_found | (is_known & (cycles.back[rows] >= known[:, np.newaxis]))).sum(axis=1)
-        begun = now
+        started = now
         if self._waits.is_serial:
-            begun = np.maximum(now, np.where(is_known, cycles.due[rows], 0.0).max(axis=1))
+            started = np.maximum(now, np.where(is_known, cycles.due[rows], 0.0).max(axis=1))
         wait, ratio = self._waits.drawn(np.full(len(rows), source), level, self._stream)
         # The clock of a group that is lost has no part in its likelihood.
         cycles.weight[rows] *= np.where(self._table.scheme.fatal(masks_of(cycles.lost[rows])), 1.0, ratio)
         cycles.cause[rows, column], cycles.step[rows, column], cycles.level[rows, column] = source, step, level
-        cycles.begun[rows, column], cycles.known[rows, column], cycles.due[rows, column] = begun, known, begun + wait
+        cycles.begun[rows, column], cycles.known[rows, column], cycles.due[rows, column] = started, known, started + wait
 
     def _repair(self, cycles: _Cycles, rows: Ints) -> None:
         """End the outages and the repairs that are due in these rows."""
@@ -390,18 +392,18 @@ def _incidents_per_group(
         row = int(np.searchsorted(sums, stream.uniform() * sums[-1]))
         columns = np.flatnonzero(lost.lost[row])
         steps, disks = lost.step[row, columns], table.disks[lost.group[row]]
-        strikes: list[Strike | None] = []
+        injections: list[Injection | None] = []
         for step in np.unique(steps).tolist():
             taken = columns[steps == step]
             source = sources[lost.cause[row, taken[0]]]
             members = source.member[disks]
             hit, spared = np.unique(members[taken]), members[~lost.lost[row] & (members >= 0)]
-            strikes.append(None if source.effect == "damage" else (source, source.completed(hit, spared, stream)))
+            injections.append(None if source.effect == "damage" else (source, source.completed(hit, spared, stream)))
         waiting = 1.0
         for column in () if waits.is_shared else columns[steps < steps.max()].tolist():
             age_s = lost.now[row : row + 1] - lost.begun[row, column]
             waiting *= float(waits.outlasting(lost.cause[row, column], lost.level[row, column], age_s)[0])
-        earlier = tuple(strike for strike in strikes[:-1] if strike is not None)
-        return Episode(int(lost.group[row]), earlier, strikes[-1], waiting, float(natural[row] / biased[row]))
+        earlier = tuple(injection for injection in injections[:-1] if injection is not None)
+        return Episode(int(lost.group[row]), earlier, injections[-1], waiting, float(natural[row] / biased[row]))
 
     return incidents_per_group(table, draw, precision)

@@ -19,9 +19,9 @@ from feitian_sim.pangu.durability.table import SETS_AT_ONCE, Bits, PieceTable
 
 Ints = npt.NDArray[np.int64]
 #: A failure event: its source, and the members that failed.
-Strike = tuple[Source, Ints]
+Injection = tuple[Source, Ints]
 #: Minimum and maximum number of samples. Above the minimum, sampling stops once this many pieces were scanned.
-_FEWEST, _MOST, _PIECES = 256, 4096, 400_000_000
+_FEWEST, _MAXIMUM, _PIECES = 256, 4096, 400_000_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,8 +32,8 @@ class Episode:
     """
 
     group: int
-    earlier: tuple[Strike, ...]
-    last: Strike | None
+    earlier: tuple[Injection, ...]
+    last: Injection | None
     waiting: float = 1.0
     #: Its likelihood ratio.
     weight: float = 1.0
@@ -47,7 +47,7 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
         shares = np.concatenate([shares, _shares(table, episodes) * [episode.weight for episode in episodes]])
         mean = Amount.mean_of(shares, len(shares))
         is_dear = len(shares) // SETS_AT_ONCE * table.disks.size >= _PIECES
-        if len(shares) >= _FEWEST and (mean.error_ratio <= precision or is_dear or len(shares) >= _MOST):
+        if len(shares) >= _FEWEST and (mean.error_ratio <= precision or is_dear or len(shares) >= _MAXIMUM):
             # By the rule of three, 3 in n episodes may hold a second loss that no sample has shown; it halves the share.
             return mean.widened(1.5 / len(shares))
 
@@ -77,11 +77,11 @@ def _share(waiting: float, before: int, certain: int, possible: int) -> float:
     return none_of(before) * (1 - none_of(possible + 1)) / ((possible + 1) * waiting)
 
 
-def failed_disks(table: PieceTable, sets: Sequence[Sequence[Strike]]) -> Bits:
+def failed_disks(table: PieceTable, sets: Sequence[Sequence[Injection]]) -> Bits:
     """The failed disks of up to 64 sets of failure events, with a bit for each set."""
     by_source: dict[Source, Bits] = {}
-    for number, strikes in enumerate(sets):
-        for source, members in strikes:
+    for number, injections in enumerate(sets):
+        for source, members in injections:
             if source not in by_source:
                 # The last entry stays empty: it is that of disks without a member.
                 by_source[source] = np.zeros(len(source.domain) + 1, dtype=np.uint64)

@@ -80,11 +80,11 @@ class Source:
         """Whether each member fails independently."""
         return len(self.sizes) == len(self.domain) and self.taken is not None
 
-    def next_chance(self, domains: Ints, looked_at: Ints, hits: Ints) -> Floats:
-        """The probability that an event takes one more member, after it took ``hits`` of ``looked_at`` others."""
+    def next_chance(self, domains: Ints, checked: Ints, hits: Ints) -> Floats:
+        """The probability that an event takes one more member, after it took ``hits`` of ``checked`` others."""
         if self.taken is None:
             return np.full(domains.shape, self.chance)
-        chances: Floats = np.clip((self.taken[domains] - hits) / np.maximum(self.sizes[domains] - looked_at, 1), 0, 1)
+        chances: Floats = np.clip((self.taken[domains] - hits) / np.maximum(self.sizes[domains] - checked, 1), 0, 1)
         return chances
 
     def completed(self, hit: Ints, spared: Ints, stream: Stream) -> Ints:

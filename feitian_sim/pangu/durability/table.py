@@ -62,13 +62,13 @@ class PieceTable:
         found: list[tuple[Ints, Bits]] = []
         for first, block in self.blocks():
             # A counter in bits: at_least[j] has the sets in which j + 1 of the columns so far have failed.
-            at_least = np.zeros((fewest, len(block)), dtype=np.uint64)
+            minimum = np.zeros((fewest, len(block)), dtype=np.uint64)
             for column, hit in enumerate(failed.take(block.T)):
                 for count in range(min(column, fewest - 1), max(0, fewest - 1 - width + column), -1):
-                    at_least[count] |= at_least[count - 1] & hit
-                at_least[0] |= hit
-            rows = np.flatnonzero(at_least[-1])
-            found.append((rows + first, at_least[-1, rows]))
+                    minimum[count] |= minimum[count - 1] & hit
+                minimum[0] |= hit
+            rows = np.flatnonzero(minimum[-1])
+            found.append((rows + first, minimum[-1, rows]))
         groups, bits = (np.concatenate(column) for column in zip(*found, strict=True))
         pairs = [(np.zeros(0, dtype=np.int64), np.zeros(0, dtype=np.int64))]
         while len(groups):

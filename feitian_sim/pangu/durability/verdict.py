@@ -14,7 +14,7 @@ from feitian_sim.pangu.durability.estimates import Amount, Losses
 from feitian_sim.pangu.redundancy import Redundancy
 
 FEWEST_EFFECTIVE = 100
-MOST_ERRORS = 3.0
+MAX_ERRORS = 3.0
 NAMES: Mapping[Method, str] = {"plain": "plain simulation", "counting": "counting", "biasing": "failure biasing"}
 
 
@@ -31,7 +31,7 @@ class Finding:
     left_out: str = ""
 
 
-def markov_mttdl_s(scheme: Redundancy, life_s: float, repair_s: float, *, is_serial: bool) -> float:
+def markov_mttdl_s(scheme: Redundancy, lifetime_s: float, repair_s: float, *, is_serial: bool) -> float:
     """Mean time to data loss of one group with exponential lifetimes and repairs, from its birth-death chain.
 
     Holds for schemes in which only the number of missing pieces matters.
@@ -40,12 +40,14 @@ def markov_mttdl_s(scheme: Redundancy, life_s: float, repair_s: float, *, is_ser
     for missing in range(scheme.fewest_fatal):
         # The mean time from ``missing`` missing pieces to one more.
         repairs = (min(missing, 1) if is_serial else missing) / repair_s
-        step_s = (1 + repairs * step_s) * life_s / (scheme.width - missing)
+        step_s = (1 + repairs * step_s) * lifetime_s / (scheme.width - missing)
         total_s += step_s
     return total_s
 
 
-def judged(findings: Mapping[Method, Finding], closed_form: Amount | None, doubt: float = 0.0) -> dict[Method, Finding]:
+def evaluated(
+    findings: Mapping[Method, Finding], closed_form: Amount | None, doubt: float = 0.0
+) -> dict[Method, Finding]:
     """The findings with their rejection reasons. ``closed_form``: groups lost in the horizon, if one applies.
 
     ``doubt``: the relative error caused by the repair waits. It widens the intervals of both rare-event methods. They use
@@ -53,9 +55,9 @@ def judged(findings: Mapping[Method, Finding], closed_form: Amount | None, doubt
     """
     verdicts = {}
     for method, finding in findings.items():
-        refused = finding.refused or _objection(finding, findings, closed_form, doubt)
+        rejected = finding.refused or _objection(finding, findings, closed_form, doubt)
         losses = finding.losses if finding.losses is None or method == "plain" else finding.losses.widened(doubt)
-        verdicts[method] = replace(finding, losses=losses, refused=refused)
+        verdicts[method] = replace(finding, losses=losses, refused=rejected)
     return verdicts
 
 
@@ -82,7 +84,7 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
     for name, what, ours, theirs, is_bound in witnesses:
         below = 0.0 if finding.left_out else theirs.errors_above(ours)
         above = 0.0 if is_bound else ours.errors_above(theirs)
-        if max(below, above) > MOST_ERRORS:
+        if max(below, above) > MAX_ERRORS:
             return (
                 f"it lies {max(below, above):.1f} standard errors {'below' if below else 'above'} {name} "
                 f"({ours.value:.3g} against {theirs.value:.3g} {what} within the horizon)"

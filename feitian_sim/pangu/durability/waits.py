@@ -29,7 +29,7 @@ Floats = npt.NDArray[np.float64]
 Probe = Callable[[Ints, Source], tuple[Ints, Ints, Floats]]
 
 #: Probes per source and level: minimum, maximum, and the standard error of the mean wait at which probing stops.
-_FEWEST, _MOST, _PRECISE = 3, 24, 0.03
+_FEWEST, _MAXIMUM, _PRECISE = 3, 24, 0.03
 #: Probing stops at the minimum once this many pieces were repaired for a source and level.
 _PIECES = 300_000
 #: One probe suffices if it repaired this many pieces; the error of its mean is taken as this share.
@@ -110,7 +110,7 @@ def _measured(table: PieceTable, source: Source, level: int, probe: Probe, strea
     probes: list[Floats] = []
     pieces, error = 0, math.inf
     for group in table.drawn(stream, 1024).tolist():
-        failed = _strike(table, source, group, level, stream)
+        failed = _inject(table, source, group, level, stream)
         if failed is None:
             continue
         groups, missing, waits_s = probe(failed, source)
@@ -127,14 +127,14 @@ def _measured(table: PieceTable, source: Source, level: int, probe: Probe, strea
         if len(probes) >= _FEWEST:
             finite = means[np.isfinite(means)]
             error = float(finite.std(ddof=1) / finite.mean()) / math.sqrt(len(finite)) if len(finite) > 1 else 0.0
-            if error <= _PRECISE or pieces >= _PIECES or len(probes) >= _MOST:
+            if error <= _PRECISE or pieces >= _PIECES or len(probes) >= _MAXIMUM:
                 break
     if not probes:
         return None
     return np.sort(np.concatenate(probes))[len(probes) // 2 :: len(probes)], min(error, 1.0)
 
 
-def _strike(table: PieceTable, source: Source, group: int, level: int, stream: Stream) -> Ints | None:
+def _inject(table: PieceTable, source: Source, group: int, level: int, stream: Stream) -> Ints | None:
     """Disks of events that take ``level`` pieces of a group and leave it readable; None if the draw does not."""
     members = source.member[table.disks[group]]
     hit = np.unique(members[stream.permutation(len(members))[:level]])
@@ -143,8 +143,8 @@ def _strike(table: PieceTable, source: Source, group: int, level: int, stream: S
         return None
     spared = members[~is_hit & (members >= 0)]
     domains = source.domain[hit]
-    struck = np.concatenate([source.completed(hit[domains == domain], spared, stream) for domain in np.unique(domains)])
-    if source.taken is not None and len(struck) < source.taken[np.unique(domains)].sum():
+    affected = np.concatenate([source.completed(hit[domains == domain], spared, stream) for domain in np.unique(domains)])
+    if source.taken is not None and len(affected) < source.taken[np.unique(domains)].sum():
         # One event takes more members than the group can spare.
         return None
-    return source.disks_of(struck)
+    return source.disks_of(affected)

@@ -20,8 +20,8 @@ from feitian_sim.pangu.invariants.files import (
     MastersKnowTheTruth,
     NothingAcknowledgedIsLost,
     NothingWrongIsRead,
+    ReplicasAreSpread,
     ReplicasComeBack,
-    ReplicasStandApart,
     RoomIsKept,
     VersionsOnlyGrow,
 )
@@ -39,7 +39,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         LinearizableTree(),
         NothingAcknowledgedIsLost(context.config),
         NothingWrongIsRead(),
-        ReplicasStandApart(),
+        ReplicasAreSpread(),
         VersionsOnlyGrow(),
         RoomIsKept(),
         reads,

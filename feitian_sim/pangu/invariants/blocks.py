@@ -91,7 +91,7 @@ class BlocksAreAsWritten(Invariant):
         self.evaluated += 1
         file = self.files[fact.path]
         if (fact.holder, fact.number) in file.late:
-            self.broken(now_ns, f"{fact.holder} wrote to {fact.path} after {file.holder} had opened it")
+            self.violate(now_ns, f"{fact.holder} wrote to {fact.path} after {file.holder} had opened it")
         if fact.holder == file.holder:
             for write in file.sent.pop(fact.number, ()):
                 write.acknowledged_ns = now_ns
@@ -112,7 +112,7 @@ class BlocksAreAsWritten(Invariant):
         file = self.files[fact.path]
         if fact.holder != file.holder:
             if fact.began_ns > file.opened_ns:
-                self.broken(now_ns, f"{fact.holder} read {fact.path} after {file.holder} had opened it")
+                self.violate(now_ns, f"{fact.holder} read {fact.path} after {file.holder} had opened it")
             return
         for place, value in enumerate(fact.contents.split(), fact.first):
             writes = file.block(place)
@@ -122,7 +122,7 @@ class BlocksAreAsWritten(Invariant):
             found = [write for write in writes[first:] if write.value == value]
             if not found:
                 known = " or ".join(write.value for write in writes[first:])
-                self.broken(now_ns, f"{fact.holder} read {value} in block {place} of {fact.path}, not {known}")
+                self.violate(now_ns, f"{fact.holder} read {value} in block {place} of {fact.path}, not {known}")
             elif found[-1].turn != file.turn:
                 # Before the first read all replicas were made equal, and flushed.
                 found[-1].acknowledged_ns = 0
@@ -151,7 +151,7 @@ class FlushedBlocksAreHeld(Invariant):
         for place, value in enumerate(fact.contents.split(), fact.first):
             known = [write.value for write in file.block(place)]
             if value not in known:
-                self.broken(
+                self.violate(
                     now_ns, f"{fact.server} holds {value} in block {place} of {fact.path}, not {' or '.join(known)}"
                 )
 

@@ -40,7 +40,9 @@ class OnePrimary(Invariant):
         key = (fact.chunk, fact.version)
         first = self._primaries.setdefault(key, fact.server)
         if fact.server != first:
-            self.broken(now_ns, f"version {fact.version} of chunk {fact.chunk} has two primaries: {first}, {fact.server}")
+            self.violate(
+                now_ns, f"version {fact.version} of chunk {fact.chunk} has two primaries: {first}, {fact.server}"
+            )
         self._until[key] = max(fact.until_ns, self._until.get(key, 0))
 
     @on("pangu.turn_given")
@@ -49,7 +51,7 @@ class OnePrimary(Invariant):
         until_ns = self._until.get((fact.chunk, fact.version), 0)
         if now_ns >= until_ns:
             text = f"{fact.server} started a write of chunk {fact.chunk}, version {fact.version}"
-            self.broken(now_ns, f"{text}, {now_ns - until_ns} ns after its lease had expired")
+            self.violate(now_ns, f"{text}, {now_ns - until_ns} ns after its lease had expired")
 
     @on("pangu.stored")
     def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
@@ -58,7 +60,7 @@ class OnePrimary(Invariant):
         crc, first = self._orders.setdefault(key, (fact.crc, fact.server))
         if crc != fact.crc:
             where = f"version {fact.version} of chunk {fact.chunk}, up to {fact.length_bytes}"
-            self.broken(
+            self.violate(
                 now_ns, f"{first} and {fact.server} have different writes, or a different order of them, in {where}"
             )
 
@@ -97,19 +99,19 @@ class AcknowledgedIsEverywhere(Invariant):
             held = self._held.get((server, fact.chunk), 0)
             if held < fact.length_bytes:
                 text = f"{fact.server} acknowledged chunk {fact.chunk} up to {fact.length_bytes}"
-                self.broken(now_ns, f"{text}, of which {server} has {held} on its disk")
+                self.violate(now_ns, f"{text}, of which {server} has {held} on its disk")
         self._acknowledged[fact.chunk] = max(fact.length_bytes, self._acknowledged.get(fact.chunk, 0))
 
     @on("pangu.chunk_closed")
     def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
         self.evaluated += 1
-        least = self._acknowledged.get(fact.chunk, 0)
-        if fact.length_bytes < least:
-            self.broken(now_ns, f"chunk {fact.chunk} is sealed at {fact.length_bytes}, acknowledged up to {least}")
+        minimum = self._acknowledged.get(fact.chunk, 0)
+        if fact.length_bytes < minimum:
+            self.violate(now_ns, f"chunk {fact.chunk} is sealed at {fact.length_bytes}, acknowledged up to {minimum}")
         for server in fact.servers.split():
             held = self._held.get((server, fact.chunk), 0)
             if held < fact.length_bytes:
-                self.broken(now_ns, f"chunk {fact.chunk} is sealed at {fact.length_bytes}, of which {server} has {held}")
+                self.violate(now_ns, f"chunk {fact.chunk} is sealed at {fact.length_bytes}, of which {server} has {held}")
 
 
 class GrantsAreDurable(Invariant):
@@ -139,7 +141,7 @@ class GrantsAreDurable(Invariant):
         logged = self._logged.get(fact.chunk, 0)
         if fact.version > logged:
             text = f"{fact.server} is primary of chunk {fact.chunk} under version {fact.version}"
-            self.broken(now_ns, f"{text}; in the log is {logged}")
+            self.violate(now_ns, f"{text}; in the log is {logged}")
 
 
 class RepairKeepsItsPlace(Invariant):
@@ -158,25 +160,25 @@ class RepairKeepsItsPlace(Invariant):
     def _ordered(self, now_ns: int, fact: trace_facts.CloneOrdered) -> None:
         self.evaluated += 1
         if fact.from_source > fact.most_from_source:
-            self.broken(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.most_from_source}")
+            self.violate(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.most_from_source}")
         if fact.into_target > fact.most_into_target:
-            self.broken(now_ns, f"{fact.target} receives {fact.into_target} clones, of at most {fact.most_into_target}")
+            self.violate(now_ns, f"{fact.target} receives {fact.into_target} clones, of at most {fact.most_into_target}")
         if fact.running > fact.most_running:
-            self.broken(now_ns, f"{fact.running} clones run at once, of at most {fact.most_running}")
+            self.violate(now_ns, f"{fact.running} clones run at once, of at most {fact.most_running}")
         if fact.slots_taken != fact.slots_used:
-            self.broken(now_ns, f"{fact.slots_taken} slots for repairs are taken, and clones use {fact.slots_used}")
+            self.violate(now_ns, f"{fact.slots_taken} slots for repairs are taken, and clones use {fact.slots_used}")
         if fact.instead >= 0:
             text = f"chunk {fact.chunk}, with {fact.copies_left} copies left, was repaired"
-            self.broken(now_ns, f"{text} before chunk {fact.instead}, which has fewer")
+            self.violate(now_ns, f"{text} before chunk {fact.instead}, which has fewer")
 
     @on("pangu.clone_stored")
     def _stored(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
         self.evaluated += 1
         # The network counts in whole nanoseconds.
-        least_ns = fact.size_bytes * 8 * 1_000_000_000 // fact.most_bps
-        if fact.took_ns < least_ns - 1000:
+        min_ns = fact.size_bytes * 8 * 1_000_000_000 // fact.most_bps
+        if fact.took_ns < min_ns - 1000:
             text = f"{fact.server} copied {fact.size_bytes} bytes of chunk {fact.chunk} in {fact.took_ns} ns"
-            self.broken(now_ns, f"{text}, with at most {fact.most_bps} bit/s")
+            self.violate(now_ns, f"{text}, with at most {fact.most_bps} bit/s")
 
 
 class ScrubFindsDamage(Invariant):
@@ -217,7 +219,7 @@ class ScrubFindsDamage(Invariant):
             self._rounds.pop(fact.machine, None)
 
     @on("pangu.scrub_begun")
-    def _begun(self, now_ns: int, fact: trace_facts.ScrubBegun) -> None:
+    def _on_started(self, now_ns: int, fact: trace_facts.ScrubBegun) -> None:
         self._rounds[fact.server] = (now_ns, fact.every_ns)
 
     @on("pangu.damage_noticed")
@@ -240,10 +242,10 @@ class ScrubFindsDamage(Invariant):
         for (server, chunk), hit_ns in self._damaged.items():
             if server != fact.machine or server not in self._rounds:
                 continue
-            began_ns, every_ns = self._rounds[server]
+            started_ns, every_ns = self._rounds[server]
             self.evaluated += 1
-            if now_ns - max(began_ns, hit_ns) > every_ns:
-                self.broken(
+            if now_ns - max(started_ns, hit_ns) > every_ns:
+                self.violate(
                     now_ns,
                     f"chunk {chunk} of {server} has been damaged since {hit_ns} ns, and its server has not found it",
                 )

@@ -53,12 +53,12 @@ class ReservedSpaceComesBack(Invariant):
         self._has_jobs = True
 
     @on("pangu.space_told")
-    def _told(self, now_ns: int, fact: trace_facts.SpaceTold) -> None:
+    def _on_report(self, now_ns: int, fact: trace_facts.SpaceTold) -> None:
         if self._has_jobs or fact.server not in self._core or now_ns < self._last_ns + self._rest_ns:
             return
         self.evaluated += 1
         if fact.used_bytes != fact.replica_bytes:
-            self.broken(now_ns, f"{fact.server} uses {fact.used_bytes} bytes for replicas of {fact.replica_bytes} bytes")
+            self.violate(now_ns, f"{fact.server} uses {fact.used_bytes} bytes for replicas of {fact.replica_bytes} bytes")
 
     def settled(self, now_ns: int) -> bool:
         """Always true: only runs that continue to their end are checked."""

@@ -65,7 +65,7 @@ class _Drops(Invariant):
                 known.pop((fact.server, fact.chunk), None)
 
     @on("pangu.master_heard")
-    def _heard(self, now_ns: int, fact: trace_facts.MasterHeard) -> None:
+    def _on_received(self, now_ns: int, fact: trace_facts.MasterHeard) -> None:
         for replica in ((fact.server, int(chunk)) for chunk in fact.chunks.split()):
             if fact.are_lost:
                 self._reported.setdefault(replica, {})[fact.epoch] = None
@@ -101,7 +101,7 @@ class _Drops(Invariant):
         if left < order.wanted and not (is_moved and flaws.get(move.target) == ""):
             kept = ", ".join(f"{server} ({flaw or 'counts'})" for server, flaw in flaws.items()) or "none"
             text = f"the master commands {order.server} to drop a good copy of chunk {order.chunk}"
-            self.broken(now_ns, f"{text}, with {left} of {order.wanted} left on live servers: {kept}")
+            self.violate(now_ns, f"{text}, with {left} of {order.wanted} left on live servers: {kept}")
 
     def _flaw(self, server: str, order: trace_facts.DropOrdered, disks: trace_facts.DropSurveyed) -> str:
         """Why the master must know that it cannot rely on the replica of a server; empty if it may."""
@@ -137,7 +137,7 @@ class GoodCopiesStay(_Drops):
 
     def __init__(self, config: CheckConfig) -> None:
         super().__init__()
-        self._least = max(1, config.budget.replicas - 1)
+        self._minimum = max(1, config.budget.replicas - 1)
         # PG18 checks these. While no master is active, the fact of a drop may not yet show that its chunk is coded.
         self._coded: dict[int, None] = {}
 
@@ -151,8 +151,8 @@ class GoodCopiesStay(_Drops):
         if not fact.needed or not fact.good or fact.chunk in self._coded:
             return
         self.evaluated += 1
-        if fact.others + self._harmed_beside(fact) < self._least:
-            self.broken(now_ns, f"{fact.server} drops a good replica of chunk {fact.chunk}: {fact.others} others")
+        if fact.others + self._harmed_beside(fact) < self._minimum:
+            self.violate(now_ns, f"{fact.server} drops a good replica of chunk {fact.chunk}: {fact.others} others")
 
 
 class PiecesStay(_Drops):
@@ -170,4 +170,4 @@ class PiecesStay(_Drops):
         self.evaluated += 1
         if fact.is_last and fact.missing > 1 and not self._harmed_beside(fact):
             text = f"{fact.server} drops the last good copy of chunk {fact.chunk}"
-            self.broken(now_ns, f"{text}: its stripe is missing {fact.missing} pieces")
+            self.violate(now_ns, f"{text}: its stripe is missing {fact.missing} pieces")

@@ -41,14 +41,14 @@ class ReadsAreAsWritten(Invariant):
         self.evaluated += 1
         wrong = self.model.acknowledged(now_ns, fact)
         if wrong:
-            self.broken(now_ns, f"{fact.client}: {wrong}")
+            self.violate(now_ns, f"{fact.client}: {wrong}")
 
     @on("pangu.chunk_read")
     def _read(self, now_ns: int, fact: trace_facts.ChunkRead) -> None:
         self.evaluated += 1
         wrong = self.model.read(fact)
         if wrong:
-            self.broken(now_ns, f"{fact.client} read {fact.path}: {wrong}")
+            self.violate(now_ns, f"{fact.client} read {fact.path}: {wrong}")
 
 
 class TreeIsTheLog(Invariant):
@@ -68,31 +68,31 @@ class TreeIsTheLog(Invariant):
     @on("pangu.record_chosen")
     def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         self.evaluated += 1
-        said = (fact.op, fact.path, fact.other, fact.chunk, fact.number)
+        reported = (fact.op, fact.path, fact.other, fact.chunk, fact.number)
         if fact.index <= self._model.records:
-            if said != self._records[fact.index]:
-                self.broken(
-                    now_ns, f"record {fact.index} of {fact.member} is {said}, elsewhere {self._records[fact.index]}"
+            if reported != self._records[fact.index]:
+                self.violate(
+                    now_ns, f"record {fact.index} of {fact.member} is {reported}, elsewhere {self._records[fact.index]}"
                 )
             return
-        self._records[fact.index] = said
+        self._records[fact.index] = reported
         wrong = self._model.apply(fact)
         if wrong:
-            self.broken(now_ns, f"record {fact.index} of {fact.member} is {said}: {wrong}")
+            self.violate(now_ns, f"record {fact.index} of {fact.member} is {reported}: {wrong}")
 
     @on("pangu.tree_told")
-    def _told(self, now_ns: int, fact: trace_facts.TreeTold) -> None:
+    def _on_report(self, now_ns: int, fact: trace_facts.TreeTold) -> None:
         # The tree of a master also has its decisions that are not chosen yet. Those are in no log.
         expected = self._model.sums.get(fact.records)
         if expected is None:
             return
         self.evaluated += 1
         if fact.sum != expected:
-            self.broken(now_ns, f"{fact.member} {fact.why} with another tree than its {fact.records} records make")
+            self.violate(now_ns, f"{fact.member} {fact.why} with another tree than its {fact.records} records make")
 
 
 #: How long commands to delete replicas may be in flight.
-_UNDER_WAY_NS = SECOND
+_IN_FLIGHT_NS = SECOND
 
 
 class NothingIsLeftOver(Invariant):
@@ -109,7 +109,7 @@ class NothingIsLeftOver(Invariant):
         assert config.liveness is not None
         self._core = dict.fromkeys(config.liveness.core)
         # When the last replicas became unneeded.
-        self._last_ns = -_UNDER_WAY_NS
+        self._last_ns = -_IN_FLIGHT_NS
 
     @on("pangu.record_chosen")
     def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
@@ -121,12 +121,12 @@ class NothingIsLeftOver(Invariant):
         self._last_ns = now_ns
 
     @on("pangu.replicas_told")
-    def _told(self, now_ns: int, fact: trace_facts.ReplicasTold) -> None:
-        if fact.server not in self._core or now_ns < self._last_ns + _UNDER_WAY_NS:
+    def _on_report(self, now_ns: int, fact: trace_facts.ReplicasTold) -> None:
+        if fact.server not in self._core or now_ns < self._last_ns + _IN_FLIGHT_NS:
             return
         self.evaluated += 1
         if fact.orphans:
-            self.broken(now_ns, f"{fact.server} keeps replicas that are no longer needed, of chunks {fact.orphans}")
+            self.violate(now_ns, f"{fact.server} keeps replicas that are no longer needed, of chunks {fact.orphans}")
 
 
 _DATASET, _PARITY = "dataset", "parity"
@@ -165,7 +165,7 @@ class FileModel:
     def read(self, fact: trace_facts.ChunkRead) -> str:
         """A description of the error in a read's result; empty if it is correct."""
         part = fact.offset_bytes, fact.end_bytes
-        return self.unsent(fact.chunk, fact.content) or self.lacking(fact.chunk, fact.content, *part, fact.began_ns)
+        return self.unsent(fact.chunk, fact.content) or self.missing(fact.chunk, fact.content, *part, fact.began_ns)
 
     def unsent(self, chunk: int, content: str) -> str:
         """Describe the first extent that no client sent to the chunk; empty if there is none.
@@ -179,14 +179,14 @@ class FileModel:
         strange = [extent for extent in extents if sent is None or extent not in sent]
         return f"chunk {chunk} has {strange[0][:_SHOWN]}, which no client sent" if strange else ""
 
-    def lacking(self, chunk: int, content: str, begin_bytes: int, end_bytes: int, before_ns: int) -> str:
+    def missing(self, chunk: int, content: str, start_bytes: int, end_bytes: int, before_ns: int) -> str:
         """Describe the first extent acknowledged before ``before_ns`` that is missing; empty if there is none.
 
-        ``content`` starts at ``begin_bytes``. Extents that start at or after ``end_bytes`` are ignored (-1: none is).
+        ``content`` starts at ``start_bytes``. Extents that start at or after ``end_bytes`` are ignored (-1: none is).
         """
-        found = dict(_placed(content, begin_bytes))
+        found = dict(_placed(content, start_bytes))
         for offset, (since_ns, extent) in self._places.get(chunk, {}).items():
-            is_inside = offset >= begin_bytes and (end_bytes < 0 or offset < end_bytes)
+            is_inside = offset >= start_bytes and (end_bytes < 0 or offset < end_bytes)
             if is_inside and since_ns < before_ns and found.get(offset) != extent:
                 there = found.get(offset, "nothing")
                 return f"chunk {chunk} has {there} at {offset}, where {extent} was acknowledged"

@@ -24,7 +24,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from feitian_sim.checking.models import Deterministic, Refusal
+from feitian_sim.checking.models import Deterministic, Rejection
 
 
 class File(NamedTuple):
@@ -70,7 +70,7 @@ class FileSystem(Deterministic):
                     return None, state
                 return None, self._with(state, files | {path: file._replace(writer="")})
         if file is None:
-            return Refusal.NO_NODE, state
+            return Rejection.NO_NODE, state
         match op:
             case "size":
                 return file.size, state
@@ -84,27 +84,27 @@ class FileSystem(Deterministic):
                 result, after = self._put(state, rest[0], file)
                 return result, after if result is not None else self._without(after, path)
         if file.writer not in ("", rest[-1]):
-            return Refusal.BUSY, state
+            return Rejection.BUSY, state
         match op:
             case "open":
                 return None, self._with(state, files | {path: file._replace(writer=rest[0])})
             case "truncate":
                 if rest[0] > file.size:
-                    return Refusal.BEYOND_END, state
+                    return Rejection.BEYOND_END, state
                 return None, self._with(state, files | {path: file._replace(size=rest[0])})
         raise ValueError(f"a file system has no operation {op}")
 
     def _put(self, state: Tree, path: str, file: File) -> tuple[object, Tree]:
         files = dict(state.files)
         if path in files:
-            return Refusal.EXISTS, state
+            return Rejection.EXISTS, state
         after = self._with(state, files | {path: file})
         return None, after._replace(directories=_with_parents(state.directories, parent(path)))
 
     def _undelete(self, state: Tree, path: str) -> tuple[object, Tree]:
         deleted = dict(state.deleted)
         if path not in deleted:
-            return Refusal.NO_NODE, state
+            return Rejection.NO_NODE, state
         *others, last = deleted.pop(path)
         result, after = self._put(state, path, last)
         if result is not None:
@@ -118,13 +118,13 @@ class FileSystem(Deterministic):
         if op == "make_directory":
             return None, state._replace(directories=_with_parents(state.directories, path))
         if path not in state.directories:
-            return Refusal.NO_NODE, state
+            return Rejection.NO_NODE, state
         inside = (*(name for name, _ in state.files), *(name for name in state.directories if name != path))
         names = tuple(sorted(name[len(path) :] for name in inside if parent(name) == path))
         if op == "names":
             return names, state
         if names:
-            return Refusal.NOT_EMPTY, state
+            return Rejection.NOT_EMPTY, state
         return None, state._replace(directories=tuple(name for name in state.directories if name != path))
 
     @staticmethod

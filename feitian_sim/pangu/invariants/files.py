@@ -21,7 +21,7 @@ _REMEDY = "add a load of kind write or append"
 
 _PANGU = ("pangu",)
 #: Operations that must succeed in a healthy cell; those after the first two only for the file's exclusive writer.
-_JUDGED = ("read", "write", "append", "block-read", "block-write", "block-flush")
+_EVALUATED = ("read", "write", "append", "block-read", "block-write", "block-flush")
 
 
 class NothingAcknowledgedIsLost(Invariant):
@@ -39,7 +39,7 @@ class NothingAcknowledgedIsLost(Invariant):
         self._budget = config.budget.disks_lost
         self._lost: dict[str, None] = {}
         self._damaged = 0
-        self._told = 0
+        self._reported = 0
         # Chunks for which the master has reported that it knows no good replica. It keeps the damaged ones.
         self._unavailable: dict[int, None] = {}
 
@@ -54,7 +54,7 @@ class NothingAcknowledgedIsLost(Invariant):
 
     @on("pangu.chunk_lost")
     def _given_up(self, now_ns: int, fact: facts.ChunkLost) -> None:
-        self._told += 1
+        self._reported += 1
 
     @on("pangu.chunk_unavailable")
     def _away(self, now_ns: int, fact: facts.ChunkUnavailable) -> None:
@@ -65,14 +65,14 @@ class NothingAcknowledgedIsLost(Invariant):
         self._unavailable.pop(fact.chunk, None)
 
     @on("pangu.promises")
-    def _judge(self, now_ns: int, fact: facts.Promises) -> None:
+    def _evaluate(self, now_ns: int, fact: facts.Promises) -> None:
         self.evaluated += 1
-        is_reported = self._told or (self._damaged and self._unavailable)
+        is_reported = self._reported or (self._damaged and self._unavailable)
         if len(self._lost) + self._damaged > self._budget and (is_reported or not fact.lost_bytes):
             return
         if fact.lost_metadata or fact.lost_bytes:
             lost = f"{fact.lost_bytes} files with lost bytes, {fact.lost_metadata} with lost names or chunks"
-            self.broken(now_ns, f"of {fact.files} files with something acknowledged: {lost}")
+            self.violate(now_ns, f"of {fact.files} files with something acknowledged: {lost}")
 
 
 class NothingWrongIsRead(Invariant):
@@ -93,7 +93,7 @@ class NothingWrongIsRead(Invariant):
 
     @on("pangu.wrong_bytes")
     def _wrong(self, now_ns: int, fact: facts.WrongBytes) -> None:
-        self.broken(now_ns, f"{fact.client} read wrong bytes of chunk {fact.chunk} of {fact.path}")
+        self.violate(now_ns, f"{fact.client} read wrong bytes of chunk {fact.chunk} of {fact.path}")
 
 
 class ReplicasComeBack(Invariant):
@@ -132,13 +132,13 @@ class ReplicasComeBack(Invariant):
         self._empty_on[fact.chunk] = [] if fact.length_bytes else fact.servers.split()
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: facts.ChunkTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.ChunkTold) -> None:
         if now_ns - self._closed_ns.get(fact.chunk, 0) < self._bound_ns:
             return
         self.evaluated += 1
         holders = fact.holders.split()
-        keepers = holders or self._empty_on.get(fact.chunk)
-        if keepers and not fact.promised and self._core.isdisjoint(keepers):
+        local_replicas = holders or self._empty_on.get(fact.chunk)
+        if local_replicas and not fact.promised and self._core.isdisjoint(local_replicas):
             # No server of the core has a copy, and nothing was acknowledged: the other replicas were lost before that.
             return
         if self._damaged[fact.chunk] and self._core.isdisjoint(holders):
@@ -150,10 +150,10 @@ class ReplicasComeBack(Invariant):
         ]
         if len(holders) + min(len(unnoticed), self._damaged[fact.chunk]) < min(self._wanted, fact.living_servers):
             where = " ".join(holders) or "no server"
-            self.broken(now_ns, f"chunk {fact.chunk} is held by {where} alone, with {fact.living_servers} servers up")
+            self.violate(now_ns, f"chunk {fact.chunk} is held by {where} alone, with {fact.living_servers} servers up")
 
 
-class ReplicasStandApart(Invariant):
+class ReplicasAreSpread(Invariant):
     """PG4: spread of replicas.
 
     Several racks are demanded only where the policy's own rule (``satisfied``) does, and where it had the choice: a
@@ -180,15 +180,15 @@ class ReplicasStandApart(Invariant):
         self._was_absent[fact.machine] = None
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: facts.ChunkTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.ChunkTold) -> None:
         self.evaluated += 1
         believed = fact.believed.split()
         if len({*believed}) < len(believed):
-            self.broken(now_ns, f"chunk {fact.chunk} is twice on one machine: {fact.believed}")
+            self.violate(now_ns, f"chunk {fact.chunk} is twice on one machine: {fact.believed}")
         racks = {name.split("/")[0] for name in believed}
         had_choice = any(name not in self._was_absent for name in fact.alternatives.split())
         if len(believed) > 2 and len(racks) == 1 and had_choice:
-            self.broken(now_ns, f"chunk {fact.chunk} is only in one rack: {fact.believed}")
+            self.violate(now_ns, f"chunk {fact.chunk} is only in one rack: {fact.believed}")
 
 
 class VersionsOnlyGrow(Invariant):
@@ -211,11 +211,11 @@ class VersionsOnlyGrow(Invariant):
         replica = (fact.server, fact.chunk)
         before = self._versions.get(replica, 0)
         if fact.version < before:
-            self.broken(now_ns, f"{fact.server} extended chunk {fact.chunk} under version {fact.version} after {before}")
+            self.violate(now_ns, f"{fact.server} extended chunk {fact.chunk} under version {fact.version} after {before}")
         self._versions[replica] = fact.version
         key = (fact.server, fact.chunk, fact.version)
         if fact.length_bytes <= self._lengths.get(key, 0):
-            self.broken(now_ns, f"{fact.server} wrote chunk {fact.chunk} twice up to {fact.length_bytes} bytes")
+            self.violate(now_ns, f"{fact.server} wrote chunk {fact.chunk} twice up to {fact.length_bytes} bytes")
         self._lengths[key] = fact.length_bytes
 
 
@@ -229,12 +229,12 @@ class MastersKnowTheTruth(Invariant):
     when: ClassVar[When] = "liveness"
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: facts.ChunkTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.ChunkTold) -> None:
         self.evaluated += 1
         holders = {*fact.holders.split()}
         wrong = [name for name in fact.believed.split() if name not in holders]
         if wrong and len(wrong) == len(fact.believed.split()):
-            self.broken(
+            self.violate(
                 now_ns, f"none of the servers that the master lists for chunk {fact.chunk} has it: {fact.believed}"
             )
 
@@ -252,7 +252,7 @@ class RoomIsKept(Invariant):
     def _used(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
         self.evaluated += 1
         if not 0 <= fact.used_bytes <= fact.capacity_bytes:
-            self.broken(now_ns, f"{fact.machine} stores {fact.used_bytes} of {fact.capacity_bytes} bytes")
+            self.violate(now_ns, f"{fact.machine} stores {fact.used_bytes} of {fact.capacity_bytes} bytes")
 
 
 class FilesAreServedAgain(Invariant):
@@ -270,7 +270,7 @@ class FilesAreServedAgain(Invariant):
         super().__init__()
         assert config.liveness is not None
         self._from_ns = config.liveness.after + config.converge
-        self._begun: dict[tuple[str, int], str] = {}
+        self._started: dict[tuple[str, int], str] = {}
         # Clients that record a history: for them a rejection is a valid result.
         self._recorded: dict[str, None] = {}
         # The exclusive writer of each file that has one; none for a sealed log. Other clients are rejected.
@@ -289,25 +289,25 @@ class FilesAreServedAgain(Invariant):
     def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         self._recorded[fact.client] = None
         if fact.service == "pangu" and now_ns >= self._from_ns:
-            self._begun[fact.client, fact.number] = f"{fact.op} {fact.key} {fact.argument}".strip()
+            self._started[fact.client, fact.number] = f"{fact.op} {fact.key} {fact.argument}".strip()
 
     @on("history.returned")
     def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
-        what = self._begun.pop((fact.client, fact.number), None)
+        what = self._started.pop((fact.client, fact.number), None)
         if what is None:
             return
         self.evaluated += 1
         if fact.outcome != "ok":
-            self.broken(now_ns, f"{what} of {fact.client}, started in a healthy core, failed: {fact.result}")
+            self.violate(now_ns, f"{what} of {fact.client}, started in a healthy core, failed: {fact.result}")
 
     @on("pangu.operation")
     def _ended(self, now_ns: int, fact: facts.Operation) -> None:
-        if fact.start_ns < self._from_ns or fact.op not in _JUDGED or fact.client in self._recorded or not fact.load:
+        if fact.start_ns < self._from_ns or fact.op not in _EVALUATED or fact.client in self._recorded or not fact.load:
             return
         if fact.op not in ("read", "write") and self._writers.get(fact.path, fact.client) != fact.client:
             return
         self.evaluated += 1
         if not fact.ok:
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.op} {fact.path} of {fact.client}, started in a healthy core, failed: {fact.error}"
             )

@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
-from feitian_sim.checking.models import Refusal
+from feitian_sim.checking.models import Rejection
 from feitian_sim.pangu.invariants.file_system_model import FileSystem, parent
 
 #: Operations on files, whose names are the same in the model.
@@ -26,14 +26,14 @@ class LinearizableTree(Linearizable):
     model = FileSystem
     operations: ClassVar[Mapping[str, str]] = {op: op for op in _FILES + _DIRECTORIES} | {"list": "names", "read": "size"}
 
-    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """All files of a load are one object, since a rename touches two names and a list touches all."""
         return fact.load, _file_argument(fact, op)
 
     def answered(self, op: str, text: str) -> Any:
         """The operation's result."""
         if text.startswith("!"):
-            return Refusal(text[1:])
+            return Rejection(text[1:])
         match op:
             case "names":
                 return tuple(text.split(",")) if text else ()

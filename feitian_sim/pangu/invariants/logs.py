@@ -36,7 +36,7 @@ class LogsAreWhole(Invariant):
         known = self._acknowledged.setdefault(fact.path, {})
         if fact.offset_bytes in known:
             other = known[fact.offset_bytes][1]
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.content} was acknowledged at {fact.offset_bytes} of {fact.path}, where {other} is"
             )
         known[fact.offset_bytes] = now_ns, fact.content
@@ -51,15 +51,17 @@ class LogsAreWhole(Invariant):
             writer, _, rest = record.rpartition("#")
             number = int(rest.partition("+")[0])
             if writer in last and writer != next(reversed(last)):
-                self.broken(now_ns, f"{fact.client} read {record} of {fact.path} after records of {next(reversed(last))}")
+                self.violate(
+                    now_ns, f"{fact.client} read {record} of {fact.path} after records of {next(reversed(last))}"
+                )
             if number <= last.get(writer, 0):
-                self.broken(now_ns, f"{fact.client} read {record} of {fact.path} after number {last[writer]}")
+                self.violate(now_ns, f"{fact.client} read {record} of {fact.path} after number {last[writer]}")
             last[writer] = number
             offset_bytes += int(rest.partition(":")[2].partition("=")[0])
         for place, (since_ns, record) in self._acknowledged.get(fact.path, {}).items():
             if since_ns < fact.began_ns and places.get(place) != record:
                 there = places.get(place, "nothing")
-                self.broken(
+                self.violate(
                     now_ns, f"{fact.client} read {there} at {place} of {fact.path}, where {record} was acknowledged"
                 )
 
@@ -89,7 +91,7 @@ class SealedLogsStay(Invariant):
             self._sealed_ns[fact.path] = now_ns
         elif fact.op in ("add", "writer") and fact.path in self._sealed_ns:
             self.evaluated += 1
-            self.broken(now_ns, f"{fact.path} is sealed, and record {fact.index} of the log is {fact.op} {fact.other}")
+            self.violate(now_ns, f"{fact.path} is sealed, and record {fact.index} of the log is {fact.op} {fact.other}")
         elif fact.op in ("delete", "rename"):
             self._sealed_ns.pop(fact.path, None)
             self._contents.pop(fact.path, None)
@@ -102,4 +104,6 @@ class SealedLogsStay(Invariant):
         first = self._contents.setdefault(fact.path, fact.content)
         if fact.content != first:
             sizes = len(first.split()), len(fact.content.split())
-            self.broken(now_ns, f"{fact.client} read {sizes[1]} records of {fact.path}, which was sealed with {sizes[0]}")
+            self.violate(
+                now_ns, f"{fact.client} read {sizes[1]} records of {fact.path}, which was sealed with {sizes[0]}"
+            )

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
+from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.checking.promises import Core
 from feitian_sim.kernel import Fact
 
 if TYPE_CHECKING:
@@ -58,14 +58,16 @@ class LostCopiesAreReplaced(Invariant):
         if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.among(fact.believed):
             self.evaluated += 1
             if len(fact.believed.split()) < min(core.replicas, len(holders)):
-                self.broken(now_ns, f"of the replicas of chunk {fact.chunk} on {fact.holders} only {fact.believed} serve")
+                self.violate(
+                    now_ns, f"of the replicas of chunk {fact.chunk} on {fact.holders} only {fact.believed} serve"
+                )
 
     @on("pangu.stripe_told")
     def _stripe(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         if self._is_due(now_ns, 0, fact.pieces) and not self._unavailable and not fact.missing:
             self.evaluated += 1
             if len(fact.servers.split()) < min(fact.pieces, len(self._core.running("pangu.chunkserver"))):
-                self.broken(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
+                self.violate(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
 
     def settled(self, now_ns: int) -> bool:
         """Always true: only runs that continue to their end are checked."""

@@ -54,11 +54,11 @@ class ReplicasHoldThePromise(Invariant):
         sealed_bytes = self._sealed_bytes.get(fact.chunk)
         is_current = fact.version >= self._versions.get(fact.chunk, 1)
         if sealed_bytes is not None and (fact.is_listed or (is_current and fact.length_bytes >= sealed_bytes)):
-            wrong = wrong or self._model.lacking(fact.chunk, fact.content, 0, -1, now_ns + 1)
+            wrong = wrong or self._model.missing(fact.chunk, fact.content, 0, -1, now_ns + 1)
         elif is_current:
-            wrong = wrong or self._model.lacking(fact.chunk, fact.content, 0, fact.length_bytes, now_ns + 1)
+            wrong = wrong or self._model.missing(fact.chunk, fact.content, 0, fact.length_bytes, now_ns + 1)
         if wrong:
-            self.broken(now_ns, f"in the replica of {fact.server} ({fact.why}), which matches its checksum, {wrong}")
+            self.violate(now_ns, f"in the replica of {fact.server} ({fact.why}), which matches its checksum, {wrong}")
 
 
 class DamageIsNotServed(Invariant):
@@ -109,17 +109,19 @@ class DamageIsNotServed(Invariant):
     @on("pangu.report_made")
     def _reported(self, now_ns: int, fact: trace_facts.ReportMade) -> None:
         for chunk in map(int, fact.chunks.split()) if self._barred else ():
-            since_ns, why = self._barred.get((fact.server, chunk), (0, ""))
-            if why == _KNOWN:
-                self.broken(now_ns, f"{fact.server} reports chunk {chunk} as good: the replica {why} since {since_ns} ns")
+            since_ns, reason = self._barred.get((fact.server, chunk), (0, ""))
+            if reason == _KNOWN:
+                self.violate(
+                    now_ns, f"{fact.server} reports chunk {chunk} as good: the replica {reason} since {since_ns} ns"
+                )
 
     @on("pangu.replica_served")
     def _served(self, now_ns: int, fact: trace_facts.ReplicaServed) -> None:
         self.evaluated += 1
-        since_ns, why = self._barred.get((fact.server, fact.chunk), (now_ns, ""))
+        since_ns, reason = self._barred.get((fact.server, fact.chunk), (now_ns, ""))
         if since_ns < fact.read_ns:
-            wrong = f"the replica {why} since {since_ns} ns"
+            wrong = f"the replica {reason} since {since_ns} ns"
         else:
             wrong = self._model.unsent(fact.chunk, fact.content) if fact.is_sound else "they do not match their checksum"
         if wrong:
-            self.broken(now_ns, f"{fact.server} handed bytes of chunk {fact.chunk} to {fact.reader}: {wrong}")
+            self.violate(now_ns, f"{fact.server} handed bytes of chunk {fact.chunk} to {fact.reader}: {wrong}")

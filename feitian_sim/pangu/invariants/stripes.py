@@ -38,7 +38,7 @@ class ParitiesComeFirst(Invariant):
         self.evaluated += 1
         unwritten = [chunk for chunk in fact.other.split() if int(chunk) not in self._written]
         if unwritten:
-            self.broken(now_ns, f"the stripe of chunks {fact.other} is logged, and no disk has chunk {unwritten[0]}")
+            self.violate(now_ns, f"the stripe of chunks {fact.other} is logged, and no disk has chunk {unwritten[0]}")
 
 
 class StripesDecode(Invariant):
@@ -52,10 +52,10 @@ class StripesDecode(Invariant):
     when: ClassVar[When] = "end"
 
     @on("pangu.stripe_told")
-    def _told(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
+    def _on_report(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         self.evaluated += 1
         if fact.wrong:
-            self.broken(now_ns, f"chunks {fact.wrong} of stripe {fact.stripe} are not what the other pieces decode to")
+            self.violate(now_ns, f"chunks {fact.wrong} of stripe {fact.stripe} are not what the other pieces decode to")
 
 
 class PiecesComeBack(Invariant):
@@ -69,16 +69,16 @@ class PiecesComeBack(Invariant):
     when: ClassVar[When] = "liveness"
 
     @on("pangu.stripe_told")
-    def _told(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
+    def _on_report(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         self.evaluated += 1
         servers = fact.servers.split()
         if fact.mislisted:
-            self.broken(now_ns, f"chunks {fact.mislisted} of stripe {fact.stripe} are not where the master lists them")
+            self.violate(now_ns, f"chunks {fact.mislisted} of stripe {fact.stripe} are not where the master lists them")
         elif fact.living_servers < fact.pieces:
             return
         elif fact.missing:
-            self.broken(
+            self.violate(
                 now_ns, f"stripe {fact.stripe} is missing chunks {fact.missing}, with {fact.living_servers} servers up"
             )
         elif len({*servers}) < len(servers):
-            self.broken(now_ns, f"two pieces of stripe {fact.stripe} are on one machine: {fact.servers}")
+            self.violate(now_ns, f"two pieces of stripe {fact.stripe} are on one machine: {fact.servers}")

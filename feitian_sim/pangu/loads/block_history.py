@@ -38,13 +38,13 @@ class BlockHistory:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         for number in range(self.config.clients):
-            self._sim.call_at(self.config.start, self._begin, number)
+            self._sim.call_at(self.config.start, self._start, number)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`: the invariants check what was read."""
         return []
 
-    def _begin(self, number: int) -> None:
+    def _start(self, number: int) -> None:
         self._sim.process(self._run(number))
 
     def _run(self, number: int) -> Steps:

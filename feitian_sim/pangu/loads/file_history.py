@@ -18,7 +18,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 
 #: Error codes that count as results, because they reveal the state of the tree.
-_TELLING = ("no-node", "exists", "not-empty", "busy", "beyond-end")
+_REPORTING = ("no-node", "exists", "not-empty", "busy", "beyond-end")
 #: Operations that change nothing.
 _READS = ("list", "exists", "size", "read")
 
@@ -77,7 +77,7 @@ class FileHistory(HistoryOfSteps):
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`. An operation that failed without an error code may take effect later."""
         code = getattr(error, "code", None)
-        if code in _TELLING:
+        if code in _REPORTING:
             return "ok", f"!{code}"
         return "fail" if code is not None or op in _READS else "unknown", str(error)
 

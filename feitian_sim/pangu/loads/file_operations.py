@@ -26,7 +26,7 @@ from feitian_sim.workloads.facts import OperationDropped
 from feitian_sim.workloads.popularity import Chooser
 
 #: Backoff after an operation that failed in zero time. Without it, immediate errors would stop the clock.
-_BREATH_NS = SECOND
+_ERROR_BACKOFF_NS = SECOND
 
 
 class FileLoad:
@@ -53,7 +53,7 @@ class FileLoad:
         appends_alone = isinstance(self.config, AppendLoad)
         self._appended = self._written if appends_alone else OwnFiles(self._sim)
         self._sim.facts.subscribe("pangu.operation", self._note_report)
-        self._sim.final_probes.append(self._tell_complete)
+        self._sim.final_probes.append(self._emit_complete)
         over = getattr(self.config, "over", None)
         self._read: Files | None = None if over is None else files(context, self.name, over)
         popularity = getattr(self.config, "popularity", None)
@@ -62,7 +62,7 @@ class FileLoad:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._begin)
+        self._sim.call_at(self.config.start, self._start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`: the counts are consistent, and each success was reported by its client."""
@@ -89,7 +89,7 @@ class FileLoad:
         """Number of operations that have started and not ended."""
         return self.begun - self.succeeded - self.failed
 
-    def _begin(self) -> None:
+    def _start(self) -> None:
         if not isinstance(self.config, (WriteLoad, ReadLoad)) and self._appends():
             self._sim.process(self._make_files(self.config.files))
         clients = self.config.client_count(len(self._context.datacenter.machines))
@@ -115,13 +115,13 @@ class FileLoad:
         for number in range(count):
             path = f"/{self.name}/log-{number}"
             while True:
-                began_ns = self._sim.now
+                started_ns = self._sim.now
                 try:
                     yield from client.create(path)
                     break
                 except SimulatedError:
                     # An append load needs its files, so it waits for a master that does not answer.
-                    yield self._sim.timeout(_BREATH_NS if self._sim.now == began_ns else 0)
+                    yield self._sim.timeout(_ERROR_BACKOFF_NS if self._sim.now == started_ns else 0)
             self._appended.add(path, 0)
 
     # --- closed -----------------------------------------------------------------------------------
@@ -134,30 +134,30 @@ class FileLoad:
         think = self.config.think
         pauses = self._context.stream(self.name, f"client-{number}", "think")
         serial = 0
-        while self._may_begin():
+        while self._may_start():
             planned = operations.next()
             while planned.op in ("rename", "delete") and not self._files_for(planned):
                 planned = operations.next()
             if not self._files_for(planned):
                 yield self._files_of(planned).more()
-                if not self._may_begin():
+                if not self._may_start():
                     return
-            began_ns, failed = self._sim.now, self.failed
+            started_ns, failed = self._sim.now, self.failed
             yield from self._operation(client, planned, f"c{number}-{serial}")
             serial += 1
-            if self.failed > failed and self._sim.now == began_ns:
-                yield self._sim.timeout(_BREATH_NS)
+            if self.failed > failed and self._sim.now == started_ns:
+                yield self._sim.timeout(_ERROR_BACKOFF_NS)
             pause_ns = 0 if think is None else think.sample(pauses)
             if pause_ns:
                 yield self._sim.timeout(pause_ns)
 
-    def _may_begin(self) -> bool:
+    def _may_start(self) -> bool:
         config = self.config
         in_time = config.stop is None or self._sim.now < config.stop
         return in_time and (config.limit is None or self.begun + self.dropped < config.limit)
 
-    def _tell_complete(self) -> None:
-        if not self._may_begin():
+    def _emit_complete(self) -> None:
+        if not self._may_start():
             self._sim.emit(LoadComplete(self.name))
 
     # --- open -------------------------------------------------------------------------------------
@@ -182,14 +182,14 @@ class FileLoad:
 
     def _arrive(self, number: int) -> None:
         planned = self._open_operations.next()
-        why = ""
+        reason = ""
         if self.in_flight >= self.config.max_in_flight:
-            why = f"{self.in_flight} operations were in flight"
+            reason = f"{self.in_flight} operations were in flight"
         elif not self._files_for(planned):
-            why = "there was no file yet"
-        if why:
+            reason = "there was no file yet"
+        if reason:
             self.dropped += 1
-            self._sim.emit(OperationDropped(self.name, number, planned.op, why))
+            self._sim.emit(OperationDropped(self.name, number, planned.op, reason))
         else:
             client = self._open_clients[number % len(self._open_clients)]
             self._sim.process(self._operation(client, planned, f"a{number}"))
@@ -200,13 +200,13 @@ class FileLoad:
     def _operation(self, client: FileClient, planned: Planned, name: str) -> Steps:
         self.begun += 1
         try:
-            yield from self._carry_out(client, planned, name)
+            yield from self._execute(client, planned, name)
         except SimulatedError:
             self.failed += 1
         else:
             self.succeeded += 1
 
-    def _carry_out(self, client: FileClient, planned: Planned, name: str) -> Steps:
+    def _execute(self, client: FileClient, planned: Planned, name: str) -> Steps:
         if planned.op == "write":
             assert planned.size_bytes is not None, planned
             path = f"/{self.name}/{name}"
@@ -248,5 +248,5 @@ class FileLoad:
 
     def _files_for(self, planned: Planned) -> bool:
         # Renames and deletions leave one file for readers.
-        least = 2 if planned.op in ("rename", "delete") else 1
-        return planned.op == "write" or self._files_of(planned).count() >= least
+        minimum = 2 if planned.op in ("rename", "delete") else 1
+        return planned.op == "write" or self._files_of(planned).count() >= minimum

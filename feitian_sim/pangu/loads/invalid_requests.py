@@ -23,8 +23,8 @@ def _with_codes(steps: Steps) -> Steps:
     """Run a client operation, converting its errors to :class:`ServiceError`."""
     try:
         return (yield from steps)
-    except PanguRefused as refused:
-        raise ServiceError(refused.code or _NO_CODE, refused.reason) from None
+    except PanguRefused as rejected:
+        raise ServiceError(rejected.code or _NO_CODE, rejected.reason) from None
     except PanguError as error:
         raise ServiceError(_NO_ANSWER, str(error)) from None
 

@@ -69,12 +69,12 @@ def _mix(sizes: Sizes) -> dict[str, Any]:
     mix: dict[str, Any] = {op: _rounded(counts.total() / total) for op, counts in sizes.items() if counts}
     for op, counts in sizes.items():
         if len(counts) == 1:
-            mix[f"{op}_size"] = _said(*counts)
+            mix[f"{op}_size"] = _reported(*counts)
         elif counts:
             shares = [_rounded(counts[size] / counts.total()) for size in sorted(counts)]
             mix[f"{op}_size"] = {
                 "kind": "empirical",
-                "values": [_said(size) for size in sorted(counts)],
+                "values": [_reported(size) for size in sorted(counts)],
                 "weights": shares,
             }
     return mix
@@ -84,7 +84,7 @@ def _rounded(share: float) -> float:
     return float(f"{share:.3g}")
 
 
-def _said(size_bytes: int) -> str:
+def _reported(size_bytes: int) -> str:
     return f"{size_bytes // 1024}KiB" if size_bytes % 1024 == 0 else f"{size_bytes}B"
 
 
@@ -123,8 +123,8 @@ def _of_trace(rows: Iterator[tuple[str, int]], account: TraceAccount) -> Sizes:
         else:
             account.drop(f"command {op} neither reads nor writes")
     for op, counts in sizes.items():
-        least = _RAREST * counts.total()
-        rare = [size for size, count in counts.items() if count < least]
+        minimum = _RAREST * counts.total()
+        rare = [size for size, count in counts.items() if count < minimum]
         account.drop(f"a size that less than 1 % of the {op}s have", sum(counts.pop(size) for size in rare))
         account.kept += counts.total()
     return sizes

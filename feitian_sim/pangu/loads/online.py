@@ -16,7 +16,7 @@ from feitian_sim.pangu.loads.mix_files import read_mix
 from feitian_sim.pangu.loads.online_config import MixFile, OnlineLoad, OnlineMix
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import MixDropped, MixRead
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.traces import TraceAccount
 
 #: Size of each write that initially fills a random access file.
@@ -44,32 +44,32 @@ class OnlineProcesses:
             _Process(client, self._sim, f"/{self.name}/{number}", self.config, mix)
             for number, client in enumerate(pangu_clients(context, self.name, self.config.processes, "online"))
         ]
-        self._pace = Pace.of(context, self.name, self._begin, self.config)
-        self._sim.final_probes.append(self._pace.tell_account)
+        self._driver = LoadDriver.of(context, self.name, self._start, self.config)
+        self._sim.final_probes.append(self._driver.emit_account)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         if self._account is not None:
             self._sim.emit(MixRead(self.name, self._account.rows, self._account.kept))
-            for why, rows in sorted(self._account.dropped.items()):
-                self._sim.emit(MixDropped(self.name, why, rows))
+            for reason, rows in sorted(self._account.dropped.items()):
+                self._sim.emit(MixDropped(self.name, reason, rows))
         self._sim.call_at(self.config.start, self._make_files)
-        self._sim.call_at(self.config.start + self.config.warm, self._pace.start)
+        self._sim.call_at(self.config.start + self.config.warm, self._driver.start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
     def _make_files(self) -> None:
         for process in self._processes:
             self._sim.process(process.make_files())
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         """Draw and start an operation. Each closed-loop client has its own stream, since its timing varies."""
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         draws = self._context.stream(self.name, entity, "operation")
         process = self._processes[worker % len(self._processes)]
-        self._sim.process(_told(process.operation(*self._drawn(draws)), ended))
+        self._sim.process(_execute_and_emit(process.operation(*self._drawn(draws)), ended))
 
     def _drawn(self, draws: Stream) -> tuple[str, int, float]:
         """The operation, its size, and the quantile of its place in the file."""
@@ -145,7 +145,7 @@ class _Process:
             yield from act(first * block_bytes, count * block_bytes)
 
 
-def _told(operation: Steps, ended: Ended) -> Steps:
+def _execute_and_emit(operation: Steps, ended: Ended) -> Steps:
     """Execute an operation, and report whether it succeeded."""
     try:
         yield from operation

@@ -79,8 +79,8 @@ class BlockRequests:
         self._stream = stream
         self._copy_failed = copy_failed
         # By then every server that is up has registered with this master.
-        self._told_ns = now_ns + 2 * context.config.heartbeat.every
-        self._least = (context.replicas + 1) // 2
+        self._reported_ns = now_ns + 2 * context.config.heartbeat.every
+        self._minimum = (context.replicas + 1) // 2
         self._rounds: dict[int, Round] = {}  # by chunk
         # Requests that wait for rounds, by ticket, with the number of rounds.
         self._waiting: dict[int, tuple[Any, int]] = {}
@@ -135,8 +135,8 @@ class BlockRequests:
             raise NamespaceError(f"{request.path} has no chunk {chunk}", "no-node")
         if chunk not in self._rounds:
             if request.version < int(self._context.state.chunks.versions[chunk]) and chunk in self._granted:
-                return [Reply(ticket, self._told(chunk))]
-            effects = self._begin(chunk, request.failed, now_ns)
+                return [Reply(ticket, self._reported(chunk))]
+            effects = self._start(chunk, request.failed, now_ns)
             if chunk not in self._rounds:
                 return [*effects, Reply(ticket, Failed(f"no replica of chunk {chunk} is known", final=False))]
         else:
@@ -172,7 +172,7 @@ class BlockRequests:
         self._waiting[ticket] = (request, len(chunks))
         for chunk in chunks:
             if chunk not in self._rounds:
-                effects += self._begin(chunk, (), now_ns)
+                effects += self._start(chunk, (), now_ns)
             if chunk not in self._rounds:
                 del self._waiting[ticket]
                 return [
@@ -188,12 +188,12 @@ class BlockRequests:
         """Copy a chunk to another server, which also receives all new writes meanwhile."""
         command: CloneChunk = order.message
         if command.chunk not in self._rounds:
-            effects = self._begin(command.chunk, (), now_ns, order)
+            effects = self._start(command.chunk, (), now_ns, order)
             if command.chunk in self._rounds:
                 return effects
         return self._copy_failed(command, CloneFailed(command.chunk, "its replicas are changing"), now_ns)
 
-    def _begin(self, chunk: int, failed: tuple[int, ...], now_ns: int, copy: Send | None = None) -> list[Effect]:
+    def _start(self, chunk: int, failed: tuple[int, ...], now_ns: int, copy: Send | None = None) -> list[Effect]:
         """Start a round, unless no replica is known."""
         context = self._context
         table, known = context.state.chunks, context.locations.servers(chunk)
@@ -207,15 +207,15 @@ class BlockRequests:
             except PlacementImpossible:
                 return []
         else:
-            if len(known) < len(table.blocks[chunk].servers) and not context.settled and now_ns < self._told_ns:
+            if len(known) < len(table.blocks[chunk].servers) and not context.settled and now_ns < self._reported_ns:
                 # Replicas that are not known yet would become stale only because their servers were late.
                 return []
             # A client that can reach no replica is cut off itself.
             servers = tuple([server for server in known if server not in failed]) or known
         if not servers:
             return []
-        asked = servers if copy is None else (*servers, copy.server)
-        self._rounds[chunk] = Round(floor + 1, servers, is_new, copy, dict.fromkeys(asked))
+        requested = servers if copy is None else (*servers, copy.server)
+        self._rounds[chunk] = Round(floor + 1, servers, is_new, copy, dict.fromkeys(requested))
         order = OpenReplica(chunk, floor + 1, floor, length_bytes, "empty" if is_new else "", context.incarnation)
         deadline_ns = context.config.client.call_deadline
         sends: list[Effect] = [Send(server, order, deadline_ns) for server in servers]
@@ -223,11 +223,11 @@ class BlockRequests:
             sends.append(Send(copy.server, replace(order, make="copy"), deadline_ns))
         return sends
 
-    def answered(self, server: int, asked: OpenReplica, reply: object, now_ns: int) -> list[Effect]:
+    def answered(self, server: int, requested: OpenReplica, reply: object, now_ns: int) -> list[Effect]:
         """Handle a replica's reply; ``reply`` is None if there was none."""
-        chunk = asked.chunk
+        chunk = requested.chunk
         going = self._rounds.get(chunk)
-        if going is None or going.version != asked.version or server not in going.waiting:
+        if going is None or going.version != requested.version or server not in going.waiting:
             return []
         del going.waiting[server]
         if isinstance(reply, VersionTaken):
@@ -245,8 +245,8 @@ class BlockRequests:
         # No replica is left out for a copy: one that does not answer may come back, or will be declared dead.
         is_joined = order is not None and order.server in going.took and bool(took) and took == going.servers
         effects: list[Effect] = []
-        goes_on = is_joined or (order is None and len(took) >= self._least)
-        if goes_on:
+        continues = is_joined or (order is None and len(took) >= self._minimum)
+        if continues:
             joining = (order.server,) if order is not None else ()
             effects += context.log(VersionRaised(chunk, going.version, took + joining))
             self._granted[chunk] = joining
@@ -257,10 +257,10 @@ class BlockRequests:
                 source = command.source if command.source in took else took[0]
                 effects.append(replace(order, message=replace(command, version=going.version, source=source)))
             else:
-                why = CloneFailed(command.chunk, "the target or the replicas do not answer")
-                effects += self._copy_failed(command, why, now_ns)
+                reason = CloneFailed(command.chunk, "the target or the replicas do not answer")
+                effects += self._copy_failed(command, reason, now_ns)
         for ticket in going.tickets:
-            effects += self._round_ended(ticket, "" if goes_on else f"too few replicas of chunk {chunk} answer", now_ns)
+            effects += self._round_ended(ticket, "" if continues else f"too few replicas of chunk {chunk} answer", now_ns)
         return effects
 
     def _settle(self, chunk: int, going: Round, took: tuple[int, ...], now_ns: int) -> list[Effect]:
@@ -296,22 +296,22 @@ class BlockRequests:
             self._waiting[ticket] = (request, rounds - 1)
             return []
         if isinstance(request, ReopenChunk):
-            return [Reply(ticket, self._told(request.chunk))]
+            return [Reply(ticket, self._reported(request.chunk))]
         opened: list[OpenChunk] = []
         for chunk in chunks:
-            told = self._told(chunk)
-            if isinstance(told, Failed):
-                return [Reply(ticket, told)]
-            opened.append(told)
+            reported = self._reported(chunk)
+            if isinstance(reported, Failed):
+                return [Reply(ticket, reported)]
+            opened.append(reported)
         size_bytes = sum(state.chunks.lengths[chunks].tolist())
         return [Reply(ticket, BlocksOpened(size_bytes, block_bytes, tuple(opened)))]
 
-    def _told(self, chunk: int) -> OpenChunk | Failed:
+    def _reported(self, chunk: int) -> OpenChunk | Failed:
         context, table = self._context, self._context.state.chunks
         members, holders = table.blocks[chunk].servers, context.locations.servers(chunk)
         known = sum(server in holders for server in members)
-        if known < self._least:
-            return Failed(f"chunk {chunk} has {known} replicas, and {self._least} are needed", final=False)
+        if known < self._minimum:
+            return Failed(f"chunk {chunk} has {known} replicas, and {self._minimum} are needed", final=False)
         joining = tuple([server for server in self._granted[chunk] if server not in holders])
         # Also those that were declared dead during the round: they have the version, and count again when they return.
         servers = tuple([server for server in members if server not in joining])

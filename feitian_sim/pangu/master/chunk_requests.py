@@ -67,7 +67,7 @@ from feitian_sim.pangu.trace_facts import ChunkClosed, LeaseGranted
 NO_TICKET = 0
 #: Reason for a version round: the chunk is new; its lease is renewed; its version is raised, to continue writing or to
 #: seal it; or no replica is known, and all servers are queried.
-GrantWhy = Literal["new", "renew", "raise", "seal", "look"]
+GrantReason = Literal["new", "renew", "raise", "seal", "look"]
 
 
 @record
@@ -81,7 +81,7 @@ class SealOpenChunk:
 class Grant:
     """A round of :class:`NewVersion` in progress for one chunk, and the requests that wait for its end."""
 
-    why: GrantWhy
+    why: GrantReason
     path: str
     version: int
     servers: tuple[int, ...]
@@ -120,7 +120,7 @@ class ChunkRequests:
         # Until then writes may continue under leases of the previous master.
         self._alone_ns = now_ns + config.lease + self._last_turn_ns
         # By then every server that is up has registered.
-        self._told_ns = now_ns + 2 * config.heartbeat.every
+        self._reported_ns = now_ns + 2 * config.heartbeat.every
         # Deadlines of rounds for log files, after which they wait only for the servers that they need.
         self._due_ns: dict[int, int] = {}  # by chunk
         # Open chunks of log files that cannot be repaired or moved before they are sealed: when to try.
@@ -227,7 +227,7 @@ class ChunkRequests:
         """End the rounds that have waited long enough, and seal what is to be repaired or moved."""
         effects: list[Effect] = []
         for chunk in [chunk for chunk, at_ns in self._due_ns.items() if at_ns <= now_ns]:
-            effects += self._go_on(chunk, self._grants[chunk], now_ns)
+            effects += self._advance(chunk, self._grants[chunk], now_ns)
         direct = self._context.state.chunks.direct
         self._to_seal = {chunk: at_ns for chunk, at_ns in self._to_seal.items() if chunk in direct}
         for chunk, at_ns in list(self._to_seal.items()):
@@ -283,14 +283,14 @@ class ChunkRequests:
 
     # Rounds of NewVersion
 
-    def answered(self, server: int, asked: NewVersion, reply: object, now_ns: int) -> list[Effect]:
+    def answered(self, server: int, requested: NewVersion, reply: object, now_ns: int) -> list[Effect]:
         """Handle a replica's reply; ``reply`` is None if there was none."""
         if reply is None:
             self._suspects.failed((server,), now_ns)
         else:
             self._suspects.answered(server)
-        grant = self._grants.get(asked.chunk)
-        if grant is None or grant.version != asked.version or server not in grant.waiting:
+        grant = self._grants.get(requested.chunk)
+        if grant is None or grant.version != requested.version or server not in grant.waiting:
             return []
         del grant.waiting[server]
         if isinstance(reply, VersionTaken):
@@ -298,9 +298,9 @@ class ChunkRequests:
             grant.was_ahead |= reply.was_ahead
         elif not isinstance(reply, Failed) or reply.code != NO_REPLICA:
             grant.in_doubt = True
-        return self._go_on(asked.chunk, grant, now_ns)
+        return self._advance(requested.chunk, grant, now_ns)
 
-    def _go_on(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
+    def _advance(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
         """End a round when all servers have answered, or when its deadline has passed and enough have."""
         if grant.waiting:
             if now_ns < self._due_ns.get(chunk, now_ns + 1) or self._acknowledged_bytes(chunk, grant) is None:
@@ -361,22 +361,22 @@ class ChunkRequests:
         if grant.why == "renew" and took:
             return self._grant_to_all(chunk, grant)
         if grant.why == "look":
-            return self._looked(chunk, grant, took, now_ns)
+            return self._on_polled(chunk, grant, took, now_ns)
         if not took:
             self._context.leases.end(chunk)
             failed = Failed(f"no replica of chunk {chunk} answers", final=False)
             return [Reply(ticket, failed) for ticket, _ in grant.tickets]
         if grant.why == "raise" and took == grant.servers and not grant.was_ahead:
             return self._lease_raised(chunk, grant, now_ns)
-        return self._seal_and_go_on(chunk, grant, took, now_ns)
+        return self._seal_and_continue(chunk, grant, took, now_ns)
 
-    def _looked(self, chunk: int, grant: Grant, took: tuple[int, ...], now_ns: int) -> list[Effect]:
+    def _on_polled(self, chunk: int, grant: Grant, took: tuple[int, ...], now_ns: int) -> list[Effect]:
         """After querying all reachable servers, adopt the replicas found. If none has one, abandon the chunk."""
         for server in took:
             self._context.locations.add(chunk, server)
         if took:
             grant.servers = took
-            return self._seal_and_go_on(chunk, grant, took, now_ns)
+            return self._seal_and_continue(chunk, grant, took, now_ns)
         if grant.in_doubt or not self._may_have_nothing(chunk, now_ns):
             failed = Failed(f"nobody is known to have chunk {chunk}", final=False)
             return [Reply(ticket, failed) for ticket, _ in grant.tickets]
@@ -408,10 +408,10 @@ class ChunkRequests:
         self._grants[chunk].tickets += grant.tickets[1:]
         return logged + sends
 
-    def _seal_and_go_on(self, chunk: int, grant: Grant, took: tuple[int, ...], now_ns: int) -> list[Effect]:
+    def _seal_and_continue(self, chunk: int, grant: Grant, took: tuple[int, ...], now_ns: int) -> list[Effect]:
         length_bytes = self._acknowledged_bytes(chunk, grant)
         if length_bytes is None:
-            if grant.in_doubt or not self._context.hears_all:
+            if grant.in_doubt or not self._context.all_registered:
                 failed = Failed(f"too few replicas of chunk {chunk} answer to know its length", final=False)
                 return [Reply(ticket, failed) for ticket, _ in grant.tickets]
             # The others are lost for good. Keep the longest remaining replica.
@@ -470,8 +470,8 @@ class ChunkRequests:
         for server in servers:
             context.locations.add(chunk, server)
         context.locations.touch(chunk, now_ns)
-        ask = servers if chunk in context.state.chunks.direct else servers[:1]
-        return effects + self._start(chunk, "new", request, ticket, 1, servers, ask, now_ns)
+        query = servers if chunk in context.state.chunks.direct else servers[:1]
+        return effects + self._start(chunk, "new", request, ticket, 1, servers, query, now_ns)
 
     def _chosen(self, request: AddChunk | LeaseLast | ExtendLog, exclude: tuple[int, ...]) -> tuple[int, ...]:
         context = self._context
@@ -496,7 +496,7 @@ class ChunkRequests:
         seal: bool,
     ) -> list[Effect]:
         context = self._context
-        if not servers and context.settled and context.hears_all and not self._must_be_copied(chunk):
+        if not servers and context.settled and context.all_registered and not self._must_be_copied(chunk):
             # The chunk was logged, but the master died before notifying any server: no server has any of it.
             return context.log(ChunkAbandoned(request.path, chunk)) + self._handle_again(ticket, request, now_ns)
         version = self._tried[chunk] = max(int(context.state.chunks.versions[chunk]), self._tried.get(chunk, 0)) + 1
@@ -512,31 +512,31 @@ class ChunkRequests:
 
     def _knows_all(self, now_ns: int) -> bool:
         """Whether no more replicas will soon be reported. Writers do not wait for dead servers."""
-        return self._context.settled or now_ns >= self._told_ns
+        return self._context.settled or now_ns >= self._reported_ns
 
     def _start(
         self,
         chunk: int,
-        why: GrantWhy,
+        reason: GrantReason,
         request: Any,
         ticket: int,
         version: int,
         servers: tuple[int, ...],
-        ask: tuple[int, ...],
+        query: tuple[int, ...],
         now_ns: int,
     ) -> list[Effect]:
         config = self._context.config
         until_ns = now_ns + config.lease
-        grant = Grant(why, request.path, version, servers, until_ns, dict.fromkeys(ask), [(ticket, request)])
+        grant = Grant(reason, request.path, version, servers, until_ns, dict.fromkeys(query), [(ticket, request)])
         self._grants[chunk] = grant
-        if why == "new":
+        if reason == "new":
             self._context.making[chunk] = grant.waiting
         deadline_ns, is_direct = config.client.call_deadline, chunk in self._context.state.chunks.direct
-        if is_direct and why == "new":
+        if is_direct and reason == "new":
             deadline_ns = config.log_file.slow_after
         elif is_direct:
             self._due_ns[chunk] = now_ns + config.log_file.slow_after
-        has_primary = not is_direct and why in ("new", "renew")
+        has_primary = not is_direct and reason in ("new", "renew")
         return [
             Send(
                 server,
@@ -546,9 +546,9 @@ class ChunkRequests:
                     self._context.state.chunks.version(chunk),
                     until_ns if has_primary and server == servers[0] else 0,
                     self._context.incarnation,
-                    direct=is_direct and why == "new",
+                    direct=is_direct and reason == "new",
                 ),
                 deadline_ns,
             )
-            for server in ask
+            for server in query
         ]

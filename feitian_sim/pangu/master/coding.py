@@ -35,7 +35,7 @@ from feitian_sim.pangu.stripe_messages import NONE, EncodeStripe, StripeEncoded,
 from feitian_sim.pangu.suspects import SuspectList
 
 #: The timeout of an attempt, as a multiple of the time that its bytes take at the coding rate.
-_PATIENCE = 10
+_TIMEOUT = 10
 
 
 @dataclass(slots=True)
@@ -98,7 +98,7 @@ class Coder:
             if server in order.targets:
                 attempt.in_doubt |= chunks is None or order.stripe.chunks[order.targets.index(server)] in chunks
 
-    def go_on(self, now_ns: int) -> list[Effect]:
+    def advance(self, now_ns: int) -> list[Effect]:
         """Start the attempts that can start; called after every input of a settled master. Repair goes first."""
         for chunk in self._table.final[self._final_seen :]:
             if self._is_replicated(chunk) and chunk not in self._since_ns:
@@ -114,7 +114,7 @@ class Coder:
             return effects
         for due in self._due.values():
             while len(due) >= self._code.data_count and len(self._running) < self._config.per_cluster:
-                effects += self._begin(self._take(due, now_ns), now_ns)
+                effects += self._start(self._take(due, now_ns), now_ns)
         return effects
 
     def _length_class(self, chunk: int) -> int:
@@ -130,13 +130,13 @@ class Coder:
     def _take(self, due: deque[int], now_ns: int) -> list[int]:
         """The chunks of the next stripe; none if there are too few that can be coded now."""
         context = self._context
-        least = min(context.replicas, context.config.repair.lazy_below or context.replicas)
+        minimum = min(context.replicas, context.config.repair.lazy_below or context.replicas)
         taken: list[int] = []
         while due and len(taken) < self._code.data_count:
             chunk = due.popleft()
             if not self._is_replicated(chunk):
                 del self._since_ns[chunk]
-            elif context.locations.copies(chunk) < least or self._is_copied(chunk):
+            elif context.locations.copies(chunk) < minimum or self._is_copied(chunk):
                 self._try_later([chunk], now_ns)
             else:
                 taken.append(chunk)
@@ -148,7 +148,7 @@ class Coder:
     def _try_later(self, chunks: list[int], now_ns: int) -> None:
         self._put_off.extend((now_ns + self._context.config.repair.retry_after, chunk) for chunk in chunks)
 
-    def _begin(self, data: list[int], now_ns: int) -> list[Effect]:
+    def _start(self, data: list[int], now_ns: int) -> list[Effect]:
         if not data:
             return []
         context, table, code = self._context, self._context.state.chunks, self._code
@@ -179,7 +179,7 @@ class Coder:
         order, encoder = EncodeStripe(stripe, targets, context.incarnation), targets[code.data_count]
         self._running[parities[0]] = _Attempt(order, encoder, now_ns)
         moving_ns = (sum(lengths) + sum(stripe.lengths)) * 8 * 1_000_000_000 // self._config.rate
-        deadline_ns = 2 * context.config.client.data_deadline + _PATIENCE * moving_ns
+        deadline_ns = 2 * context.config.client.data_deadline + _TIMEOUT * moving_ns
         send = Send(encoder, order, deadline_ns, hold_ns=context.config.repair.dispatch_cost)
         context.locations.cover(parities.stop)
         return context.log(ChunksReserved(parities.stop), send)

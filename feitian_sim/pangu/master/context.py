@@ -87,15 +87,15 @@ class MasterContext:
         """Copies that a chunk should have."""
         return 1 if self.state.chunks.is_coded(chunk) else self.config.replicas
 
-    def lacking(self, chunks: slice | Ints = slice(None)) -> Counts:
+    def missing(self, chunks: slice | Ints = slice(None)) -> Counts:
         """Missing copies of each of these chunks; negative if it has too many."""
         table = self.state.chunks
-        lacking: Counts = table.wanted(self.config.replicas, chunks) - self.locations.live(table.count)[chunks]
-        return lacking
+        missing: Counts = table.wanted(self.config.replicas, chunks) - self.locations.live(table.count)[chunks]
+        return missing
 
     def missing_replicas(self, chunks: slice | Ints = slice(None)) -> int:
         """Replicas that the complete chunks among these are missing in all."""
-        return int(self.lacking(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
+        return int(self.missing(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
 
     def group(self, chunk: int) -> tuple[int, ...]:
         """The servers to which the placement rule applies: those of a chunk's replicas, or of its whole stripe."""
@@ -108,7 +108,7 @@ class MasterContext:
         return self.stripe_policy if self.state.chunks.is_coded(chunk) else self.policy
 
     @property
-    def hears_all(self) -> bool:
+    def all_registered(self) -> bool:
         """Whether every server that is in service has registered."""
         return len(self.registered) >= self.view.count - self.state.roster.out_count
 
@@ -118,7 +118,7 @@ class MasterContext:
         effects: list[Effect] = [Log(record, then)]
         if removed and self.missing_balance:
             chunks = np.array(removed, dtype=np.int64)
-            self.missing_balance -= int(self.lacking(chunks).clip(min=0)[self.state.chunks.placed(chunks)].sum())
+            self.missing_balance -= int(self.missing(chunks).clip(min=0)[self.state.chunks.placed(chunks)].sum())
         for chunk in removed:
             self.leases.end(chunk)
             effects.extend(self.drop(server, (chunk,)) for server in self.locations.forget(chunk))

@@ -22,8 +22,8 @@ from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, Server
 from feitian_sim.pangu.rebalance import Move, keeps_rule
 
 #: Maximum numbers of chunks waiting for slots, and of unmovable chunks, examined before another drain gets its turn.
-_WAIT_AT_MOST = 16
-_PASS_AT_MOST = 256
+_MAX_WAIT = 16
+_MAX_PASS = 256
 #: Reasons other than a missing target why a chunk cannot move now: its servers have no free slot, or it must wait.
 _BUSY = "busy"
 _LATER = "later"
@@ -107,7 +107,7 @@ class Drains:
         """Latest time of the next check; None if no drain is in progress."""
         return min((drain.next_ns for drain in self._drains.values()), default=None)
 
-    def begin_round(self, drain: Drain, now_ns: int) -> None:
+    def start_round(self, drain: Drain, now_ns: int) -> None:
         """Start a round: over all of the server's replicas or, if nothing has changed, over the deferred ones."""
         conditions = self._conditions(drain)
         # The place of a piece also depends on the other pieces of its stripe.
@@ -144,7 +144,7 @@ class Drains:
     def next_move(self, drain: Drain, now_ns: int) -> tuple[Move, int] | None:
         """The next replica to leave, and the server to copy it from; None when none can leave now."""
         waiting = passed = 0
-        while drain.round and waiting < _WAIT_AT_MOST and passed < _PASS_AT_MOST and not self._moves.is_full("drain"):
+        while drain.round and waiting < _MAX_WAIT and passed < _MAX_PASS and not self._moves.is_full("drain"):
             chunk = drain.round.popleft()
             if drain.server not in self._context.locations.servers(chunk):
                 continue

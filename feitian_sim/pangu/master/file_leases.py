@@ -12,13 +12,13 @@ class FileLeases:
 
     def __init__(self, term_ns: int, now_ns: int) -> None:
         self._term_ns = term_ns
-        self._began_ns = now_ns
-        self._heard_ns: dict[str, int] = {}
+        self._started_ns = now_ns
+        self._last_seen_ns: dict[str, int] = {}
 
-    def heard(self, client: str, now_ns: int) -> None:
+    def record_contact(self, client: str, now_ns: int) -> None:
         """Renew a writer's leases for another term, on any request from it."""
-        self._heard_ns[client] = now_ns
+        self._last_seen_ns[client] = now_ns
 
     def has_expired(self, client: str, now_ns: int) -> bool:
         """Whether a writer was silent for a term."""
-        return now_ns - self._heard_ns.get(client, self._began_ns) >= self._term_ns
+        return now_ns - self._last_seen_ns.get(client, self._started_ns) >= self._term_ns

@@ -183,7 +183,7 @@ class FileRequests:
         """
         if not takes_over:
             self._check_lease(path, self._context.state.namespace.writer(path), holder, now_ns)
-        self._leases.heard(client_of(holder), now_ns)
+        self._leases.record_contact(client_of(holder), now_ns)
         return self._context.log(WriterSet(path, holder, token))
 
     def _check_lease(self, path: str, writer: str, holder: str, now_ns: int) -> None:
@@ -207,7 +207,7 @@ class FileRequests:
             return
         if writer != client:
             raise NamespaceError(f"{path} is written by {writer}", "busy")
-        self._leases.heard(client, now_ns)
+        self._leases.record_contact(client, now_ns)
 
     def check_holder(self, path: str, holder: str, now_ns: int) -> None:
         """Renew a client's file lease. Raises :class:`NamespaceError` if the client does not hold it."""
@@ -215,7 +215,7 @@ class FileRequests:
         writer = self._context.state.namespace.writer(path)
         if writer != holder:
             raise NamespaceError(f"{holder} has {path} no longer: it is open for {writer or 'no client'}", "fenced")
-        self._leases.heard(client_of(holder), now_ns)
+        self._leases.record_contact(client_of(holder), now_ns)
 
     def _check_ordinary(self, path: str) -> None:
         tree = self._context.state.namespace
@@ -253,8 +253,8 @@ class FileRequests:
         table, locations = self._context.state.chunks, self._context.locations
         lengths = self._context.state.namespace.lengths(request.path, table.lengths)
         wanted = slice(request.first, request.first + request.count)
-        asked = chunks[wanted]
-        columns = asked, table.versions[asked].tolist(), lengths[wanted], locations.servers_of(asked)
+        requested = chunks[wanted]
+        columns = requested, table.versions[requested].tolist(), lengths[wanted], locations.servers_of(requested)
         places = tuple(
             [
                 ChunkPlace(chunk, version, length_bytes, servers + self._hot.servers(chunk, now_ns))

@@ -17,7 +17,7 @@ from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
 from feitian_sim.pangu.messages import Cloned, CopyHot, Done, HeatReport
 
 #: The timeout of a copy, as a multiple of the time that its bytes take at the configured rate.
-_PATIENCE = 10
+_TIMEOUT = 10
 
 
 @dataclass(slots=True)
@@ -64,11 +64,11 @@ class HotChunks:
         here.coming[target] = now_ns
         self._on[target] = self._on.get(target, 0) + 1
         deadline_ns = self._context.config.client.data_deadline
-        deadline_ns += _PATIENCE * length_bytes * 8 * 1_000_000_000 // config.rate
+        deadline_ns += _TIMEOUT * length_bytes * 8 * 1_000_000_000 // config.rate
         order = CopyHot(chunk, here.version, length_bytes, source, self._context.incarnation)
         names = self._context.view.names
-        told = ChunkHot(chunk, names[report.server], report.reads, names[target], len(living) + len(here.until_ns))
-        return [done, Emit(told), Send(target, order, deadline_ns)]
+        reported = ChunkHot(chunk, names[report.server], report.reads, names[target], len(living) + len(here.until_ns))
+        return [done, Emit(reported), Send(target, order, deadline_ns)]
 
     def answered(self, server: int, order: CopyHot, reply: object, now_ns: int) -> list[Effect]:
         """Handle the result of a copy; ``reply`` is :class:`Cloned` on success."""

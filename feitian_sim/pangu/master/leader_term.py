@@ -16,7 +16,7 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.master.commit_log import CommitLog
 from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.master.trace import clone_ordered, drops_ordered, master_heard
+from feitian_sim.pangu.master.trace import clone_ordered, drops_ordered, master_report_fact
 from feitian_sim.pangu.messages import CloneChunk, DropReplicas, HoldingsRead
 from feitian_sim.pangu.stripe_messages import RebuildPiece
 from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard
@@ -62,8 +62,8 @@ class LeaderTerm:
         """Decide about a request."""
         self._tickets += 1
         self._calls[self._tickets] = call
-        if self._is_traced and (heard := master_heard(self.core.context, call.message)) is not None:
-            self._sim.emit(heard)
+        if self._is_traced and (received := master_report_fact(self.core.context, call.message)) is not None:
+            self._sim.emit(received)
         self.run(self.core.handle(self._tickets, call.message, self._sim.now))
 
     def end(self) -> None:
@@ -93,21 +93,21 @@ class LeaderTerm:
                     self._wake_at(effect.time_ns)
                 case Reply():
                     if self._is_traced and isinstance(effect.message, HoldingsRead):
-                        self._tell_drops(self._calls[effect.ticket].message.server, effect.message.drop.tolist(), cause)
+                        self._emit_drops(self._calls[effect.ticket].message.server, effect.message.drop.tolist(), cause)
                     self._log.when_durable(partial(self._reply, effect))
                 case Send():
                     order = effect.message
                     if isinstance(order, RebuildPiece) or (isinstance(order, CloneChunk) and not order.moving):
-                        self._tell_clone(order, effect.server)
+                        self._emit_clone(order, effect.server)
                     elif self._is_traced and isinstance(order, DropReplicas):
-                        self._tell_drops(effect.server, order.chunks, cause)
+                        self._emit_drops(effect.server, order.chunks, cause)
                     self._log.when_durable(partial(self._hold, effect))
 
-    def _tell_clone(self, order: CloneChunk | RebuildPiece, target: int) -> None:
+    def _emit_clone(self, order: CloneChunk | RebuildPiece, target: int) -> None:
         if self._sim.facts.wants(CloneOrdered):
             self._sim.emit(clone_ordered(self.core.context, order, target))
 
-    def _tell_drops(self, server: int, chunks: Iterable[int], cause: Send | None) -> None:
+    def _emit_drops(self, server: int, chunks: Iterable[int], cause: Send | None) -> None:
         for ordered in drops_ordered(self.core.context, server, chunks, cause):
             self._sim.emit(ordered)
 

@@ -81,7 +81,7 @@ from feitian_sim.pangu.stripe_messages import EncodeStripe, RebuildPiece
 from feitian_sim.runtime.failure_detector import FailureDetector
 
 #: The timeout of a clone, as a multiple of the time that its bytes take at the repair rate.
-_CLONE_PATIENCE = 10
+_CLONE_TIMEOUT = 10
 
 
 class Master:
@@ -156,7 +156,7 @@ class Master:
         if self._coder is not None and isinstance(message, Locate):
             # It has freed no slot, and a search for a piece whose sources are all free is costly.
             return effects
-        return self._go_on(effects, now_ns)
+        return self._advance(effects, now_ns)
 
     def _handle_again(self, ticket: int, message: Any, now_ns: int) -> list[Effect]:
         """Handle a request that has waited for a chunk; it may have become invalid meanwhile."""
@@ -240,34 +240,34 @@ class Master:
                 return self._roster.await_retirement(ticket, message)
         raise TypeError(f"the master does not handle messages of type {type(message).__name__}")
 
-    def answered(self, server: int, asked: Any, reply: Any, now_ns: int) -> list[Effect]:
+    def answered(self, server: int, requested: Any, reply: Any, now_ns: int) -> list[Effect]:
         """Handle a chunk server's reply to a command; ``reply`` is None after a timeout or a reset."""
-        match asked:
+        match requested:
             case NewVersion():
-                return self._go_on(self._chunks.answered(server, asked, reply, now_ns), now_ns)
+                return self._advance(self._chunks.answered(server, requested, reply, now_ns), now_ns)
             case OpenReplica():
-                return self._go_on(self._blocks.answered(server, asked, reply, now_ns), now_ns)
+                return self._advance(self._blocks.answered(server, requested, reply, now_ns), now_ns)
             case CloneChunk():
-                return self._go_on(self._copy_ended(asked, reply, now_ns), now_ns)
+                return self._advance(self._copy_ended(requested, reply, now_ns), now_ns)
             case RebuildPiece():
                 self._migration.slots_changed()
-                return self._go_on(self._cloned(asked, reply, now_ns), now_ns)
+                return self._advance(self._cloned(requested, reply, now_ns), now_ns)
             case EncodeStripe() if self._coder is not None:
-                return self._go_on(self._coder.ended(asked, reply, now_ns), now_ns)
+                return self._advance(self._coder.ended(requested, reply, now_ns), now_ns)
             case CopyHot():
-                return self._hot.answered(server, asked, reply, now_ns)
+                return self._hot.answered(server, requested, reply, now_ns)
             case DropReplicas():
-                return self._dropped(server, asked, reply, now_ns)
+                return self._dropped(server, requested, reply, now_ns)
         return []
 
-    def heard(self, server: int, at_ns: int) -> None:
+    def record_contact(self, server: int, at_ns: int) -> None:
         """An elided heartbeat arrived at ``at_ns``."""
-        self.context.detector.heard(server, at_ns)
+        self.context.detector.record_contact(server, at_ns)
 
     def elide(self, server: int, elided: bool, now_ns: int) -> list[Effect]:
         """Elide the heartbeats of a server from now on, or simulate them again."""
         self.context.detector.elide(server, elided)
-        return [] if elided else self._go_on([], now_ns)
+        return [] if elided else self._advance([], now_ns)
 
     def wake(self, now_ns: int) -> list[Effect]:
         """On a timer: declare silent servers dead, and retry failed repairs and failed drop commands."""
@@ -286,7 +286,7 @@ class Master:
         effects += [self.context.drop(*order) for order in self.context.orphans.due(now_ns, self._is_left_over)]
         effects += self._files.reclaim(now_ns)
         effects += self._chunks.wake(now_ns)
-        return self._go_on(effects, now_ns)
+        return self._advance(effects, now_ns)
 
     def open_repairs(self) -> Iterator[Unfinished]:
         """Under-replicated chunks, with since when; also those without a live replica, unless they are lost."""
@@ -322,17 +322,17 @@ class Master:
         if known:
             self.context.view.used_bytes[message.server] = message.used_bytes
             self.context.view.capacity_bytes[message.server] = message.capacity_bytes
-            self.context.detector.heard(message.server, now_ns)
+            self.context.detector.record_contact(message.server, now_ns)
         return [Reply(ticket, HeartbeatSeen(known, self.context.incarnation))]
 
-    def _dropped(self, server: int, asked: DropReplicas, reply: Any, now_ns: int) -> list[Effect]:
+    def _dropped(self, server: int, requested: DropReplicas, reply: Any, now_ns: int) -> list[Effect]:
         if isinstance(reply, Done):
-            self.context.orphans.gone(server, asked.chunks)
+            self.context.orphans.gone(server, requested.chunks)
             return []
         if server not in self.context.registered:
             return []
-        self.context.orphans.add(server, asked.chunks, now_ns)
-        return self._go_on([], now_ns)
+        self.context.orphans.add(server, requested.chunks, now_ns)
+        return self._advance([], now_ns)
 
     def _is_left_over(self, server: int, chunk: int) -> str:
         context = self.context
@@ -352,17 +352,17 @@ class Master:
             return moved
         return [*self._coder.coming_to(server), *self.context.repair.coming_to(server), *moved]
 
-    def _copy_ended(self, asked: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
+    def _copy_ended(self, requested: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
         """A clone has arrived or failed, for a repair or a move; ``reply`` is None without an answer."""
-        if asked.moving:
-            return self._migration.ended(asked, reply, now_ns)
+        if requested.moving:
+            return self._migration.ended(requested, reply, now_ns)
         self._migration.slots_changed()
-        return self._cloned(asked, reply, now_ns)
+        return self._cloned(requested, reply, now_ns)
 
-    def _cloned(self, asked: CloneChunk | RebuildPiece, reply: Any, now_ns: int) -> list[Effect]:
+    def _cloned(self, requested: CloneChunk | RebuildPiece, reply: Any, now_ns: int) -> list[Effect]:
         arrived = isinstance(reply, Cloned) and self._is_good(reply)
         at_fault = reply.at_fault if isinstance(reply, CloneFailed) else ()
-        clone = self.context.repair.done(asked.chunk, failed=not arrived, at_fault=at_fault)
+        clone = self.context.repair.done(requested.chunk, failed=not arrived, at_fault=at_fault)
         if clone is None:
             return []
         if arrived and not self.context.view.alive[clone.target]:
@@ -428,7 +428,7 @@ class Master:
         if self._is_short(chunk):
             self.context.repair.add([chunk], now_ns)
 
-    def _go_on(self, effects: list[Effect], now_ns: int) -> list[Effect]:
+    def _advance(self, effects: list[Effect], now_ns: int) -> list[Effect]:
         """After every input: settle a new master, fill the repair slots, start moves, and set the next wake-up."""
         if not self.context.settled:
             expected = self.context.view.count - self.context.state.roster.out_count
@@ -437,11 +437,11 @@ class Master:
                 effects += self._replicas.take_stock(now_ns)
         if self.context.settled:
             effects += self._fill_slots(now_ns)
-            for effect in self._migration.go_on(now_ns):
+            for effect in self._migration.advance(now_ns):
                 effects += self._prepared(effect, now_ns)
             if self._coder is not None:
-                effects += self._coder.go_on(now_ns)
-        wake_ns = self.context.detector.next_look_ns(now_ns)
+                effects += self._coder.advance(now_ns)
+        wake_ns = self.context.detector.next_check_ns(now_ns)
         times = [at_ns for at_ns, _, _ in self._retries]
         # A master that is not settled repairs nothing, so it must not be woken for it.
         repair_ns = self.context.repair.next_due_ns if self.context.settled else None
@@ -467,7 +467,7 @@ class Master:
                 command = RebuildPiece(clone.chunk, clone.length_bytes, clone.stripe, clone.reads, epoch)
                 moved_bytes += sum(clone.stripe.lengths[piece] for piece in clone.reads)
             moving_ns = moved_bytes * 8 * 1_000_000_000 // repair.rate
-            deadline_ns = self.context.config.client.data_deadline + _CLONE_PATIENCE * moving_ns
+            deadline_ns = self.context.config.client.data_deadline + _CLONE_TIMEOUT * moving_ns
             effects += self._prepared(Send(clone.target, command, deadline_ns, hold_ns=repair.dispatch_cost), now_ns)
         return effects
 

@@ -36,7 +36,7 @@ class RosterRequests:
         """Apply a command to all its servers at once, once per token; the reply lists rejections with reasons."""
         state = self._context.state
         effects: list[Effect] = []
-        refused = []
+        rejected = []
         for server in request.servers:
             token = f"{request.token}/{server}"
             mode = state.roster.mode(server)
@@ -45,8 +45,8 @@ class RosterRequests:
             if mode in _FROM[request.action]:
                 effects += self._change(server, request.action, token, now_ns)
             else:
-                refused.append((server, f"the server is {mode}"))
-        return [*effects, Reply(ticket, MembershipChanged(tuple(refused)))]
+                rejected.append((server, f"the server is {mode}"))
+        return [*effects, Reply(ticket, MembershipChanged(tuple(rejected)))]
 
     def await_retirement(self, ticket: int, request: AwaitRetirement) -> list[Effect]:
         """Reply when no chunk needs the server any more: now, or once its last replica has left."""
@@ -62,7 +62,7 @@ class RosterRequests:
             if context.state.roster.is_out(server) and server not in context.registered:
                 context.joining[server] = None
                 # The server has the whole timeout to register.
-                context.detector.heard(server, now_ns)
+                context.detector.record_contact(server, now_ns)
             stays = Failed("the server is in-service")
             awaited = [Reply(ticket, stays) for ticket in context.awaited.pop(server, ())]
             return [*context.log(ServerModeSet(server, "in-service", now_ns, token)), *awaited]

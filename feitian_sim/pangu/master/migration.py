@@ -27,9 +27,9 @@ from feitian_sim.pangu.placement.cluster_view import Ints
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 
 #: The timeout of a move, as a multiple of the time that its bytes take at its rate.
-_PATIENCE = 10
+_TIMEOUT = 10
 #: Maximum number of a target's planned moves that are examined to find one whose source is free.
-_LOOK_AT_MOST = 8
+_MAX_CHECKS = 8
 
 
 class Migration:
@@ -76,7 +76,7 @@ class Migration:
 
     # Starting moves
 
-    def go_on(self, now_ns: int) -> list[Effect]:
+    def advance(self, now_ns: int) -> list[Effect]:
         """After every input of a settled master: plan if due, start eligible moves, and set the next wake-up."""
         effects: list[Effect] = []
         if self._plans_ns is None and not self._changed and not self._drains.any:
@@ -90,8 +90,8 @@ class Migration:
         drains_ns = self._drains.next_ns()
         if self._changed or (drains_ns is not None and drains_ns <= now_ns):
             self._changed = False
-            effects += self._go_on_draining(now_ns)
-            effects += self._begin_planned(now_ns)
+            effects += self._continue_draining(now_ns)
+            effects += self._start_planned(now_ns)
         times = [time_ns for time_ns in (self._plans_ns, self._drains.next_ns()) if time_ns is not None]
         if times:
             effects.append(WakeAt(min(times)))
@@ -126,7 +126,7 @@ class Migration:
         def of(server: int) -> Ints:
             if not groups:
                 context, table = self._context, self._context.state.chunks
-                whole = context.lacking() == 0
+                whole = context.missing() == 0
                 wanted = table.sealed & table.present & whole
                 wanted[[running.move.chunk for running in self.moves.all()]] = False
                 groups.extend(context.locations.grouped(wanted, context.view.count))
@@ -134,20 +134,20 @@ class Migration:
 
         return of
 
-    def _begin_planned(self, now_ns: int) -> list[Effect]:
+    def _start_planned(self, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
         if not self._planned:
             return effects
         busy = self.moves.busy("balance").tolist()
         for target, queue in list(self._planned.items()):
-            looked_at = 0
-            while queue and not busy[target] and looked_at < _LOOK_AT_MOST and not self.moves.is_full("balance"):
+            checked = 0
+            while queue and not busy[target] and checked < _MAX_CHECKS and not self.moves.is_full("balance"):
                 move = queue.popleft()
                 if busy[move.source]:
                     queue.append(move)
-                    looked_at += 1
+                    checked += 1
                 elif self._is_still_right(move):
-                    effects.append(self._begin(move, "balance", move.source, now_ns))
+                    effects.append(self._start(move, "balance", move.source, now_ns))
                     busy = self.moves.busy("balance").tolist()
             if not queue:
                 del self._planned[target]
@@ -166,20 +166,20 @@ class Migration:
         is_whole = len(holders) == context.wanted(move.chunk)
         return bool(usable) and move.source in holders and move.target not in context.group(move.chunk) and is_whole
 
-    def _begin(self, move: Move, why: Why, reader: int, now_ns: int) -> Send:
-        config, limits = self._context.config, self.moves.limits[why]
+    def _start(self, move: Move, reason: Why, reader: int, now_ns: int) -> Send:
+        config, limits = self._context.config, self.moves.limits[reason]
         version = int(self._context.state.chunks.versions[move.chunk])
-        self.moves.begin(Running(move, why, reader, now_ns))
+        self.moves.start(Running(move, reason, reader, now_ns))
         command = CloneChunk(
             move.chunk, version, move.size_bytes, reader, limits.rate_bps, moving=True, epoch=self._context.incarnation
         )
         moving_ns = move.size_bytes * 8 * 1_000_000_000 // limits.rate_bps
-        deadline_ns = config.client.data_deadline + _PATIENCE * moving_ns
+        deadline_ns = config.client.data_deadline + _TIMEOUT * moving_ns
         return Send(move.target, command, deadline_ns, hold_ns=config.repair.dispatch_cost)
 
     # Drains
 
-    def _go_on_draining(self, now_ns: int) -> list[Effect]:
+    def _continue_draining(self, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
         for drain in self._drains.sync():
             if not drain.round:
@@ -192,7 +192,7 @@ class Migration:
                 found = self._drains.next_move(drain, now_ns)
                 if found is not None:
                     still.append(drain)
-                    effects.append(self._begin(found[0], "drain", found[1], now_ns))
+                    effects.append(self._start(found[0], "drain", found[1], now_ns))
             going = still
         return effects
 
@@ -210,7 +210,7 @@ class Migration:
             drain.said = reason
             effects.append(Emit(DrainBlocked(self._name(drain.server), sum(drain.blocked.values()), reason)))
         if drain.progress or now_ns >= drain.next_ns:
-            self._drains.begin_round(drain, now_ns)
+            self._drains.start_round(drain, now_ns)
         return effects
 
     def _may_go(self, server: int) -> bool:
@@ -232,24 +232,24 @@ class Migration:
 
     # Ending moves
 
-    def ended(self, asked: CloneChunk, reply: object, now_ns: int) -> list[Effect]:
+    def ended(self, requested: CloneChunk, reply: object, now_ns: int) -> list[Effect]:
         """The clone of a move has arrived, or has failed (``reply`` is None without an answer)."""
-        running = self.moves.end(asked.chunk)
+        running = self.moves.end(requested.chunk)
         if running is None:
             return []
         self._changed = True
         table = self._context.state.chunks
-        current = table.knows(asked.chunk) and int(table.versions[asked.chunk]) == asked.version
+        current = table.knows(requested.chunk) and int(table.versions[requested.chunk]) == requested.version
         if isinstance(reply, Cloned) and current:
             return self._arrived(running, reply, now_ns)
-        effects = self._context.clone_without_use(running.move.target, asked.chunk, reply, now_ns)
+        effects = self._context.clone_without_use(running.move.target, requested.chunk, reply, now_ns)
         reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"
         effects.append(self._failed(running, reason))
         if running.why == "drain":
             self._drains.move_failed(running.move.source, now_ns)
         if isinstance(reply, CloneFailed) and reply.source_damaged:
             target = self._name(running.move.target)
-            effects += self._replicas.damaged(asked.chunk, running.reader, target, now_ns)
+            effects += self._replicas.damaged(requested.chunk, running.reader, target, now_ns)
         return effects
 
     def _arrived(self, running: Running, reply: Cloned, now_ns: int) -> list[Effect]:
@@ -259,18 +259,18 @@ class Migration:
         group, policy, wanted = context.group(move.chunk), context.policy_of(move.chunk), context.wanted(move.chunk)
         fits = policy.satisfied(context.view, [*group, move.target])
         if len(holders) < wanted and context.view.alive[move.target] and fits:
-            return self._stands_in(running, reply, len(holders), now_ns)
+            return self._substitutes_for(running, reply, len(holders), now_ns)
         after = [move.target if server == move.source else server for server in group]
-        why_not = ""
+        rejection_reason = ""
         if not context.view.alive[move.target]:
-            why_not = "the target has died"
+            rejection_reason = "the target has died"
         elif move.source not in holders or len(holders) > wanted:
-            why_not = "the chunk's replicas have changed"
+            rejection_reason = "the chunk's replicas have changed"
         elif not keeps_rule(policy, context.view, group, after) or (move.target in group and move.target not in holders):
-            why_not = "the placement rule would not hold any more"
-        if why_not:
+            rejection_reason = "the placement rule would not hold any more"
+        if rejection_reason:
             drop = [] if move.target in holders else [context.drop(move.target, (move.chunk,))]
-            return [*drop, self._failed(running, why_not)]
+            return [*drop, self._failed(running, rejection_reason)]
         effects = self._replicas.restored(move.chunk, move.target, now_ns)
         context.locations.remove(move.chunk, move.source)
         context.view.used_bytes[move.target] += reply.length_bytes
@@ -286,7 +286,7 @@ class Migration:
         )
         return [*effects, Emit(moved), context.drop(move.source, (move.chunk,))]
 
-    def _stands_in(self, running: Running, reply: Cloned, copies: int, now_ns: int) -> list[Effect]:
+    def _substitutes_for(self, running: Running, reply: Cloned, copies: int, now_ns: int) -> list[Effect]:
         """A replica was lost during the move: the clone replaces it, and the source keeps its own."""
         move = running.move
         if move.target in self._context.locations.servers(move.chunk):

@@ -50,9 +50,11 @@ class Moves:
     def __init__(self, view: ClusterView, limits: dict[Why, Limits]) -> None:
         self._view = view
         self.limits = limits
-        self._most = {why: view.by_disks(limit.per_server) for why, limit in limits.items()}
+        self._maximum = {reason: view.by_disks(limit.per_server) for reason, limit in limits.items()}
         self._running: dict[int, Running] = {}
-        self._parts: dict[Why, npt.NDArray[np.int64]] = {why: np.zeros(view.count, dtype=np.int64) for why in limits}
+        self._parts: dict[Why, npt.NDArray[np.int64]] = {
+            reason: np.zeros(view.count, dtype=np.int64) for reason in limits
+        }
         self._counts: dict[Why, int] = dict.fromkeys(limits, 0)
 
     def __len__(self) -> int:
@@ -65,23 +67,23 @@ class Moves:
         """Every move in progress, in the order of their start."""
         return list(self._running.values())
 
-    def is_full(self, why: Why) -> bool:
+    def is_full(self, reason: Why) -> bool:
         """Whether the cluster runs as many moves of this kind as it may."""
-        return self._counts[why] >= self.limits[why].per_cluster
+        return self._counts[reason] >= self.limits[reason].per_cluster
 
-    def busy(self, why: Why) -> npt.NDArray[np.bool_]:
+    def busy(self, reason: Why) -> npt.NDArray[np.bool_]:
         """For each server whether it can take part in no further move of this kind now."""
         repairing = (self._view.clones_in + self._view.clones_out) > 0
-        full: npt.NDArray[np.bool_] = repairing | (self._parts[why] >= self._most[why])
+        full: npt.NDArray[np.bool_] = repairing | (self._parts[reason] >= self._maximum[reason])
         return full
 
-    def reader(self, why: Why, holders: tuple[int, ...], turn: int) -> int | None:
+    def reader(self, reason: Why, holders: tuple[int, ...], turn: int) -> int | None:
         """The server to copy from: the live holder with the fewest moves, ties in turn; None if all are busy."""
-        busy, parts, count = self.busy(why), self._parts[why], self._view.count
+        busy, parts, count = self.busy(reason), self._parts[reason], self._view.count
         free = [server for server in holders if self._view.alive[server] and not busy[server]]
         return min(free, key=lambda server: (int(parts[server]), (server + turn) % count), default=None)
 
-    def begin(self, running: Running) -> None:
+    def start(self, running: Running) -> None:
         """Take the slots of a move."""
         self._running[running.move.chunk] = running
         self._change(running, 1)

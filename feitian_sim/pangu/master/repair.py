@@ -40,7 +40,7 @@ from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 
 #: Maximum number of waiting chunks examined for one that fits a free slot, and of servers examined for one that the
 #: placement allows.
-_LOOK_AT_MOST = 64
+_MAX_CHECKS = 64
 _BEING_WRITTEN, _SOURCES_BUSY = "is being written", "all sources are busy"
 
 
@@ -93,7 +93,7 @@ class RepairPlanner:
         self._policy = policy
         self._stream = stream
         #: Clones that each server may take part in at once, in and out.
-        self.most_clones = view.by_disks(config.per_server)
+        self.max_clones = view.by_disks(config.per_server)
         levels = max(replicas, stripes.code.fewest_fatal if stripes is not None else 0)
         self._queues: list[deque[int]] = [deque() for _ in range(levels + 1)]
         # During one search: servers for which pieces of earlier queues wait, and those of the present queue.
@@ -113,7 +113,7 @@ class RepairPlanner:
         self._blocked_bytes = 1
         self._room = np.zeros(view.count, dtype=np.int64)
         # Lazy repair only: chunks whose repair has started, of which all copies are restored.
-        self._begun: dict[int, None] = {}
+        self._started: dict[int, None] = {}
         # Clones that each server has received or is receiving in the present recovery.
         self._received = np.zeros(view.count, dtype=np.int64)
         #: Deferred repairs, counted by reason.
@@ -252,13 +252,13 @@ class RepairPlanner:
         self._ripen(now_ns)
         if not any(self._queues) or len(self._running) >= self.limit:
             return None
-        looked_at = 0
+        checked = 0
         self._kept, self._awaited = {}, {}
         for left, queue in enumerate(self._queues):
             self._kept.update(self._awaited)
             skipped: list[int] = []
             clone = None
-            while queue and looked_at < _LOOK_AT_MOST and clone is None:
+            while queue and checked < _MAX_CHECKS and clone is None:
                 chunk = queue.popleft()
                 if not self._still_waits(chunk, left):
                     continue
@@ -268,7 +268,7 @@ class RepairPlanner:
                 else:
                     self._defer(_BEING_WRITTEN)
                 if clone is None and chunk not in self._blocked:
-                    looked_at += 1
+                    checked += 1
                     skipped.append(chunk)
             queue.extendleft(reversed(skipped))
             if clone is not None:
@@ -287,7 +287,7 @@ class RepairPlanner:
             else:
                 self._tried.pop(chunk, None)
                 if clone.stripe is not None:
-                    self._begun.pop(chunk, None)
+                    self._started.pop(chunk, None)
         return clone
 
     def avoid(self, chunk: int, servers: Iterable[int]) -> None:
@@ -314,16 +314,16 @@ class RepairPlanner:
         is_whole = self._locations.copies(chunk) >= (self._replicas if stripes is None else 1)
         if not self._chunks.knows(chunk) or is_whole or not (copies := self._left(chunk)):
             del self._waiting[chunk]
-            self._begun.pop(chunk, None)
+            self._started.pop(chunk, None)
             self._tried.pop(chunk, None)
             return False
-        if self._config.lazy_below is not None and chunk not in self._begun:
+        if self._config.lazy_below is not None and chunk not in self._started:
             if copies >= self._config.lazy_below:
                 # The loss of another copy queues it again.
                 del self._waiting[chunk]
                 return False
             together = [chunk] if stripes is None else stripes.members(chunk)
-            self._begun.update(
+            self._started.update(
                 {member: None for member in together if member == chunk or not self._locations.copies(member)}
             )
         if self._place(chunk) != left:
@@ -364,7 +364,7 @@ class RepairPlanner:
         view, stripe = self._view, stripes.place(stripes.table.place_of(chunk)[0])
         holders = [server for server in stripe.servers if server != NONE]
         full = [
-            holder for holder in holders if view.clones_out[holder] >= self.most_clones[holder] or holder in self._kept
+            holder for holder in holders if view.clones_out[holder] >= self.max_clones[holder] or holder in self._kept
         ]
         reads = stripes.reads(chunk, stripe, view.clones_out, full, self._tried.get(chunk, ()))
         if reads is None:
@@ -402,7 +402,7 @@ class RepairPlanner:
         return np.zeros(view.count, dtype=np.bool_)
 
     def _full_targets(self) -> npt.NDArray[np.bool_]:
-        return self._view.clones_in >= self.most_clones
+        return self._view.clones_in >= self.max_clones
 
     def _take_slots(self, clone: Clone) -> Clone:
         self._running[clone.chunk] = clone
@@ -489,10 +489,10 @@ class RepairPlanner:
         emptiest = int(fewest[used.argmin()])
         if policy.satisfied(self._view, (*holders, emptiest)):
             return emptiest
-        if len(fewest) >= _LOOK_AT_MOST:
+        if len(fewest) >= _MAX_CHECKS:
             best = _emptiest(fewest, used)
         else:
-            best = free[np.lexsort((self._view.used_ratio(free), received))][:_LOOK_AT_MOST].tolist()
+            best = free[np.lexsort((self._view.used_ratio(free), received))][:_MAX_CHECKS].tolist()
         return next((server for server in best if policy.satisfied(self._view, (*holders, server))), None)
 
     def _source_near(self, target: int, chunk: int, holders: tuple[int, ...]) -> int:
@@ -506,7 +506,7 @@ class RepairPlanner:
 
     def _source(self, chunk: int, holders: tuple[int, ...]) -> int | None:
         out = self._view.clones_out
-        free = [server for server in holders if self._view.alive[server] and out[server] < self.most_clones[server]]
+        free = [server for server in holders if self._view.alive[server] and out[server] < self.max_clones[server]]
         if self._kept:
             free = [server for server in free if server not in self._kept]
         if self._config.source == "random" and free:
@@ -526,7 +526,7 @@ class RepairPlanner:
 
 def _emptiest(servers: Ints, used: npt.NDArray[np.float64]) -> list[int]:
     """The first of ``servers`` in the order of ``used``; only those are sorted."""
-    first = used <= np.partition(used, _LOOK_AT_MOST - 1)[_LOOK_AT_MOST - 1]
-    order = np.argsort(used[first], kind="stable")[:_LOOK_AT_MOST]
+    first = used <= np.partition(used, _MAX_CHECKS - 1)[_MAX_CHECKS - 1]
+    order = np.argsort(used[first], kind="stable")[:_MAX_CHECKS]
     found: list[int] = servers[first][order].tolist()
     return found

@@ -66,7 +66,7 @@ class ReplicaTracker:
         view.alive[server] = True
         view.capacity_bytes[server] = report.capacity_bytes
         view.used_bytes[server] = report.used_bytes
-        context.detector.heard(server, now_ns)
+        context.detector.record_contact(server, now_ns)
         good = self._good(report)
         stale = report.chunks[~good]
         known = good & context.locations.are_on(np.where(good, report.chunks, 0), server)
@@ -89,7 +89,7 @@ class ReplicaTracker:
             if known.all() and not len(missing):
                 return [Reply(ticket, HoldingsRead(missing, context.incarnation, read))]
         fresh = report.chunks[good & ~known]
-        enough = context.lacking(fresh) <= 0
+        enough = context.missing(fresh) <= 0
         surplus, wanted = fresh[enough], fresh[~enough]
         absent = self._absent_on.pop(server, None)
         if absent is not None:
@@ -105,7 +105,7 @@ class ReplicaTracker:
         effects += self._gone(server, missing, "not on its disks any more", now_ns)
         if absent is not None:
             still = absent[context.locations.live(context.state.chunks.count)[absent] == 0]
-            effects += self._judge(self._replicated(still), now_ns) + self._judge_stripes(still, now_ns)
+            effects += self._evaluate(self._replicated(still), now_ns) + self._evaluate_stripes(still, now_ns)
         exchanged = self._exchange(surplus, server)
         effects += [context.drop(other, (chunk,)) for chunk, other in exchanged.items()]
         not_needed = np.array([chunk for chunk in surplus.tolist() if chunk not in exchanged], dtype=np.int64)
@@ -197,11 +197,11 @@ class ReplicaTracker:
         if not context.state.chunks.knows(chunk):
             return []
         context.locations.touch(chunk, now_ns)
-        lacking = context.replicas - context.locations.copies(chunk)
-        if lacking <= 0:
+        missing = context.replicas - context.locations.copies(chunk)
+        if missing <= 0:
             return []
-        context.missing_balance += lacking
-        lost = Emit(ReplicasLost("-", "missing when the chunk was sealed", lacking))
+        context.missing_balance += missing
+        lost = Emit(ReplicasLost("-", "missing when the chunk was sealed", missing))
         return [lost, *self._short(np.array([chunk], dtype=np.int64), now_ns)]
 
     def left_out(self, server: int, chunk: int, now_ns: int) -> list[Effect]:
@@ -218,7 +218,7 @@ class ReplicaTracker:
         context.locations.touch(chunk, now_ns)
         effects = self._available([chunk])
         if context.stripes is not None:
-            effects += self._judge_stripes(np.array([chunk], dtype=np.int64), now_ns)
+            effects += self._evaluate_stripes(np.array([chunk], dtype=np.int64), now_ns)
         if context.locations.copies(chunk) >= context.wanted(chunk):
             for bad in self._damaged.pop(chunk, ()):
                 effects.append(Emit(CorruptionRepaired(context.view.names[bad], chunk)))
@@ -246,14 +246,14 @@ class ReplicaTracker:
         if absent is None:
             return True
         table = self._context.state.chunks
-        whole = self._context.lacking(absent) <= 0
+        whole = self._context.missing(absent) <= 0
         return bool((whole | ~table.present[absent]).all())
 
     def take_stock(self, now_ns: int) -> list[Effect]:
         """Find the missing replicas, once every server has registered with a new master or been declared dead."""
         table = self._context.state.chunks
         live = self._context.locations.live(table.count)
-        short = np.flatnonzero(table.present & (self._context.lacking() > 0))
+        short = np.flatnonzero(table.present & (self._context.missing() > 0))
         self._context.missing_balance = self._context.missing_replicas(short)
         unknown = short[live[short] == 0]
         # No server has reported a replica. A dead server may hold one, so these chunks count as unavailable, not as
@@ -263,7 +263,7 @@ class ReplicaTracker:
         if table.stripes is not None:
             # The last master may have left replicas of their chunks, which count in place of pieces on dead servers.
             firsts = [table.stripes.members(stripe)[0] for stripe in table.stripes.coded_later]
-            effects += self._judge_stripes(np.array(firsts, dtype=np.int64), now_ns)
+            effects += self._evaluate_stripes(np.array(firsts, dtype=np.int64), now_ns)
         return effects
 
     def unavailable_since(self) -> Iterable[tuple[int, int]]:
@@ -318,8 +318,8 @@ class ReplicaTracker:
         context = self._context
         context.locations.add_many(chunks, server)
         context.missing_balance -= int(context.state.chunks.complete(chunks).sum())
-        context.repair.add(chunks[context.lacking(chunks) > 0].tolist(), now_ns)
-        return self._available(chunks.tolist() if self._unavailable else ()) + self._judge_stripes(chunks, now_ns)
+        context.repair.add(chunks[context.missing(chunks) > 0].tolist(), now_ns)
+        return self._available(chunks.tolist() if self._unavailable else ()) + self._evaluate_stripes(chunks, now_ns)
 
     def _exchange(self, surplus: Ints, server: int) -> dict[int, int]:
         """Exchanges in which a surplus replica repairs the placement: chunk -> server whose replica is dropped instead.
@@ -373,7 +373,7 @@ class ReplicaTracker:
     def _missing(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
         """The fact that replicas are missing. Open chunks count only once sealed: a writer may abandon them."""
         context = self._context
-        context.missing_balance += int((context.state.chunks.complete(chunks) & (context.lacking(chunks) > 0)).sum())
+        context.missing_balance += int((context.state.chunks.complete(chunks) & (context.missing(chunks) > 0)).sum())
         count = int(context.state.chunks.sealed[chunks].sum())
         return [Emit(ReplicasLost(server, cause, count))] if count else []
 
@@ -382,7 +382,7 @@ class ReplicaTracker:
         replicated = self._replicated(chunks)
         live = self._context.locations.live(self._context.state.chunks.count)[replicated]
         self._context.repair.add(replicated[live > 0].tolist(), now_ns)
-        return self._judge(replicated[live == 0], now_ns) + self._judge_stripes(chunks, now_ns)
+        return self._evaluate(replicated[live == 0], now_ns) + self._evaluate_stripes(chunks, now_ns)
 
     def _replicated(self, chunks: Ints) -> Ints:
         return chunks if self._context.stripes is None else chunks[~self._context.state.chunks.coded[chunks]]
@@ -391,7 +391,7 @@ class ReplicaTracker:
         stripes = self._context.stripes
         return stripes is not None and self._context.state.chunks.is_coded(chunk) and stripes.losses_left(chunk) > 0
 
-    def _judge_stripes(self, chunks: Ints, now_ns: int) -> list[Effect]:
+    def _evaluate_stripes(self, chunks: Ints, now_ns: int) -> list[Effect]:
         """Re-evaluate the stripes of these chunks: queue their missing pieces, and report unreadable chunks."""
         context, table = self._context, self._context.state.chunks
         if context.stripes is None or not context.settled:
@@ -422,7 +422,7 @@ class ReplicaTracker:
                 seen[server] = None
         return []
 
-    def _judge(self, chunks: Ints, now_ns: int) -> list[Effect]:
+    def _evaluate(self, chunks: Ints, now_ns: int) -> list[Effect]:
         """Report chunks without a known replica as unavailable or lost."""
         effects: list[Effect] = []
         absent = self._context.locations.absent(self._context.state.chunks.count)

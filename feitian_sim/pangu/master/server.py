@@ -25,10 +25,9 @@ from feitian_sim.pangu.master.log_records import Record
 from feitian_sim.pangu.master.log_replica import MasterLog
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.master.trace import record_chosen, tree_told
+from feitian_sim.pangu.master.trace import record_chosen, tree_fact
 from feitian_sim.pangu.permissions import (
     BE_SERVER,
-    BEGIN_FILE,
     CHANGE_MEMBERSHIP,
     CREATE_FILE,
     DELETE_FILE,
@@ -37,6 +36,7 @@ from feitian_sim.pangu.permissions import (
     READ_FILE,
     RENAME_FILE,
     SNAPSHOT_FILE,
+    START_FILE,
     WRITE_FILE,
 )
 from feitian_sim.pangu.trace_facts import RecordChosen, TreeTold
@@ -57,7 +57,7 @@ REQUESTS: dict[type, Need] = {
     messages.SealChunk: WRITE_FILE,
     messages.LeaseLast: WRITE_FILE,
     messages.CreateFile: CREATE_FILE,
-    messages.BeginFile: BEGIN_FILE,
+    messages.BeginFile: START_FILE,
     messages.DeleteFile: DELETE_FILE,
     messages.RenameFile: RENAME_FILE,
     messages.TruncateFile: WRITE_FILE,
@@ -69,7 +69,7 @@ REQUESTS: dict[type, Need] = {
     messages.RecoverLog: WRITE_FILE,
     messages.ExtendLog: WRITE_FILE,
     messages.SealLog: WRITE_FILE,
-    block_messages.CreateBlocks: BEGIN_FILE,
+    block_messages.CreateBlocks: START_FILE,
     block_messages.OpenBlocks: WRITE_FILE,
     block_messages.ReopenChunk: WRITE_FILE,
     block_messages.KeepFile: WRITE_FILE,
@@ -86,7 +86,7 @@ REQUESTS: dict[type, Need] = {
 
 
 @dataclass(frozen=True, slots=True)
-class MasterParts:
+class MasterContext:
     """Context that the masters of a cell share.
 
     ``origin``: the state before the first record. ``core_of(config, state, epoch, now)`` makes a deciding core.
@@ -117,7 +117,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         kuafu: Kuafu,
         machine: Machine,
         member: int,
-        parts: MasterParts,
+        parts: MasterContext,
     ) -> None:
         self._sim = sim
         self._datacenter = datacenter
@@ -136,7 +136,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         process.on_start.append(self._open_log)
         process.daemon.holds = self._held_bytes
         process.daemon.serves = lambda: self._log.is_up_to_date
-        process.daemon.give("pangu.chunks_at_risk_count", self._chunks_at_risk)
+        process.daemon.export("pangu.chunks_at_risk_count", self._chunks_at_risk)
         super().__init__(process, parts.election, NOT_ACTIVE)
         for request, need in REQUESTS.items():
             self.serve(request, self._decide, need)
@@ -152,8 +152,8 @@ class MasterServer(ElectedServer[LeaderTerm]):
         self._earlier_records, self._disk_life = max(logs, key=lambda log: log.count, default=None), self.disk.life
         parts, config, process = self._parts, self._parts.config, self.process
         self._campaign: Timer | None = None
-        told = self._tell_record if self._sim.facts.wants(RecordChosen) else None
-        self.records = MasterLog(parts.origin, config.snapshot_bytes_per_chunk, parts.preloaded_chunks(), told)
+        reported = self._emit_record if self._sim.facts.wants(RecordChosen) else None
+        self.records = MasterLog(parts.origin, config.snapshot_bytes_per_chunk, parts.preloaded_chunks(), reported)
         self._log = ReplicatedLog(
             self._sim,
             self._datacenter,
@@ -177,10 +177,10 @@ class MasterServer(ElectedServer[LeaderTerm]):
         repair = self.term.core.context.repair
         return repair.queued_count + repair.running_count
 
-    def _tell_record(self, index: int, record: Record) -> None:
+    def _emit_record(self, index: int, record: Record) -> None:
         self._sim.emit(record_chosen(self.machine.name, index, record))
 
-    def hears(self, machine: Machine, address: str) -> bool:
+    def is_reachable(self, machine: Machine, address: str) -> bool:
         """Whether a message from a machine to this address would certainly reach this master."""
         network = self._datacenter.network
         return (
@@ -228,7 +228,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         assert self.records is not None
         state = self.records.fresh_state()
         if self._sim.facts.wants(TreeTold):
-            self._sim.emit(tree_told(self.machine.name, state, "begins to reign"))
+            self._sim.emit(tree_fact(self.machine.name, state, "begins to reign"))
         config = with_parameters(parts.config, self.process.daemon.running)
         core = parts.core_of(config, state, epoch, self._sim.now)
         log = CommitLog(self._log, self._follows)

@@ -35,39 +35,39 @@ def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
     """A record of the log as a fact."""
     match record:
         case FileCreated():
-            said = ("create", record.path, "", -1, -1)
+            reported = ("create", record.path, "", -1, -1)
         case DirectoryMade():
-            said = ("directory", record.path, "", -1, -1)
+            reported = ("directory", record.path, "", -1, -1)
         case Deleted():
-            said = ("delete", record.path, "", -1, -1)
+            reported = ("delete", record.path, "", -1, -1)
         case Renamed():
-            said = ("rename", record.path, record.new_path, -1, -1)
+            reported = ("rename", record.path, record.new_path, -1, -1)
         case ChunkAdded():
-            said = ("add", record.path, "", record.chunk, -1)
+            reported = ("add", record.path, "", record.chunk, -1)
         case ChunkSealed():
-            said = ("blocks" if record.block_bytes else "seal", "", "", record.chunk, record.length_bytes)
+            reported = ("blocks" if record.block_bytes else "seal", "", "", record.chunk, record.length_bytes)
         case ChunkAbandoned():
-            said = ("abandon", record.path, "", record.chunk, -1)
+            reported = ("abandon", record.path, "", record.chunk, -1)
         case VersionRaised():
-            said = ("raise", "", "", record.chunk, record.version)
+            reported = ("raise", "", "", record.chunk, record.version)
         case ServerModeSet():
-            said = ("mode", "", record.mode, record.server, -1)
+            reported = ("mode", "", record.mode, record.server, -1)
         case Truncated():
-            said = ("truncate", record.path, "", -1, record.left_bytes)
+            reported = ("truncate", record.path, "", -1, record.left_bytes)
         case SnapshotMade():
-            said = ("snapshot", record.path, record.new_path, -1, -1)
+            reported = ("snapshot", record.path, record.new_path, -1, -1)
         case WriterSet():
-            said = ("writer", record.path, record.writer, -1, -1)
+            reported = ("writer", record.path, record.writer, -1, -1)
         case FileSealed():
-            said = ("finish", record.path, "", -1, -1)
+            reported = ("finish", record.path, "", -1, -1)
         case ChunksReserved():
-            said = ("reserve", "", "", -1, record.count)
+            reported = ("reserve", "", "", -1, record.count)
         case StripeAdded():
-            said = ("stripe", "", " ".join(map(str, record.chunks)), record.chunks[0], -1)
-    return RecordChosen(member, index, *said)
+            reported = ("stripe", "", " ".join(map(str, record.chunks)), record.chunks[0], -1)
+    return RecordChosen(member, index, *reported)
 
 
-def tree_told(member: str, state: MasterState, why: str) -> TreeTold:
+def tree_fact(member: str, state: MasterState, reason: str) -> TreeTold:
     """A hash of a master's state as a fact."""
     total, chunks = 0, state.chunks
     for directory, files in state.namespace.made():
@@ -80,12 +80,12 @@ def tree_told(member: str, state: MasterState, why: str) -> TreeTold:
             for chunk in filter(chunks.knows, held):
                 length_bytes = int(chunks.lengths[chunk]) if chunks.sealed[chunk] else -1
                 total ^= _hash(f"c {chunk} {int(chunks.versions[chunk])} {length_bytes}")
-    return TreeTold(member, state.records_applied, total, why)
+    return TreeTold(member, state.records_applied, total, reason)
 
 
 def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, target: int) -> CloneOrdered:
     """A clone command as a fact, with the counts and limits by which it is checked."""
-    view, most = context.view, context.repair.most_clones
+    view, maximum = context.view, context.repair.max_clones
     clone = context.repair.running(command.chunk)
     copies = clone.copies_left if clone is not None else context.locations.copies(command.chunk)
     if isinstance(command, CloneChunk):
@@ -93,7 +93,7 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
     else:
         # Of several sources the one that is nearest to its limit.
         sources = [command.stripe.servers[piece] for piece in command.reads]
-        source, instead = max(sources, key=lambda server: view.clones_out[server] - most[server], default=target), -1
+        source, instead = max(sources, key=lambda server: view.clones_out[server] - maximum[server], default=target), -1
     return CloneOrdered(
         epoch=context.incarnation,
         chunk=command.chunk,
@@ -103,8 +103,8 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
         from_source=int(view.clones_out[source]),
         into_target=int(view.clones_in[target]),
         running=context.repair.running_count,
-        most_from_source=int(most[source]),
-        most_into_target=int(most[target]),
+        most_from_source=int(maximum[source]),
+        most_into_target=int(maximum[target]),
         most_running=context.repair.limit_at_last_start,
         instead=instead,
         slots_taken=int(view.clones_in.sum() + view.clones_out.sum()),
@@ -171,7 +171,7 @@ def _copies_of(sent: Send) -> list[tuple[int, int]]:
     return []
 
 
-def master_heard(context: MasterContext, message: object) -> MasterHeard | None:
+def master_report_fact(context: MasterContext, message: object) -> MasterHeard | None:
     """A server's report about its own replicas as a fact; None for other messages."""
     names = context.view.names
     match message:

@@ -32,7 +32,7 @@ from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts, Locations
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.master.trace import tree_told
+from feitian_sim.pangu.master.trace import tree_fact
 from feitian_sim.pangu.move_facts import Balance
 from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.intact_count import IntactCount, ServerShare
@@ -53,25 +53,25 @@ class GroundTruth:
     def __init__(
         self,
         sim: Simulation,
-        keepers: dict[int, LocalReplicas],
+        local_replicas: dict[int, LocalReplicas],
         masters: Masters,
         snapshot: Callable[[], MasterState],
         acknowledged: AcknowledgedWrites,
         disk_use: DiskUse,
         risk: RiskObserver,
         replicas: int,
-        tells_exposure: bool = False,
+        reports_exposure: bool = False,
     ) -> None:
         # Whether to publish the facts by which schemes of redundancy are compared.
-        self._tells_exposure = tells_exposure
+        self._reports_exposure = reports_exposure
         self._sim = sim
-        self._keepers = keepers
+        self._local_replicas = local_replicas
         self._masters = masters
         self._durable = DurableState(masters, snapshot)
         self._acknowledged = acknowledged
         self._disk_use = disk_use
         self._replicas = replicas
-        self._up = IntactCount(keepers, replicas, lambda keeper: keeper.machine.up)
+        self._up = IntactCount(local_replicas, replicas, lambda replicas: replicas.machine.up)
         self._risk = risk
         # The context of the active master, or of the last one while there is none.
         self._context: MasterContext | None = None
@@ -81,13 +81,13 @@ class GroundTruth:
         self._balance: tuple[Ints, Ints, Balance] | None = None
         self._note_changes()
         if sim.facts.wants(ReplicaDropped):
-            for server, keeper in keepers.items():
-                keeper.on_drop = partial(self._tell_dropped, server)
-            sim.facts.subscribe(MachineSwitchedOff, self._tell_removed)
+            for server, keeper in local_replicas.items():
+                keeper.on_drop = partial(self._emit_dropped, server)
+            sim.facts.subscribe(MachineSwitchedOff, self._emit_removed)
 
     def _note_changes(self) -> None:
         """Track the servers whose replicas or machine change, so that the others need no rescan."""
-        index = {keeper.machine.name: server for server, keeper in self._keepers.items()}
+        index = {replicas.machine.name: server for server, replicas in self._local_replicas.items()}
 
         def note(server: int) -> None:
             self._up.note(server)
@@ -97,8 +97,8 @@ class GroundTruth:
             if fact.machine in index:
                 note(index[fact.machine])
 
-        for server, keeper in self._keepers.items():
-            keeper.store.on_change = partial(note, server)
+        for server, local_replicas in self._local_replicas.items():
+            local_replicas.store.on_change = partial(note, server)
         for what in (MachineCrashed, MachineRestarted, MachineSwitchedOff, MachineSwitchedOn):
             self._sim.facts.subscribe(what, note_machine)
 
@@ -166,7 +166,7 @@ class GroundTruth:
             self._sim.emit(self.survival())
         if self._sim.facts.wants(Promises):
             self._sim.emit(self.promises())
-        if self._tells_exposure and self._sim.facts.wants(Space):
+        if self._reports_exposure and self._sim.facts.wants(Space):
             self._sim.emit(self.space())
 
     def space(self) -> Space:
@@ -186,9 +186,9 @@ class GroundTruth:
         if not shortfall.unreadable:
             return Survival(chunks, 0, shortfall.under_replicated)
         found = self.intact_replicas(state).copy()
-        for keeper in self._keepers.values():
-            if not keeper.machine.up:
-                ServerShare(keeper).refresh(found, state, [], counts=True)
+        for replicas in self._local_replicas.values():
+            if not replicas.machine.up:
+                ServerShare(replicas).refresh(found, state, [], counts=True)
         everywhere = Shortfall(state.chunks, self._replicas)
         everywhere.update(found, [])
         return Survival(chunks, everywhere.unreadable, shortfall.under_replicated)
@@ -208,75 +208,75 @@ class GroundTruth:
         lost_bytes = [file for file in files if not self._has_bytes(file)]
         return Promises(len(files), len(lost_metadata), len(lost_bytes))
 
-    def tell_chunks(self) -> None:
+    def emit_chunks(self) -> None:
         """Publish for checkers which servers hold each sealed chunk."""
         core = self._masters.core
         if core is None or not self._sim.facts.wants(ChunkTold):
             return
         context = core.context
         chunks = context.state.chunks
-        living = sum(1 for keeper in self._keepers.values() if keeper.machine.up)
+        living = sum(1 for replicas in self._local_replicas.values() if replicas.machine.up)
         promised = {chunk for file in self._acknowledged.files for chunk, extents in file.chunks.items() if extents}
         if chunks.stripes is not None:
-            up = {server: keeper for server, keeper in self._keepers.items() if keeper.machine.up}
+            up = {server: replicas for server, replicas in self._local_replicas.items() if replicas.machine.up}
             for stripe in chunks.stripes.stripes_of(np.flatnonzero(chunks.present & chunks.coded).tolist()):
                 self._sim.emit(StripeOnDisks(chunks, stripe, up).told(context.locations, context.view.names))
         for chunk in np.flatnonzero(chunks.present & chunks.sealed & ~chunks.coded).tolist():
             if chunk in chunks.blocks and not chunks.blocks[chunk].servers and chunk not in promised:
                 continue  # a random access file that nobody has opened yet: its replicas are made then
             version, length_bytes = int(chunks.versions[chunk]), int(chunks.lengths[chunk])
-            believed = [self._keepers[server].machine.name for server in context.locations.servers(chunk)]
+            believed = [self._local_replicas[server].machine.name for server in context.locations.servers(chunk)]
             holders = [
-                keeper.machine.name
-                for server, keeper in self._keepers.items()
-                if keeper.machine.up
-                and _is_good(keeper, chunk, version, length_bytes)
+                replicas.machine.name
+                for server, replicas in self._local_replicas.items()
+                if replicas.machine.up
+                and _is_good(replicas, chunk, version, length_bytes)
                 and chunks.counts_on(chunk, server)
             ]
             alternatives = _alternatives(context, chunk, length_bytes)
-            told = ChunkTold(
+            reported = ChunkTold(
                 chunk, version, " ".join(believed), " ".join(holders), living, chunk in promised, alternatives
             )
-            self._sim.emit(told)
+            self._sim.emit(reported)
 
-    def tell_masters(self) -> None:
+    def emit_masters(self) -> None:
         """Publish for checkers the active master's state, and the orphaned replicas on the servers that it knows."""
         term, facts = self._masters.term, self._sim.facts
         if term is None or self._masters.machine is None or not facts.wants(ReplicasTold):
             return
         context = term.core.context
-        self._sim.emit(tree_told(self._masters.machine.name, context.state, "in the end"))
+        self._sim.emit(tree_fact(self._masters.machine.name, context.state, "in the end"))
         for server in context.registered:
-            keeper = self._keepers[server]
-            held = keeper.store.holdings()[0].tolist()
+            replicas = self._local_replicas[server]
+            held = replicas.store.holdings()[0].tolist()
             coming = context.coming_to(server)
             orphans = [chunk for chunk in held if server not in context.locations.servers(chunk) and chunk not in coming]
             # Of a chunk without a good replica the master keeps whatever is left.
             orphans = [
                 chunk for chunk in orphans if context.locations.copies(chunk) or not context.state.chunks.knows(chunk)
             ]
-            if keeper.machine.up:
-                self._sim.emit(ReplicasTold(keeper.machine.name, len(held), " ".join(map(str, orphans))))
+            if replicas.machine.up:
+                self._sim.emit(ReplicasTold(replicas.machine.name, len(held), " ".join(map(str, orphans))))
 
-    def tell_space(self) -> None:
+    def emit_space(self) -> None:
         """Publish for checkers the space that each running server uses, and the size of its replicas."""
         if not self._sim.facts.wants(SpaceTold):
             return
-        for keeper in self._keepers.values():
-            if keeper.machine.up:
-                used_bytes = sum(disk.used_bytes for disk in keeper.machine.disks if not disk.failed)
-                self._sim.emit(SpaceTold(keeper.machine.name, used_bytes, int(keeper.store.holdings()[2].sum())))
+        for replicas in self._local_replicas.values():
+            if replicas.machine.up:
+                used_bytes = sum(disk.used_bytes for disk in replicas.machine.disks if not disk.failed)
+                self._sim.emit(SpaceTold(replicas.machine.name, used_bytes, int(replicas.store.holdings()[2].sum())))
 
-    def _tell_removed(self, _time_ns: int, fact: MachineSwitchedOff) -> None:
+    def _emit_removed(self, _time_ns: int, fact: MachineSwitchedOff) -> None:
         """Everything on a machine that leaves for good is dropped with it."""
-        for server, keeper in self._keepers.items():
-            if keeper.machine.name == fact.machine:
-                self._tell_dropped(server, keeper.store.holdings()[0])
+        for server, replicas in self._local_replicas.items():
+            if replicas.machine.name == fact.machine:
+                self._emit_dropped(server, replicas.store.holdings()[0])
 
-    def _tell_dropped(self, server: int, chunks: Ints) -> None:
+    def _emit_dropped(self, server: int, chunks: Ints) -> None:
         state = self.state()
         for chunk in chunks.tolist():
-            if self._keepers[server].store.get(chunk) is None:
+            if self._local_replicas[server].store.get(chunk) is None:
                 continue
             # For an open chunk its primary decides, and the master seals it with the replicas that are left.
             needed = state.chunks.knows(chunk) and bool(state.chunks.sealed[chunk])
@@ -284,17 +284,21 @@ class GroundTruth:
             length_bytes = int(state.chunks.lengths[chunk]) if needed else 0
             good = [
                 holder
-                for holder, keeper in self._keepers.items()
-                if _is_good(keeper, chunk, version, length_bytes) and state.chunks.counts_on(chunk, holder)
+                for holder, replicas in self._local_replicas.items()
+                if _is_good(replicas, chunk, version, length_bytes) and state.chunks.counts_on(chunk, holder)
             ]
-            others = sum(holder != server and not self._keepers[holder].machine.is_switched_off for holder in good)
-            name = self._keepers[server].machine.name
+            others = sum(holder != server and not self._local_replicas[holder].machine.is_switched_off for holder in good)
+            name = self._local_replicas[server].machine.name
             stripes = state.chunks.stripes if needed and state.chunks.is_coded(chunk) else None
             self._sim.emit(ReplicaDropped(name, chunk, needed and stripes is None, server in good, others))
             if stripes is not None and server in good and others:
                 self._sim.emit(PieceDropped(name, chunk, False, 0))
             elif stripes is not None and server in good:
-                rest = {holder: keeper for holder, keeper in self._keepers.items() if not keeper.machine.is_switched_off}
+                rest = {
+                    holder: replicas
+                    for holder, replicas in self._local_replicas.items()
+                    if not replicas.machine.is_switched_off
+                }
                 stripe, piece = stripes.place_of(chunk)
                 missing = StripeOnDisks(state.chunks, stripe, rest).missing | 1 << piece
                 self._sim.emit(PieceDropped(name, chunk, True, missing.bit_count()))
@@ -304,7 +308,7 @@ class GroundTruth:
 
     def _chunk_is_safe(self, chunk: int, promised: Sequence[Extent]) -> bool:
         for server in self._likely_first(chunk):
-            found = self._keepers[server].store.get(chunk)
+            found = self._local_replicas[server].store.get(chunk)
             if found is not None and found.sound:
                 held = dict.fromkeys(found.extents)
                 if all(extent in held for extent in promised):
@@ -313,14 +317,14 @@ class GroundTruth:
         if table.stripes is None or not table.is_coded(chunk):
             return False
         stripe, piece = table.stripes.place_of(chunk)
-        held = dict.fromkeys(StripeOnDisks(table, stripe, self._keepers).rebuilt(piece) or ())
+        held = dict.fromkeys(StripeOnDisks(table, stripe, self._local_replicas).rebuilt(piece) or ())
         return all(extent in held for extent in promised)
 
     def _likely_first(self, chunk: int) -> Iterator[int]:
         core = self._masters.core
         if core is not None:
             yield from core.context.locations.servers(chunk)
-        yield from self._keepers
+        yield from self._local_replicas
 
 
 class DurableState:
@@ -351,9 +355,9 @@ def _of_files(table: ChunkTable) -> npt.NDArray[np.bool_]:
     return found
 
 
-def _is_good(keeper: LocalReplicas, chunk: int, version: int, length_bytes: int) -> bool:
-    replica = keeper.store.get(chunk)
-    return replica is not None and keeper.is_intact(chunk, version) and replica.length_bytes >= length_bytes
+def _is_good(replicas: LocalReplicas, chunk: int, version: int, length_bytes: int) -> bool:
+    replica = replicas.store.get(chunk)
+    return replica is not None and replicas.is_intact(chunk, version) and replica.length_bytes >= length_bytes
 
 
 def _is_in(state: MasterState, file: AcknowledgedFile) -> bool:

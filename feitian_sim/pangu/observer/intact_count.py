@@ -23,8 +23,10 @@ class IntactCount:
     ``counts``: whether a server counts. :meth:`note` must be called whenever that, or one of its replicas, changes.
     """
 
-    def __init__(self, keepers: dict[int, LocalReplicas], replicas: int, counts: Callable[[LocalReplicas], bool]) -> None:
-        self._keepers = keepers
+    def __init__(
+        self, local_replicas: dict[int, LocalReplicas], replicas: int, counts: Callable[[LocalReplicas], bool]
+    ) -> None:
+        self._local_replicas = local_replicas
         self._replicas = replicas
         self._counts = counts
         self._state: MasterState | None = None
@@ -39,10 +41,10 @@ class IntactCount:
         self._state = state
         self._found = constant(self._replicas if state.chunks.stripes is None else 1, state.chunks.count, np.int8)
         self._shortfall = Shortfall(state.chunks, self._replicas)
-        self._shares = {server: ServerShare(keeper) for server, keeper in self._keepers.items()}
+        self._shares = {server: ServerShare(replicas) for server, replicas in self._local_replicas.items()}
         for share in self._shares.values():
             share.load()
-        self._noted = {server: None for server, keeper in self._keepers.items() if not self._counts(keeper)}
+        self._noted = {server: None for server, replicas in self._local_replicas.items() if not self._counts(replicas)}
 
     def note(self, server: int) -> None:
         """Mark this server as changed, to be rescanned at the next refresh."""
@@ -58,8 +60,8 @@ class IntactCount:
         table = state.chunks
         if self._shortfall is None or state is not self._state:
             self._state, self._raises_seen = state, 0
-            self._shares = {server: ServerShare(keeper) for server, keeper in self._keepers.items()}
-            self._noted = dict.fromkeys(self._keepers)
+            self._shares = {server: ServerShare(replicas) for server, replicas in self._local_replicas.items()}
+            self._noted = dict.fromkeys(self._local_replicas)
             self._found = np.zeros(table.count, dtype=np.int8)
             self._shortfall = Shortfall(table, self._replicas)
         if table.count > len(self._found):
@@ -74,7 +76,7 @@ class IntactCount:
         self._noted = {}
         for server in noted:
             share = self._shares[server]
-            changed += share.refresh(self._found, state, raised, counts=self._counts(share.keeper))
+            changed += share.refresh(self._found, state, raised, counts=self._counts(share.replicas))
             if share.waits:
                 self.note(server)
         self._shortfall.update(self._found, changed)
@@ -84,8 +86,8 @@ class IntactCount:
 class ServerShare:
     """Part of the count that one server adds: its rows as an array, its other replicas one by one."""
 
-    def __init__(self, keeper: LocalReplicas) -> None:
-        self.keeper = keeper
+    def __init__(self, replicas: LocalReplicas) -> None:
+        self.replicas = replicas
         self._counts = False
         self._rows_revision = -1
         self._rows: Column = np.zeros(0, dtype=np.int32)
@@ -96,7 +98,7 @@ class ServerShare:
     def load(self) -> None:
         """All its replicas are rows, and are counted already."""
         self._counts = True
-        self._rows, self._rows_revision = self.keeper.store.rows()[0], self.keeper.store.rows_revision
+        self._rows, self._rows_revision = self.replicas.store.rows()[0], self.replicas.store.rows_revision
 
     @property
     def waits(self) -> bool:
@@ -111,7 +113,7 @@ class ServerShare:
         if not counts:
             return self._leave(found)
         changed: list[Part] = []
-        store = self.keeper.store
+        store = self.replicas.store
         if not self._counts:
             self._counts = True
             self._rows_revision = -1
@@ -127,23 +129,23 @@ class ServerShare:
         # The durable log may lag behind: chunks that it does not know yet are checked again later.
         self._unknown = [chunk for chunk in changes if chunk >= state.chunks.count]
         changes += filter(store.is_own, raised)
-        own = [chunk for chunk in dict.fromkeys(changes) if self._look_again(chunk, found, state)]
+        own = [chunk for chunk in dict.fromkeys(changes) if self._recheck(chunk, found, state)]
         return [*changed, own] if own else changed
 
     def _has_row_of(self, raised: list[int]) -> bool:
-        rows, _ = self.keeper.store.rows()
+        rows, _ = self.replicas.store.rows()
         if not len(rows) or min(raised) > rows[-1]:
             return False
-        return bool(self.keeper.store.untouched(np.array(raised, dtype=np.int64))[0].any())
+        return bool(self.replicas.store.untouched(np.array(raised, dtype=np.int64))[0].any())
 
-    def _look_again(self, chunk: int, found: Counts, state: MasterState) -> bool:
+    def _recheck(self, chunk: int, found: Counts, state: MasterState) -> bool:
         """Recount a replica that is not stored as a row; returns whether the count has changed."""
         # A replica that turned from a row into an object has left the rows by now.
         intact = (
             chunk < state.chunks.count
-            and self.keeper.store.is_own(chunk)
-            and self.keeper.is_intact(chunk, state.chunks.version(chunk))
-            and state.chunks.counts_on(chunk, self.keeper.machine.index)
+            and self.replicas.store.is_own(chunk)
+            and self.replicas.is_intact(chunk, state.chunks.version(chunk))
+            and state.chunks.counts_on(chunk, self.replicas.machine.index)
         )
         if intact and chunk not in self._own:
             self._own[chunk] = None
@@ -156,7 +158,7 @@ class ServerShare:
         return False
 
     def _right_rows(self, state: MasterState) -> Column:
-        chunks, versions = self.keeper.store.rows()
+        chunks, versions = self.replicas.store.rows()
         known = int(np.searchsorted(chunks, chunks.dtype.type(state.chunks.count)))
         chunks, versions = chunks[:known], versions[:known]
         if not state.chunks.raised:

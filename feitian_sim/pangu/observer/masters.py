@@ -84,10 +84,10 @@ class Masters:
         term = self.term
         return term.epoch if term is not None else 0
 
-    def hears(self, machine: Machine, address: str, epoch: int) -> bool:
+    def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
         """Whether a message from a machine to this address would certainly reach the active master of this epoch."""
         active = self.active
-        return active is not None and _epoch(active) == epoch and active.hears(machine, address)
+        return active is not None and _epoch(active) == epoch and active.is_reachable(machine, address)
 
     def knows(self, report: Holdings) -> bool:
         """Whether a report of a registered server would change nothing at the active master."""

@@ -33,100 +33,102 @@ from feitian_sim.pangu.trace_facts import (
 class ReplicaWitness:
     """The replica witness of one cell. It subscribes after the checkers, so they see a cause before its survey."""
 
-    def __init__(self, sim: Simulation, keepers: dict[int, LocalReplicas], masters: Masters) -> None:
+    def __init__(self, sim: Simulation, local_replicas: dict[int, LocalReplicas], masters: Masters) -> None:
         self._sim = sim
-        self._keepers = keepers
+        self._local_replicas = local_replicas
         self._masters = masters
         facts = sim.facts
         if facts.wants(ReplicaHeld):
             facts.subscribe(ChunkClosed, self._sealed)
-            for keeper in keepers.values():
-                keeper.on_copy = partial(self._copied, keeper)
+            for replicas in local_replicas.values():
+                replicas.on_copy = partial(self._copied, replicas)
         if facts.wants(ReplicasVanished):
-            for keeper in keepers.values():
-                keeper.on_loss = partial(self._vanished, keeper)
+            for replicas in local_replicas.values():
+                replicas.on_loss = partial(self._vanished, replicas)
         if facts.wants(DropSurveyed):
             facts.subscribe(DropOrdered, self._survey)
         if facts.wants(BlocksHeld):
-            facts.subscribe(BlocksFlushed, lambda _time_ns, fact: self._tell_blocks(fact.path))
+            facts.subscribe(BlocksFlushed, lambda _time_ns, fact: self._emit_blocks(fact.path))
 
-    def tell_all(self) -> None:
+    def emit_all(self) -> None:
         """Publish every replica, at the end."""
         core, facts = self._masters.core, self._sim.facts
-        for server, keeper in self._keepers.items() if facts.wants(ReplicaHeld) else ():
-            for chunk in keeper.store.holdings()[0].tolist():
+        for server, replicas in self._local_replicas.items() if facts.wants(ReplicaHeld) else ():
+            for chunk in replicas.store.holdings()[0].tolist():
                 is_known = core is not None and core.context.state.chunks.knows(chunk)
                 is_listed = core is not None and is_known and server in core.context.locations.servers(chunk)
-                self._tell(keeper, chunk, "ended", is_listed)
+                self._emit(replicas, chunk, "ended", is_listed)
         if core is not None and facts.wants(BlocksHeld):
             for _, files in core.context.state.namespace.made():
                 for path, _ in files:
-                    self._tell_blocks(path)
+                    self._emit_blocks(path)
 
     def _sealed(self, _time_ns: int, fact: ChunkClosed) -> None:
-        for keeper, _ in self._replicas(fact.chunk):
-            self._tell(keeper, fact.chunk, "sealed")
+        for replicas, _ in self._replicas(fact.chunk):
+            self._emit(replicas, fact.chunk, "sealed")
 
-    def _copied(self, keeper: LocalReplicas, chunk: int) -> None:
-        self._tell(keeper, chunk, "copied")
+    def _copied(self, replicas: LocalReplicas, chunk: int) -> None:
+        self._emit(replicas, chunk, "copied")
 
-    def _vanished(self, keeper: LocalReplicas, chunks: Ints) -> None:
-        self._sim.emit(ReplicasVanished(keeper.machine.name, " ".join(map(str, chunks.tolist()))))
+    def _vanished(self, replicas: LocalReplicas, chunks: Ints) -> None:
+        self._sim.emit(ReplicasVanished(replicas.machine.name, " ".join(map(str, chunks.tolist()))))
 
     def _survey(self, _time_ns: int, order: DropOrdered) -> None:
         found: dict[str, list[str]] = {"good": [], "damaged": [], "stale": []}
-        for keeper, replica in self._replicas(order.chunk):
-            self._tell(keeper, order.chunk, "dropped")
-            is_left_out = replica.blocks is not None and keeper.machine.name not in order.named.split()
+        for replicas, replica in self._replicas(order.chunk):
+            self._emit(replicas, order.chunk, "dropped")
+            is_left_out = replica.blocks is not None and replicas.machine.name not in order.named.split()
             is_stale = is_left_out or replica.version < order.version or replica.length_bytes < order.length_bytes
-            state = "stale" if is_stale else "good" if _is_sound(keeper, order.chunk, replica) else "damaged"
-            found[state].append(keeper.machine.name)
+            state = "stale" if is_stale else "good" if _is_sound(replicas, order.chunk, replica) else "damaged"
+            found[state].append(replicas.machine.name)
         self._sim.emit(DropSurveyed(**{state: " ".join(servers) for state, servers in found.items()}))
 
     def _replicas(self, chunk: int) -> Iterator[tuple[LocalReplicas, Replica]]:
-        for keeper in self._keepers.values():
-            replica = keeper.store.get(chunk)
+        for replicas in self._local_replicas.values():
+            replica = replicas.store.get(chunk)
             if replica is not None:
-                yield keeper, replica
+                yield replicas, replica
 
-    def _tell(self, keeper: LocalReplicas, chunk: int, why: str, is_listed: bool = False) -> None:
-        replica = keeper.store.get(chunk)
+    def _emit(self, replicas: LocalReplicas, chunk: int, reason: str, is_listed: bool = False) -> None:
+        replica = replicas.store.get(chunk)
         assert replica is not None, f"there is no replica of chunk {chunk} here"
         has_blocks = replica.blocks is not None
-        said = (replica.version, replica.length_bytes, _is_sound(keeper, chunk, replica), is_listed, has_blocks)
+        reported = (replica.version, replica.length_bytes, _is_sound(replicas, chunk, replica), is_listed, has_blocks)
         self._sim.emit(
-            ReplicaHeld(keeper.machine.name, chunk, why, *said, "" if has_blocks else content_of(replica.extents))
+            ReplicaHeld(
+                replicas.machine.name, chunk, reason, *reported, "" if has_blocks else content_of(replica.extents)
+            )
         )
 
-    def _tell_blocks(self, path: str) -> None:
+    def _emit_blocks(self, path: str) -> None:
         core = self._masters.core
         if core is not None:
             # The file may have been deleted since.
             with suppress(NamespaceError):
-                self._tell_file(core.context.state, path)
+                self._emit_file(core.context.state, path)
 
-    def _tell_file(self, state: MasterState, path: str) -> None:
+    def _emit_file(self, state: MasterState, path: str) -> None:
         table, first = state.chunks, 0
         for chunk in state.namespace.chunks(path):
             if chunk not in table.blocks:
                 return
             count = int(table.lengths[chunk]) // table.blocks[chunk].block_bytes
             for server in table.blocks[chunk].servers:
-                keeper = self._keepers[server]
-                replica = keeper.store.get(chunk)
+                replicas = self._local_replicas[server]
+                replica = replicas.store.get(chunk)
                 if replica is None or replica.blocks is None or replica.version < table.versions[chunk]:
                     continue
-                if _is_sound(keeper, chunk, replica):
+                if _is_sound(replicas, chunk, replica):
                     values = (
                         b"" if block is None else block.extent.value for block in map(replica.blocks.get, range(count))
                     )
-                    self._sim.emit(BlocksHeld(keeper.machine.name, path, first, values_of(values)))
+                    self._sim.emit(BlocksHeld(replicas.machine.name, path, first, values_of(values)))
             first += count
 
 
-def _is_sound(keeper: LocalReplicas, chunk: int, replica: Replica) -> bool:
+def _is_sound(replicas: LocalReplicas, chunk: int, replica: Replica) -> bool:
     blocks = () if replica.blocks is None else replica.blocks.items()
     matches = checksum(replica.extents) == replica.crc and all(
         checksum((block.extent,)) == block.crc for _, block in blocks
     )
-    return matches and replica.readable and not keeper.is_set_aside(chunk)
+    return matches and replica.readable and not replicas.is_set_aside(chunk)

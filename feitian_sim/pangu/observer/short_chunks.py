@@ -19,16 +19,16 @@ class ShortChunkSampling:
     """Samples the servers that one of ``patterns`` names."""
 
     def __init__(
-        self, sim: Simulation, truth: GroundTruth, keepers: Iterable[LocalReplicas], patterns: Sequence[str]
+        self, sim: Simulation, truth: GroundTruth, local_replicas: Iterable[LocalReplicas], patterns: Sequence[str]
     ) -> None:
         self._sim = sim
         self._truth = truth
-        self._keepers = [
-            keeper
-            for keeper in keepers
-            if any(matches(pattern, keeper.machine.name, keeper.machine.kind) for pattern in patterns)
+        self._local_replicas = [
+            replicas
+            for replicas in local_replicas
+            if any(matches(pattern, replicas.machine.name, replicas.machine.kind) for pattern in patterns)
         ]
-        self._told: dict[str, int] = {}
+        self._reported: dict[str, int] = {}
 
     def sample(self) -> None:
         """Publish the count of each server for which it has changed."""
@@ -36,8 +36,8 @@ class ShortChunkSampling:
             return
         shortfall = self._truth.shortfall()
         is_any_short = shortfall.missing > 0
-        for keeper in self._keepers:
-            chunks = shortfall.short_among(keeper.store.holdings()[0]) if is_any_short else 0
-            if self._told.get(keeper.machine.name) != chunks:
-                self._told[keeper.machine.name] = chunks
-                self._sim.emit(ShortChunks(keeper.machine.name, chunks))
+        for replicas in self._local_replicas:
+            chunks = shortfall.short_among(replicas.store.holdings()[0]) if is_any_short else 0
+            if self._reported.get(replicas.machine.name) != chunks:
+                self._reported[replicas.machine.name] = chunks
+                self._sim.emit(ShortChunks(replicas.machine.name, chunks))

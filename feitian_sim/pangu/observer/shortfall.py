@@ -29,7 +29,7 @@ class Shortfall:
         self._replicas = replicas
         self._settled_seen = 0
         # Missing replicas of each chunk; replicas + 1 if it is open or coded, or no file has it. Longer than the table.
-        self._lacks = np.zeros(0, dtype=np.int8)
+        self._is_missing = np.zeros(0, dtype=np.int8)
         self._known = 0
         # Of the chunks that are not coded.
         self._chunks = [0] * (replicas + 2)
@@ -66,9 +66,9 @@ class Shortfall:
 
     def short_among(self, chunks: Ints) -> int:
         """Number of these chunks that are missing a replica, or whose stripe is missing a piece."""
-        lacks = self._lacks[chunks[chunks < self._known]]
+        missing = self._is_missing[chunks[chunks < self._known]]
         pieces = 0 if self._stripes is None else self._stripes.short_among(chunks)
-        return pieces + int(((lacks > 0) & (lacks <= self._replicas)).sum())
+        return pieces + int(((missing > 0) & (missing <= self._replicas)).sum())
 
     def update(self, good: Counts, changed: Sequence[Sequence[int] | Ints]) -> None:
         """``good``: the good replicas of each chunk; ``changed``: the chunks whose number may have changed, in parts."""
@@ -76,8 +76,8 @@ class Shortfall:
         settled = table.settled[self._settled_seen :]
         self._settled_seen += len(settled)
         self._known = table.count
-        if table.count > len(self._lacks):
-            self._lacks = grown(self._lacks, table.count)
+        if table.count > len(self._is_missing):
+            self._is_missing = grown(self._is_missing, table.count)
         if self._stripes is None and table.count - known + len(settled) + sum(map(len, changed)) <= _FEW:
             # New chunks start at level 0: nothing missing.
             self._chunks[0] += table.count - known
@@ -87,11 +87,11 @@ class Shortfall:
             # In blocks, as the parts of the expression would take more memory than the table.
             for first in range(known, table.count, _BLOCK_ROWS):
                 rows = slice(first, min(first + _BLOCK_ROWS, table.count))
-                fresh = self._lacking(good, rows)
+                fresh = self._missing(good, rows)
                 if self._stripes is not None:
                     self._stripes.update(good, first + np.flatnonzero(table.coded[rows] & (good[rows] <= 0)))
                 if fresh.any():
-                    self._lacks[rows] = fresh
+                    self._is_missing[rows] = fresh
                     self._count(fresh, 1)
                 else:
                     # Zeros are there already, in memory that takes no space until it is written to.
@@ -99,33 +99,33 @@ class Shortfall:
         if known and (changed or settled):
             chunks = np.unique(np.concatenate([np.asarray(part, dtype=np.int64) for part in (*changed, settled)]))
             chunks = chunks[: np.searchsorted(chunks, known)]
-            now = self._lacking(good, chunks)
-            self._count(self._lacks[chunks], -1)
+            now = self._missing(good, chunks)
+            self._count(self._is_missing[chunks], -1)
             self._count(now, 1)
-            self._lacks[chunks] = now
+            self._is_missing[chunks] = now
             if self._stripes is not None:
                 self._stripes.update(good, chunks[table.coded[chunks]])
 
     def _update_each(self, good: Counts, chunks: Iterable[int]) -> None:
-        replicas, lacks, table = self._replicas, self._lacks, self._table
+        replicas, missing, table = self._replicas, self._is_missing, self._table
         for chunk in dict.fromkeys(chunks):
             if chunk < self._known:
                 now = max(0, replicas - good.item(chunk)) if table.is_complete(chunk) else replicas + 1
-                before = lacks.item(chunk)
+                before = missing.item(chunk)
                 if now != before:
-                    lacks[chunk] = now
+                    missing[chunk] = now
                     self._chunks[before] -= 1
                     self._chunks[now] += 1
 
-    def _lacking(self, good: Counts, chunks: slice | Ints) -> Counts:
+    def _missing(self, good: Counts, chunks: slice | Ints) -> Counts:
         counts = self._table.complete(chunks)
         if self._stripes is not None:
             counts &= ~self._table.coded[chunks]
-        lacking = np.clip(self._replicas - good[chunks], 0, self._replicas)
-        return np.where(counts, lacking, self._replicas + 1).astype(np.int8)
+        missing = np.clip(self._replicas - good[chunks], 0, self._replicas)
+        return np.where(counts, missing, self._replicas + 1).astype(np.int8)
 
-    def _count(self, lacks: Counts, by: int) -> None:
-        for level, chunks in enumerate(np.bincount(lacks).tolist()):
+    def _count(self, missing: Counts, by: int) -> None:
+        for level, chunks in enumerate(np.bincount(missing).tolist()):
             self._chunks[level] += by * chunks
 
 

@@ -13,12 +13,12 @@ from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 
 
 class StripeOnDisks:
-    """The good copies of the pieces of one stripe, on the disks of ``keepers``."""
+    """The good copies of the pieces of one stripe, on the disks of ``local_replicas``."""
 
-    def __init__(self, chunks: ChunkTable, number: int, keepers: dict[int, LocalReplicas]) -> None:
+    def __init__(self, chunks: ChunkTable, number: int, local_replicas: dict[int, LocalReplicas]) -> None:
         assert chunks.stripes is not None, "the cell has no code"
         self._number = number
-        self._keepers = keepers
+        self._local_replicas = local_replicas
         self._code = chunks.stripes.code
         members = list(chunks.stripes.members(number))
         #: By piece: its content on each server that has a good copy.
@@ -33,9 +33,9 @@ class StripeOnDisks:
 
     def _good_copies(self, chunk: int, version: int, length_bytes: int) -> dict[int, Sequence[Extent]]:
         found: dict[int, Sequence[Extent]] = {}
-        for server, keeper in self._keepers.items():
-            replica = keeper.store.get(chunk)
-            if replica is not None and keeper.is_intact(chunk, version) and replica.length_bytes >= length_bytes:
+        for server, replicas in self._local_replicas.items():
+            replica = replicas.store.get(chunk)
+            if replica is not None and replicas.is_intact(chunk, version) and replica.length_bytes >= length_bytes:
                 found[server] = sealed_part(replica.extents, length_bytes)
         return found
 
@@ -57,7 +57,7 @@ class StripeOnDisks:
         chunks = self._place.chunks
         listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}
         listed_up = {
-            piece: [holder for holder in servers if holder in self._keepers] for piece, servers in listed.items()
+            piece: [holder for holder in servers if holder in self._local_replicas] for piece, servers in listed.items()
         }
         rebuilt = {piece: self.rebuilt(piece) for piece in self._copies}
 
@@ -81,5 +81,5 @@ class StripeOnDisks:
             ),
             servers=" ".join(names[server] for servers in listed.values() for server in servers),
             readable=not self._code.is_fatal(self.missing),
-            living_servers=len(self._keepers),
+            living_servers=len(self._local_replicas),
         )

@@ -96,8 +96,8 @@ class HashedGroupsPlacement(PlacementPolicy):
         chosen = _add(view, list(existing), row, usable, wanted)
         if len(chosen) < wanted:
             beside = usable & ~np.isin(view.rack, view.rack[np.array(chosen, dtype=np.int64)])
-            stand_ins = self.choose(cluster, np.array([group]), beside, wanted - len(chosen))[0]
-            chosen = _add(view, chosen, stand_ins, beside, wanted)
+            substitutes = self.choose(cluster, np.array([group]), beside, wanted - len(chosen))[0]
+            chosen = _add(view, chosen, substitutes, beside, wanted)
         while len(chosen) < wanted:
             free = free_servers(view, chosen, exclude, size_bytes)
             free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed=bool(existing))

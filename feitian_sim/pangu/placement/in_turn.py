@@ -116,10 +116,10 @@ def _fill(
 def _skipping(number: int, taken: Ints, count: int, starts: Ints) -> int:
     """The index, among all servers ordered by rack, of server ``number`` of those outside the taken racks."""
     for position in range(count):
-        begin = starts[taken[position]]
-        if number < begin:
+        start = starts[taken[position]]
+        if number < start:
             break
-        number += starts[taken[position] + 1] - begin
+        number += starts[taken[position] + 1] - start
     return number
 
 

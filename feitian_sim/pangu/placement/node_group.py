@@ -59,7 +59,7 @@ class NodeGroupPlacement(PlacementPolicy):
         self._ring = by_rack[np.argsort((2 * within + 1) / np.repeat(sizes, sizes), kind="stable")]
         self._position = np.argsort(self._ring, kind="stable")
 
-    def refusal(self, width: int) -> str:
+    def rejection_reason(self, width: int) -> str:
         """The window must hold all pieces but the first."""
         if self.machine_window >= width - 1:
             return ""

@@ -47,7 +47,7 @@ class PlacementPolicy(StrictModel):
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Called once before anything is placed, with the policy's own stream: set up fixed state here."""
 
-    def refusal(self, width: int) -> str:
+    def rejection_reason(self, width: int) -> str:
         """The reason why the policy cannot place stripes of ``width`` pieces, with the remedy; empty if it can."""
         return ""
 
@@ -183,13 +183,15 @@ def is_vectorised(policy: PlacementPolicy, many: str, *single: str) -> bool:
     return many in vars(last)
 
 
-def chosen(policy: PlacementPolicy, view: ClusterView, replicas: int, stream: Stream, **asked: Any) -> tuple[int, ...]:
+def chosen(
+    policy: PlacementPolicy, view: ClusterView, replicas: int, stream: Stream, **requested: Any
+) -> tuple[int, ...]:
     """The checked answer of ``policy.place``: ``replicas`` live servers, all different and none of ``existing``.
 
     Raises PlacementImpossible as the policy does, ScenarioError for a wrong answer.
     """
-    servers = policy.place(view, replicas, stream, **asked)
-    existing: Sequence[int] = asked.get("existing", ())
+    servers = policy.place(view, replicas, stream, **requested)
+    existing: Sequence[int] = requested.get("existing", ())
     if len(servers) != replicas:
         raise _mistake(policy, f"gave {len(servers)} servers where {replicas} were asked for: {servers}")
     if len(dict.fromkeys((*servers, *existing))) != replicas + len(existing):
@@ -231,9 +233,9 @@ def chosen_many(
     return rows
 
 
-def _mistake(policy: PlacementPolicy, words: str) -> ScenarioError:
+def _mistake(policy: PlacementPolicy, text: str) -> ScenarioError:
     """The error that names the policy's own method, by file and line."""
     own = next((vars(type(policy))[rule] for rule in _RULES if rule in vars(type(policy))), None)
     code = getattr(own, "__code__", None)
     where = f"{code.co_filename}:{code.co_firstlineno}: in {code.co_name}: " if code is not None else ""
-    return ScenarioError(f"{where}{type(policy).__name__} {words}")
+    return ScenarioError(f"{where}{type(policy).__name__} {text}")

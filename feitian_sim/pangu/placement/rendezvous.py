@@ -11,7 +11,7 @@ from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.pangu.placement.policy import Ints
 
 #: Beyond this many groups by default, scoring every pair of a group and a server takes longer than most studies.
-_MOST_GROUPS = 1 << 16
+_MAX_GROUPS = 1 << 16
 
 
 class RendezvousPlacement(HashedGroupsPlacement):
@@ -33,7 +33,7 @@ class RendezvousPlacement(HashedGroupsPlacement):
 
     def default_groups(self, servers: int, replicas: int) -> int:
         """About 100 replicas of groups on a server, up to a bound."""
-        return min(super().default_groups(servers, replicas), _MOST_GROUPS)
+        return min(super().default_groups(servers, replicas), _MAX_GROUPS)
 
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
         """The best usable servers of the best racks."""

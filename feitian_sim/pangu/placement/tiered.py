@@ -104,8 +104,8 @@ def _backup_tier(view: ClusterView, replicas: int, share: float, stream: Stream)
     domains, domain = np.unique(view.power_domain[with_disks][first], return_inverse=True)
     ranks = stream.permutation(len(domains))
     order = racks[np.lexsort((stream.uniforms(len(racks)), ranks[domain]))]
-    most = len(racks) - (replicas - 1)
-    count = min(max(1, round(share * len(racks))), most) if replicas > 1 else 0
+    maximum = len(racks) - (replicas - 1)
+    count = min(max(1, round(share * len(racks))), maximum) if replicas > 1 else 0
     backup: Mask = with_disks & np.isin(view.rack, order[: max(0, count)])
     return backup
 

@@ -57,10 +57,10 @@ class GreedyRebalance(Rebalancer):
             left_bytes -= move.size_bytes
             plan.take(move)
 
-    def _best(self, plan: Plan, mean: float, most_bytes: float) -> Move | None:
+    def _best(self, plan: Plan, mean: float, max_bytes: float) -> Move | None:
         ascending, ratios = plan.by_ratio(), plan.ratios()
-        givers = list(islice((server for server in reversed(ascending) if plan.can_give(server)), _TRIED))
-        takers = list(islice((server for server in ascending if plan.can_give(server)), _TRIED))
+        givers = list(islice((server for server in reversed(ascending) if plan.can_donate(server)), _TRIED))
+        takers = list(islice((server for server in ascending if plan.can_donate(server)), _TRIED))
         # The pairs that differ most, first; equal ones in the order of the servers.
         pairs = sorted(product(givers, takers), key=lambda pair: float(ratios[pair[1]] - ratios[pair[0]]))
         for source, target in pairs:
@@ -68,13 +68,13 @@ class GreedyRebalance(Rebalancer):
                 return None
             if max(ratios[source] - mean, mean - ratios[target]) <= self.max_deviation:
                 continue
-            move = plan.find(source, target, min(most_bytes, _most_bytes(plan, source, target)))
+            move = plan.find(source, target, min(max_bytes, _max_bytes(plan, source, target)))
             if move is not None:
                 return move
         return None
 
 
-def _most_bytes(plan: Plan, source: int, target: int) -> float:
+def _max_bytes(plan: Plan, source: int, target: int) -> float:
     """The largest move after which the target is not fuller than the source: no server gets further from the mean."""
     ratios, capacity = plan.ratios(), plan.view.capacity_bytes.astype(np.float64)
     difference = float(ratios[source] - ratios[target])

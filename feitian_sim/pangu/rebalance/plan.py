@@ -9,7 +9,7 @@ from feitian_sim.pangu.rebalance.rebalancer import Ints, Move, Situation, keeps_
 
 Floats = npt.NDArray[np.float64]
 #: Maximum number of a server's chunks that are examined to find one that may go to a given target.
-_LOOK_AT_MOST = 64
+_MAX_CHECKS = 64
 
 
 class Plan:
@@ -49,7 +49,7 @@ class Plan:
         """Bytes by which a server is above ``level``; negative when it is below."""
         return float(self.view.used_bytes[server] - level * self.view.capacity_bytes[server])
 
-    def can_give(self, server: int) -> bool:
+    def can_donate(self, server: int) -> bool:
         """Whether the server could move another chunk in this interval."""
         return bool(self._left_bytes[server] >= max(1, self._smallest_bytes))
 
@@ -61,27 +61,27 @@ class Plan:
             found = self._chunks[server] = there[self._situation.stream.permutation(len(there))].tolist()
         return found
 
-    def find(self, source: int, target: int, most_bytes: float = np.inf) -> Move | None:
-        """A move from ``source`` to ``target`` of at most ``most_bytes``."""
-        if most_bytes < self._smallest_bytes or not (self.can_give(source) and self.can_give(target)):
+    def find(self, source: int, target: int, max_bytes: float = np.inf) -> Move | None:
+        """A move from ``source`` to ``target`` of at most ``max_bytes``."""
+        if max_bytes < self._smallest_bytes or not (self.can_donate(source) and self.can_donate(target)):
             return None
-        looked_at = 0
+        checked = 0
         for chunk in self.chunks(source):
             if chunk in self._chosen:
                 continue
-            looked_at += 1
-            if looked_at > _LOOK_AT_MOST:
+            checked += 1
+            if checked > _MAX_CHECKS:
                 return None
-            move = self.fitting(chunk, source, target, most_bytes)
+            move = self.fitting(chunk, source, target, max_bytes)
             if move is not None:
                 return move
         return None
 
-    def fitting(self, chunk: int, source: int, target: int, most_bytes: float = np.inf) -> Move | None:
-        """The move of ``chunk``, or None if it is not allowed or exceeds ``most_bytes``."""
+    def fitting(self, chunk: int, source: int, target: int, max_bytes: float = np.inf) -> Move | None:
+        """The move of ``chunk``, or None if it is not allowed or exceeds ``max_bytes``."""
         size_bytes = int(self._situation.lengths[chunk])
         view = self.view
-        if chunk in self._chosen or size_bytes > most_bytes:
+        if chunk in self._chosen or size_bytes > max_bytes:
             return None
         if size_bytes > min(self._left_bytes[source], self._left_bytes[target]):
             return None

@@ -48,8 +48,8 @@ class ThresholdRebalance(Rebalancer):
 def _exchange(plan: Plan, source: int, target: int, mean: float) -> None:
     """Move chunks until one of the two is at the mean."""
     while True:
-        most_bytes = min(plan.above_bytes(source, mean), -plan.above_bytes(target, mean))
-        move = plan.find(source, target, most_bytes) if most_bytes > 0 else None
+        max_bytes = min(plan.above_bytes(source, mean), -plan.above_bytes(target, mean))
+        move = plan.find(source, target, max_bytes) if max_bytes > 0 else None
         if move is None:
             return
         plan.take(move)

@@ -29,8 +29,8 @@ class TwoChoicesRebalance(Rebalancer):
     threshold: Ratio = Field(
         default=0.05,
         gt=0,
-        description="A server sheds data while it is this much above the mean use (a share of capacity); default 5%. Source: "
-        "half of the HDFS balancer's, since only one side is bounded.",
+        description="A server sheds data while it is this much above the mean use (a share of capacity); default 5%. "
+        "Source: half of the HDFS balancer's, since only one side is bounded.",
     )
 
     def plan(self, situation: Situation) -> list[Move]:
@@ -39,7 +39,7 @@ class TwoChoicesRebalance(Rebalancer):
         level, failures = plan.mean + self.threshold, 0
         while failures < _TRIES:
             ratios = plan.ratios()
-            over = [server for server in plan.members.tolist() if ratios[server] > level and plan.can_give(server)]
+            over = [server for server in plan.members.tolist() if ratios[server] > level and plan.can_donate(server)]
             if not over:
                 break
             move = _draw(plan, int(situation.stream.choice(over)), situation.stream)

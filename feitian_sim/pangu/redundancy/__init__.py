@@ -15,10 +15,10 @@ from functools import cache
 
 from feitian_sim.pangu.redundancy.lrc import LocalReconstruction
 from feitian_sim.pangu.redundancy.reed_solomon import ReedSolomon, Replication
-from feitian_sim.pangu.redundancy.scheme import MOST_PIECES, Masks, Redundancy, mask_of
+from feitian_sim.pangu.redundancy.scheme import MAX_PIECES, Masks, Redundancy, mask_of
 
 __all__ = [
-    "MOST_PIECES",
+    "MAX_PIECES",
     "LocalReconstruction",
     "Masks",
     "Redundancy",

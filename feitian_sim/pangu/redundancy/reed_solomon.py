@@ -12,7 +12,7 @@ import numpy.typing as npt
 from feitian_sim.pangu.redundancy.scheme import Masks, Redundancy, counted
 
 #: As ``pangu.replicas``.
-_MOST_REPLICAS = 8
+_MAX_REPLICAS = 8
 
 
 @dataclass(frozen=True)
@@ -48,8 +48,8 @@ class Replication(_AnyPieces):
     copies: int
 
     def __post_init__(self) -> None:
-        if not 1 <= self.copies <= _MOST_REPLICAS:
-            raise ValueError(f"a chunk has 1 to {_MOST_REPLICAS} replicas, not {self.copies}")
+        if not 1 <= self.copies <= _MAX_REPLICAS:
+            raise ValueError(f"a chunk has 1 to {_MAX_REPLICAS} replicas, not {self.copies}")
 
     @property
     def name(self) -> str:

@@ -10,7 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 #: The widest group: a set of pieces fits in an int64.
-MOST_PIECES = 62
+MAX_PIECES = 62
 
 #: Sets of pieces as bit masks, of any shape, in an integer type that has a bit for each piece.
 Masks = npt.NDArray[np.integer]
@@ -31,8 +31,8 @@ class Redundancy(ABC):
     """Redundancy scheme. ``missing`` is always the bit mask of the missing pieces."""
 
     def __post_init__(self) -> None:
-        if self.width > MOST_PIECES:
-            raise ValueError(f"{self.name} has {self.width} pieces; at most {MOST_PIECES} can be simulated")
+        if self.width > MAX_PIECES:
+            raise ValueError(f"{self.name} has {self.width} pieces; at most {MAX_PIECES} can be simulated")
 
     @property
     @abstractmethod

@@ -28,7 +28,7 @@ Ints = npt.NDArray[np.int64]
 #: S2 is counted while S1 is below this, and P taken as counted when S2 is less than this share of S1.
 _RARE, _CLOSE = 0.1, 0.06
 #: Bursts drawn per block, their maximum number, and the relative half-width of the 95 % interval at which drawing stops.
-_BLOCK, _MOST, _NARROW = 256, 4096, 0.01
+_BLOCK, _MAXIMUM, _NARROW = 256, 4096, 0.01
 _Z = 1.959964
 
 
@@ -133,7 +133,7 @@ def estimated_risk(failures: int, first: float, expected: float, held: Callable[
     """The estimate of Karp and Luby. ``first``: S1. ``held(n)``: the sets that each of n drawn bursts destroys."""
     weights = np.zeros(0)
     value, half = 0.0, math.inf
-    while len(weights) < _MOST and half > _NARROW * value:
+    while len(weights) < _MAXIMUM and half > _NARROW * value:
         weights = np.concatenate([weights, 1.0 / held(_BLOCK)])
         value = first * float(np.mean(weights))
         half = _Z * first * float(np.std(weights, ddof=1)) / math.sqrt(len(weights))

@@ -86,16 +86,18 @@ def domain_risk(layout: Layout, domain: npt.NDArray[np.int32], lost: int) -> Dom
     position = np.zeros(len(domain), dtype=np.int32)
     position[layout.servers] = np.searchsorted(names, domain[layout.servers])
     columns = [position[layout.rows[:, place]] for place in range(layout.replicas)]
-    least, most = reduce(np.minimum, columns), reduce(np.maximum, columns)
-    alone = least[least == most]
+    minimum, maximum = reduce(np.minimum, columns), reduce(np.maximum, columns)
+    alone = minimum[minimum == maximum]
     if lost == 1:
         any_loss = len(np.unique(alone)) / max(count, 1)
         return DomainRisk(count, 1, any_loss, len(alone) / max(count, 1))
     pairs = math.comb(count, 2)
     if not pairs:
         return DomainRisk(count, 2, float(layout.chunks > 0), float(layout.chunks))
-    in_two = reduce(np.logical_and, [(column == least) | (column == most) for column in columns]) & (least != most)
-    both = least[in_two].astype(np.int64) * count + most[in_two]
+    in_two = reduce(np.logical_and, [(column == minimum) | (column == maximum) for column in columns]) & (
+        minimum != maximum
+    )
+    both = minimum[in_two].astype(np.int64) * count + maximum[in_two]
     codes = np.unique(both)
     fatal = np.zeros((count, count), dtype=np.bool_)
     fatal[codes // count, codes % count] = True

@@ -101,9 +101,9 @@ def stripe_domain_risk(layout: Layout, code: Redundancy, domain: npt.NDArray[np.
     if count < lost:
         return DomainRisk(count, lost, float(layout.chunks > 0), float(layout.chunks))
     where = np.searchsorted(names, domain[layout.rows])
-    ordered, most = np.sort(where, axis=1), -(-code.fewest_fatal // lost)
+    ordered, maximum = np.sort(where, axis=1), -(-code.fewest_fatal // lost)
     # Only stripes with at least this many pieces in one domain can be lost.
-    where = where[(ordered[:, most - 1 :] == ordered[:, : code.width - most + 1]).any(axis=1)]
+    where = where[(ordered[:, maximum - 1 :] == ordered[:, : code.width - maximum + 1]).any(axis=1)]
     # For the first piece of a stripe in each domain, the pieces in that domain; 0 for the other pieces.
     masks = np.stack([(where == where[:, [piece]]) @ (1 << np.arange(code.width)) for piece in range(code.width)], axis=1)
     masks[masks & ((1 << np.arange(code.width)) - 1) != 0] = 0

@@ -78,7 +78,7 @@ class Survey:
 
     def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
         """As facts of a run."""
-        mean_width, least_width, _ = self.scatter_width
+        mean_width, min_width, _ = self.scatter_width
         layout = LayoutSurveyed(
             chunks=self.chunks,
             used_sd=self.servers.sd,
@@ -88,7 +88,7 @@ class Survey:
             usable=self.usable_ratio,
             copysets=self.copysets,
             scatter_width=mean_width,
-            least_scatter_width=least_width,
+            least_scatter_width=min_width,
             rack_loss=self.rack_lost.any_loss_ratio,
             rack_chunks=self.rack_lost.expected_chunks,
             two_rack_loss=self.two_racks_lost.any_loss_ratio,
@@ -112,7 +112,7 @@ def survey(
     policy: PlacementPolicy,
     cluster: ClusterConfig,
     config: PanguConfig,
-    asked: SurveyConfig,
+    requested: SurveyConfig,
 ) -> Survey:
     """Count everything of a layout that ``policy`` made. Raises ValueError for bursts of more servers than there are."""
     full = full_capacity(sim, layout.view, policy, layout.replicas, layout.lengths, layout.bytes_per_data_byte)
@@ -131,14 +131,14 @@ def survey(
         scatter_width=(float(np.mean(widths)), int(widths.min()), int(widths.max())),
         bursts=tuple(
             _burst_risk(layout, failures, sim.stream("pangu.survey", str(failures)))
-            for failures in asked.failures(len(layout.servers))
+            for failures in requested.failures(len(layout.servers))
         ),
         rack_apart_ratio=apart_ratio(layout, layout.view.rack),
         rack_lost=_rack_risk(layout, 1),
         two_racks_lost=_rack_risk(layout, 2),
         spare_racks=spare_domains(layout, layout.view.rack),
         spare_power_domains=spare_domains(layout, layout.view.power_domain),
-        grown=_grown(layout, policy, asked, cluster, config),
+        grown=_grown(layout, policy, requested, cluster, config),
         shrunk=_shrunk(layout, policy, config),
         usable_tb=holds_tb,
         usd_per_usable_tb_year=usd_per_year(cluster) / holds_tb,
@@ -169,15 +169,15 @@ def made_layout(
 
 
 def _grown(
-    layout: Layout, policy: PlacementPolicy, asked: SurveyConfig, cluster: ClusterConfig, config: PanguConfig
+    layout: Layout, policy: PlacementPolicy, requested: SurveyConfig, cluster: ClusterConfig, config: PanguConfig
 ) -> Movement:
     """Data movement when racks are added, each like the first rack, or the first with the requested kind."""
     view, model = layout.view, layout.view.rack[layout.servers[0]]
-    if asked.kind_added is not None:
+    if requested.kind_added is not None:
         racks = enumerate(cluster.inventory.by_rack())
-        model = next(rack for rack, kinds in racks if any(kind.name == asked.kind_added for kind in kinds))
+        model = next(rack for rack, kinds in racks if any(kind.name == requested.kind_added for kind in kinds))
     like = np.flatnonzero((view.rack == model) & (view.capacity_bytes > 0))
-    bigger = _extended(view, np.tile(like, asked.racks_added), asked.racks_added)
+    bigger = _extended(view, np.tile(like, requested.racks_added), requested.racks_added)
     added = bigger.capacity_bytes[view.count :]
     optimum = growth_optimum(int(view.capacity_bytes[layout.servers].sum()), int(added.sum()))
     return Movement(len(added), _recomputed(policy, view, bigger, config), optimum)

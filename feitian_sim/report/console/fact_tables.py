@@ -37,12 +37,12 @@ def rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
     return {kind: rows for kind, rows in found.items() if len(rows)}
 
 
-def thinned(run: StoredRun, rows: Mapping[str, Ints], most: int) -> dict[str, Ints]:
-    """Downsample to at most ``most`` rows. Kinds get equal shares; a rare kind's unused share goes to the others."""
+def thinned(run: StoredRun, rows: Mapping[str, Ints], maximum: int) -> dict[str, Ints]:
+    """Downsample to at most ``maximum`` rows. Kinds get equal shares; a rare kind's unused share goes to the others."""
     kept = {}
     for place, kind in enumerate(sorted(rows, key=lambda kind: len(rows[kind]))):
-        kept[kind] = _chosen(run.facts[kind], rows[kind], max(1, most // (len(rows) - place)))
-        most -= len(kept[kind])
+        kept[kind] = _chosen(run.facts[kind], rows[kind], max(1, maximum // (len(rows) - place)))
+        maximum -= len(kept[kind])
     return {kind: kept[kind] for kind in rows}
 
 

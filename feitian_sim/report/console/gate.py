@@ -24,7 +24,7 @@ _STEP_CATEGORIES = (
 )
 _WAITS, _IN_STEP, _HAS_MORE, _DONE, _BACK = range(len(_STEP_CATEGORIES))
 _TONES = {"done": "good", "rolled-back": "bad", "stopped": "bad", "refused": "bad"}
-_NAMES_MOST = 8
+_MAX_NAMES = 8
 
 
 def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
@@ -33,9 +33,9 @@ def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
     run = StoredRun(child(steered.folder, kept.results))
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, began_s=0, ended_s=None, outcome="")
     # Package installs restart nothing, and have a gate only if they fail.
-    begun = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
-    to_come = [] if last.ended_s is not None else _to_come(plan, begun)
-    found = document(run, more_views=[_step_view(run, last, begun, to_come)])
+    started = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
+    to_come = [] if last.ended_s is not None else _to_come(plan, started)
+    found = document(run, more_views=[_step_view(run, last, started, to_come)])
     if kept.gate is not None:
         # Expectations cover the whole run, which has not ended.
         found["expectations"] = []
@@ -45,15 +45,15 @@ def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
         "found": kept.gate is not None and bool(kept.gate.found),
         "tone": _TONES.get(last.outcome, ""),
         "summary": _summary(kept, last, found["alarms"]),
-        "offers": [{"answer": answer, "refusal": refusal} for answer, refusal in offered_answers(kept).items()],
-        "steps": [*map(_begun_step, begun), *map(_planned_step, to_come)],
+        "offers": [{"answer": answer, "refusal": rejection} for answer, rejection in offered_answers(kept).items()],
+        "steps": [*map(_started_step, started), *map(_planned_step, to_come)],
     }
     return found | {"rollout": rollout, "firstView": "step" if kept.gate is not None else "version"}
 
 
-def _to_come(plan: Sequence[Batch], begun: Sequence[BatchHistory]) -> list[Batch]:
+def _to_come(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Batch]:
     """The batches of a plan that have not been issued yet. A role's batches are issued in plan order."""
-    ordered = Counter(batch.role for batch in begun if not batch.is_back)
+    ordered = Counter(batch.role for batch in started if not batch.is_back)
     found = []
     for batch in plan:
         ordered[batch.role] -= 1
@@ -62,13 +62,15 @@ def _to_come(plan: Sequence[Batch], begun: Sequence[BatchHistory]) -> list[Batch
     return found
 
 
-def _step_view(run: StoredRun, rollout: RolloutHistory, begun: Sequence[BatchHistory], to_come: Sequence[Batch]) -> View:
-    left = Counter(name for batch in begun if not batch.is_back for name in batch.machines)
+def _step_view(
+    run: StoredRun, rollout: RolloutHistory, started: Sequence[BatchHistory], to_come: Sequence[Batch]
+) -> View:
+    left = Counter(name for batch in started if not batch.is_back for name in batch.machines)
     # The controller chooses which server of a group is next, so the plan lists all of them in each batch.
-    had = {(batch.role, name) for batch in begun for name in batch.machines}
+    had = {(batch.role, name) for batch in started for name in batch.machines}
     left.update(name for _, name in {(batch.role, name) for batch in to_come for name in batch.machines} - had)
     rows = [(run.machines[name], 0.0, _WAITS) for name in left]
-    for batch, end_s in zip(begun, [*(batch.ordered_s for batch in begun[1:]), rollout.ended_s], strict=False):
+    for batch, end_s in zip(started, [*(batch.ordered_s for batch in started[1:]), rollout.ended_s], strict=False):
         for name in batch.machines:
             left[name] -= 1
             rows.append((run.machines[name], batch.ordered_s, _IN_STEP))
@@ -93,19 +95,19 @@ def _summary(kept: Kept, rollout: RolloutHistory, alarms: Sequence[Sequence[Any]
 
 
 def _some(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _NAMES_MOST} more" if len(names) > _NAMES_MOST else ""
-    return ", ".join(names[:_NAMES_MOST]) + more
+    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
+    return ", ".join(names[:_MAX_NAMES]) + more
 
 
-def _begun_step(batch: BatchHistory) -> dict[str, Any]:
-    lacking = f"reached {reached([batch])}" if batch.got < len(batch.machines) else ""
+def _started_step(batch: BatchHistory) -> dict[str, Any]:
+    missing = f"reached {reached([batch])}" if batch.got < len(batch.machines) else ""
     return {
         "role": batch.role + (", back" if batch.is_back else ", canary" if batch.is_canary else ""),
         "version": batch.version,
         "machines": batch.machines,
         "count": len(batch.machines),
         "ordered": batch.ordered_s,
-        "gate": ", ".join(filter(None, (batch.verdict, "found trouble" if batch.found else "", lacking))),
+        "gate": ", ".join(filter(None, (batch.verdict, "found trouble" if batch.found else "", missing))),
         "found": batch.found,
         "state": "open" if batch.verdict == "waits" else "",
     }

@@ -17,7 +17,7 @@ import numpy.typing as npt
 from feitian_sim.kernel.tables import Column
 
 #: The largest whole number whose differences JavaScript holds exactly.
-_EXACT_MOST = 2**52
+_MAX_EXACT = 2**52
 #: Times are kept to a microsecond.
 TICKS_PER_S = 1_000_000
 
@@ -66,7 +66,7 @@ class Packer:
             return self.integers(values) | {"bool": True}
         if values.dtype.kind == "f":
             return self.floats(values)
-        if values.dtype.kind == "i" and -_EXACT_MOST <= values.min(initial=0) <= values.max(initial=0) <= _EXACT_MOST:
+        if values.dtype.kind == "i" and -_MAX_EXACT <= values.min(initial=0) <= values.max(initial=0) <= _MAX_EXACT:
             return self.integers(values)
         return self.texts(values)
 

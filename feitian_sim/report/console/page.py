@@ -21,12 +21,12 @@ from feitian_sim.report.console.fact_tables import packed_facts, rows_between, t
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.curves import Curves, curves_of, unseen_repairs_ratio
 from feitian_sim.report.machine_views import STATES, View, views_of
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.stored_run import NotRecorded, StoredRun
 
 #: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
-FACTS_MOST = 1_500_000
-BLOCK_BYTES_MOST = 18_000_000
+MAX_FACTS = 1_500_000
+MAX_BLOCK_BYTES = 18_000_000
 #: The page warns if at least this share of repairs fell between two samples.
 _UNSEEN_RATIO = 0.1
 _SCRIPTS = ("words", "columns", "facts", "address", "racks", "timebar", "plots", "list", "story", "gate", "main")
@@ -76,15 +76,15 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
     views = [*views_of(run), *more_views]
     wanted = rows_between(run, from_s, to_s)
     wanted_count = sum(map(len, wanted.values()))
-    count = min(wanted_count, FACTS_MOST)
+    count = min(wanted_count, MAX_FACTS)
     while True:
         packer = Packer()
         kept = thinned(run, wanted, count)
         packed = {"views": [_view(view, packer) for view in views], "facts": packed_facts(run, kept, packer)}
         block = packer.block()
-        if len(block) <= BLOCK_BYTES_MOST or count <= FACTS_MOST // 100:
+        if len(block) <= MAX_BLOCK_BYTES or count <= MAX_FACTS // 100:
             break
-        count = int(0.9 * count * BLOCK_BYTES_MOST / len(block))
+        count = int(0.9 * count * MAX_BLOCK_BYTES / len(block))
     notices = []
     if run.results.interrupted:
         notices.append("The experiment was interrupted. This run of it is complete.")
@@ -109,18 +109,18 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
 
 
 def _about(run: StoredRun) -> dict[str, Any]:
-    evidence = Evidence(run.results.directory)
+    data = RunData(run.results.directory)
     faults = fault_windows(run.tables, run.duration_s)
     is_alone = len(run.results.digests) == 1
-    why = ["feitian", "why", _from_here(run.results.directory), *(["--run", str(run.number)] if run.number else [])]
+    reason = ["feitian", "why", _from_here(run.results.directory), *(["--run", str(run.number)] if run.number else [])]
     return {
-        "name": evidence.name,
-        "question": evidence.question,
-        "seed": evidence.seed,
+        "name": data.name,
+        "question": data.question,
+        "seed": data.seed,
         "run": "" if is_alone else " ".join([*run.made.overrides, f"run {run.made.number}"]),
         "digest": run.made.digest,
         "expectations": _expectations(run),
-        "why": shlex.join(why),
+        "why": shlex.join(reason),
         "duration": _instant(run.duration_s),
         "machines": list(run.machines),
         "servers": len(run.servers),

@@ -67,13 +67,13 @@ class _Operator:
             return {"error": "Another answer is being applied. Check its result first."}, 409
         try:
             self._done_ratio = 0.0
-            found = apply(self._source, (answer,), self._render, self._tell, ask=True, seen=digest)  # type: ignore[arg-type]
+            found = apply(self._source, (answer,), self._render, self._notify, request=True, seen=digest)  # type: ignore[arg-type]
         finally:
             self._done_ratio = None
             self._answering.release()
         return {"digest": found.kept.digest}
 
-    def _tell(self, progress: Progress) -> None:
+    def _notify(self, progress: Progress) -> None:
         self._done_ratio = progress.done_ratio
 
 

@@ -44,9 +44,9 @@ from feitian_sim.report.figures import odps as queries
 from feitian_sim.report.figures import oss as objects
 from feitian_sim.report.figures import ots as tables
 from feitian_sim.report.figures import rds as databases
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 
-Figure = Callable[[Evidence, float, bool], Drawing | Omitted]
+Figure = Callable[[RunData, float, bool], Drawing | Omitted]
 
 FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
     {

@@ -11,11 +11,16 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.latency import (
+    add_fault_free_period,
+    percentile_curves,
+    percentile_panel,
+    percentile_windows,
+)
 from feitian_sim.report.figures.service_operations import rates_panel
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, held, over_runs
 from feitian_sim.report.style import (
     BLACK,
@@ -28,7 +33,7 @@ from feitian_sim.report.style import (
     SKY,
     SOLID,
     VERMILLION,
-    Look,
+    SeriesStyle,
     paper_style,
 )
 from feitian_sim.report.timeline import draw_timeline, time_scale
@@ -36,28 +41,32 @@ from feitian_sim.report.timeline import draw_timeline, time_scale
 _PAGE, _SAMPLED = "ace.page", "ace.sampled"
 #: Lines of healthy instances, one for each version, and of those in other states, all versions together.
 _VERSIONS = (BLUE, GREEN, PURPLE, ORANGE)
-_STATES: Mapping[str, Look] = MappingProxyType(
-    {"starting": Look(SKY, DASHED), "unhealthy": Look(VERMILLION, SOLID), "leaving": Look(BLACK, DOTTED)}
+_STATES: Mapping[str, SeriesStyle] = MappingProxyType(
+    {
+        "starting": SeriesStyle(SKY, DASHED),
+        "unhealthy": SeriesStyle(VERMILLION, SOLID),
+        "leaving": SeriesStyle(BLACK, DOTTED),
+    }
 )
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Pages per second by name and those with an error, percentiles of their latency, and instances by version and
     state."""
-    if not any(run.count(_PAGE) for run in evidence.runs):
+    if not any(run.count(_PAGE) for run in data.runs):
         return Omitted("no user has requested a page: there is no ace.page")
-    windows = percentile_windows(evidence, min(run.count(_PAGE) for run in evidence.runs))
-    curves = percentile_curves(evidence.runs, _pages, windows)
-    sheet = Sheet([1.3, *[1.5] * bool(curves), 1.3], width_in)
+    windows = percentile_windows(data, min(run.count(_PAGE) for run in data.runs))
+    curves = percentile_curves(data.runs, _pages, windows)
+    builder = FigureBuilder([1.3, *[1.5] * bool(curves), 1.3], width_in)
     with paper_style():
-        rates_panel(sheet, evidence, _PAGE, most=5)
+        rates_panel(builder, data, _PAGE, maximum=5)
         if curves:
-            panel = percentile_panel(sheet, evidence, "page", curves)
-            if with_twin and evidence.twin is not None:
-                add_calm(panel, percentile_curves((evidence.twin,), _pages, windows))
-        _instances_panel(sheet, evidence)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("pages", "Pages of web applications", _caption(evidence, float(windows[1])))
+            panel = percentile_panel(builder, data, "page", curves)
+            if with_baseline and data.twin is not None:
+                add_fault_free_period(panel, percentile_curves((data.twin,), _pages, windows))
+        _instances_panel(builder, data)
+    draw_timeline(builder, data)
+    return builder.finish("pages", "Pages of web applications", _caption(data, float(windows[1])))
 
 
 def _pages(run: Tables) -> tuple[Floats, Floats]:
@@ -68,20 +77,23 @@ def _pages(run: Tables) -> tuple[Floats, Floats]:
     return found["time_s"], found["time_s"] - found["start_s"]
 
 
-def _instances_panel(sheet: Sheet, evidence: Evidence) -> None:
+def _instances_panel(builder: FigureBuilder, data: RunData) -> None:
     """Healthy instances of each version, and those in other states; states that no instance had are left out."""
-    runs = [run for run in evidence.runs if run.count(_SAMPLED)]
+    runs = [run for run in data.runs if run.count(_SAMPLED)]
     shown_s = np.unique(np.concatenate([run.column(_SAMPLED, "time_s") for run in runs])) if runs else np.zeros(1)
-    panel = sheet.panel("instances", time_scale(evidence), Scale(1.0, ""), "instances")
+    panel = builder.panel("instances", time_scale(data), Scale(1.0, ""), "instances")
     lines = [
-        (f"{application} {version}", "healthy", {"application": application, "version": version}, Look(colour))
+        (f"{application} {version}", "healthy", {"application": application, "version": version}, SeriesStyle(colour))
         for (application, version), colour in zip(_versions(runs), cycle(_VERSIONS), strict=False)
     ]
     largest = 1.0
-    for name, state, chosen, look in (*lines, *[(state, state, {}, look) for state, look in _STATES.items()]):
+    for name, state, chosen, series_style in (
+        *lines,
+        *[(state, state, {}, series_style) for state, series_style in _STATES.items()],
+    ):
         series = over_runs(shown_s, [_held(run, chosen, state, shown_s) for run in runs])
         if series.largest:
-            panel.line(name, series, look, steps=True)
+            panel.line(name, series, series_style, steps=True)
             largest = max(largest, series.largest)
     panel.axes.set_ylim(0, 1.15 * largest)
 
@@ -105,9 +117,9 @@ def _held(run: Tables, chosen: Mapping[str, str], state: str, shown_s: Floats) -
     )
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         "Pages that users got, by name, and requests that ended with an error; percentiles of the time from a request to "
         f"its page, in each window of {format_seconds(window_s)}; instances of each version that routers find healthy, "
-        "and those of all versions that start, are unhealthy, or leave." + runs_words(evidence)
+        "and those of all versions that start, are unhealthy, or leave." + format_runs(data)
     )

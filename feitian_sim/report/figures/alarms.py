@@ -9,8 +9,8 @@ from matplotlib.collections import LineCollection
 from matplotlib.lines import Line2D
 
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import BLUE, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_time_axis, time_scale
@@ -22,9 +22,9 @@ _ROW_IN = 0.12
 _Bar = tuple[str, float, float, bool]
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """A row for each rule and each kind of fault, in run 0."""
-    run = evidence.runs[0]
+    run = data.runs[0]
     rules = run.column("shennong.watched", "rule").tolist()
     if not rules:
         return Omitted("nothing was watched: there is no shennong.watched")
@@ -36,42 +36,42 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     kinds = sorted({fault.kind for fault in faults})
     heights = [0.3 + _ROW_IN * len(rows) for rows in (rules, kinds) if rows]
     # A single panel needs room for the axis and the legend.
-    sheet = Sheet(heights if kinds else [max(0.8, heights[0])], width_in)
+    builder = FigureBuilder(heights if kinds else [max(0.8, heights[0])], width_in)
     with paper_style():
-        _panel(sheet, evidence, "alarms", rules, raised, ("true alarm", "false alarm"))
+        _panel(builder, data, "alarms", rules, raised, ("true alarm", "false alarm"))
         if kinds:
-            _panel(sheet, evidence, "faults", kinds, happened, ("noticed fault", "missed fault"))
-        draw_time_axis(sheet, evidence)
-    return sheet.finish("alarms", "Alarms and faults", _CAPTION)
+            _panel(builder, data, "faults", kinds, happened, ("noticed fault", "missed fault"))
+        draw_time_axis(builder, data)
+    return builder.finish("alarms", "Alarms and faults", _CAPTION)
 
 
 def _panel(
-    sheet: Sheet, evidence: Evidence, name: str, rows: Sequence[str], bars: Sequence[_Bar], labels: tuple[str, str]
+    builder: FigureBuilder, data: RunData, name: str, rows: Sequence[str], bars: Sequence[_Bar], labels: tuple[str, str]
 ) -> None:
-    panel = sheet.panel(name, time_scale(evidence), Scale(1.0, ""), name)
+    panel = builder.panel(name, time_scale(data), Scale(1.0, ""), name)
     for label, is_matched, colour, width in ((labels[0], True, BLUE, 3.0), (labels[1], False, VERMILLION, 1.6)):
-        _bars(panel, evidence, rows, [bar for bar in bars if bar[3] is is_matched], (label, colour, width))
-    panel.least_named = 1
+        _bars(panel, data, rows, [bar for bar in bars if bar[3] is is_matched], (label, colour, width))
+    panel.min_named = 1
     panel.axes.set_yticks(range(len(rows)), rows)
     panel.axes.set_ylim(len(rows) - 0.4, -0.6)
 
 
 def _bars(
-    panel: Panel, evidence: Evidence, rows: Sequence[str], bars: Sequence[_Bar], look: tuple[str, str, float]
+    panel: Panel, data: RunData, rows: Sequence[str], bars: Sequence[_Bar], series_style: tuple[str, str, float]
 ) -> None:
     if not bars:
         return
-    label, colour, width = look
+    label, colour, width = series_style
     at = np.array([rows.index(row) for row, _, _, _ in bars], dtype=np.float64)
     start_s = np.array([start for _, start, _, _ in bars])
-    end_s = np.minimum([end for _, _, end, _ in bars], evidence.duration_s)
+    end_s = np.minimum([end for _, _, end, _ in bars], data.duration_s)
     factor = panel.x_scale.factor
     lines = [[(a / factor, row), (b / factor, row)] for a, b, row in zip(start_s, end_s, at, strict=True)]
     panel.axes.add_collection(LineCollection(lines, colors=colour, linewidths=width, capstyle="butt", zorder=3))
     # A tick marks the start, so that very short intervals are visible too.
     panel.axes.plot(start_s / factor, at, marker="|", markersize=4, markeredgewidth=0.8, color=colour, linestyle="none")
     panel.entries[label] = Line2D([], [], color=colour, linewidth=width, marker="|", markersize=4, markeredgewidth=0.8)
-    panel.sheet.note(panel, label, Series(start_s, at, start_s, end_s))
+    panel.builder.note(panel, label, Series(start_s, at, start_s, end_s))
 
 
 _CAPTION = (

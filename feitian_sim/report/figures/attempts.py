@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import CYCLE, paper_style
 
@@ -14,35 +14,35 @@ _ATTEMPT = "zhongkui.attempt"
 _THROUGH = "LET THROUGH"
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """For each kind of attempt, the number of rejections for each reason."""
     found: dict[str, dict[str, int]] = {}
-    for run in evidence.runs:
+    for run in data.runs:
         columns = run.columns(_ATTEMPT)
         if not columns:
             continue
-        for attempt, refused in zip(columns["attempt"].astype(str), columns["refused"].astype(str), strict=True):
+        for attempt, rejected in zip(columns["attempt"].astype(str), columns["refused"].astype(str), strict=True):
             reasons = found.setdefault(str(attempt), {})
-            reason = str(refused) or _THROUGH
+            reason = str(rejected) or _THROUGH
             reasons[reason] = reasons.get(reason, 0) + 1
     if not found:
         return Omitted("there was no attack: there is no zhongkui.attempt")
     kinds = sorted(found)
     every_reason = sorted({reason for by_reason in found.values() for reason in by_reason})
-    sheet = Sheet([0.35 + 0.19 * len(kinds)], width_in)
+    builder = FigureBuilder([0.35 + 0.19 * len(kinds)], width_in)
     with paper_style():
-        panel = sheet.panel("attempts", Scale(1.0, ""), Scale(1.0, ""), "")
+        panel = builder.panel("attempts", Scale(1.0, ""), Scale(1.0, ""), "")
         left = np.zeros(len(kinds))
         places = np.arange(len(kinds), dtype=np.float64)
         for number, reason in enumerate(every_reason):
             counted = np.array([found[kind].get(reason, 0) for kind in kinds], dtype=np.float64)
-            look = CYCLE[number % len(CYCLE)]
+            series_style = CYCLE[number % len(CYCLE)]
             panel.axes.barh(
                 places,
                 counted,
                 left=left,
                 height=0.7,
-                color=look.colour,
+                color=series_style.colour,
                 edgecolor="white",
                 linewidth=0.3,
                 hatch="" if number < len(CYCLE) else "////",
@@ -52,14 +52,14 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
                     panel.axes.text(
                         start + count / 2, place, reason, ha="center", va="center", color="white", fontsize=5.5
                     )
-            sheet.note(panel, reason, Series(places, counted))
+            builder.note(panel, reason, Series(places, counted))
             left += counted
         panel.axes.set_yticks(places, kinds)
         panel.axes.invert_yaxis()
         panel.axes.set_xlabel("attempts rejected, by reason")
     total = int(sum(sum(by_reason.values()) for by_reason in found.values()))
     through = sum(by_reason.get(_THROUGH, 0) for by_reason in found.values())
-    return sheet.finish(
+    return builder.finish(
         "attempts",
         "Attack attempts, and why they were rejected",
         f"{total} attempts of a compromised machine by kind, each bar split by the reason that the server gave; "

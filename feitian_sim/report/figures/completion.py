@@ -6,44 +6,46 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.axis_units import Scale, run_time
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Panel, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
-from feitian_sim.report.style import BLUE, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, VERMILLION, SeriesStyle, paper_style
 
 #: Values that differ by more than this are shown on a logarithmic axis.
 _LOG_RANGE = 20.0
 #: Minimum width of a linear axis, as a share of its values.
-_LEAST_SPAN = 0.1
+_MIN_SPAN = 0.1
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Distributions over the jobs of all runs that finished after the warm-up."""
-    jobs = [completions(run) for run in evidence.runs]
+    jobs = [completions(run) for run in data.runs]
     times_s = np.concatenate([took for took, _ in jobs]) if jobs else np.zeros(0)
     slowdowns = np.concatenate([slow for _, slow in jobs]) if jobs else np.zeros(0)
     slowdowns = slowdowns[np.isfinite(slowdowns)]
-    lasted_s = np.concatenate([still_open(run) for run in evidence.runs]) if jobs else np.zeros(0)
+    lasted_s = np.concatenate([still_open(run) for run in data.runs]) if jobs else np.zeros(0)
     if not len(times_s):
         more = f"; {len(lasted_s):,} had not ended when the run did" if len(lasted_s) else ""
         return Omitted(f"no job finished: there is no fuxi.app_ended of a job{more}")
     scale = run_time(float(np.percentile(times_s, 90)))
-    sheet = Sheet([1.7, 1.7] if len(slowdowns) else [2.2], width_in)
+    builder = FigureBuilder([1.7, 1.7] if len(slowdowns) else [2.2], width_in)
     with paper_style():
-        panel = sheet.panel("completion", scale, Scale(0.01, "%"), "jobs finished")
+        panel = builder.panel("completion", scale, Scale(0.01, "%"), "jobs finished")
         some = f", {len(lasted_s):,} more had not ended" if len(lasted_s) else ""
-        _distribution(panel, f"all {len(times_s):,} jobs{some}", times_s, Look(BLUE), lasted_s)
+        _distribution(panel, f"all {len(times_s):,} jobs{some}", times_s, SeriesStyle(BLUE), lasted_s)
         panel.axes.set_xlabel(f"time from submission to the end ({scale.unit})")
         if len(slowdowns):
-            below = sheet.panel("slowdown", Scale(1.0, ""), Scale(0.01, "%"), "jobs slowed less")
-            _distribution(below, f"all {len(slowdowns):,} jobs", slowdowns, Look(VERMILLION))
+            below = builder.panel("slowdown", Scale(1.0, ""), Scale(0.01, "%"), "jobs slowed less")
+            _distribution(below, f"all {len(slowdowns):,} jobs", slowdowns, SeriesStyle(VERMILLION))
             below.axes.set_xlabel("slowdown (times the critical path)")
-    return sheet.finish("completion", "Completion of jobs", _caption(len(times_s), len(lasted_s), len(slowdowns)))
+    return builder.finish("completion", "Completion of jobs", _caption(len(times_s), len(lasted_s), len(slowdowns)))
 
 
-def _distribution(panel: Panel, label: str, values: Floats, look: Look, lasted: Floats | None = None) -> None:
+def _distribution(
+    panel: Panel, label: str, values: Floats, series_style: SeriesStyle, lasted: Floats | None = None
+) -> None:
     x, share = shares(values, np.zeros(0) if lasted is None else lasted)
-    panel.line(label, Series(*thinned(x, share)), look, steps=True)
+    panel.line(label, Series(*thinned(x, share)), series_style, steps=True)
     if x[-1] > _LOG_RANGE * max(1e-9, float(x[0])):
         panel.axes.set_xscale("log")
         panel.axes.xaxis.set_major_formatter(PLAIN)
@@ -52,9 +54,9 @@ def _distribution(panel: Panel, label: str, values: Floats, look: Look, lasted: 
     else:
         # The labels of values that are nearly the same would be long, and overlap.
         low, high = panel.axes.get_xlim()
-        if high - low < _LEAST_SPAN * high:
+        if high - low < _MIN_SPAN * high:
             middle = (low + high) / 2
-            panel.axes.set_xlim(middle * (1 - _LEAST_SPAN / 2), middle * (1 + _LEAST_SPAN / 2))
+            panel.axes.set_xlim(middle * (1 - _MIN_SPAN / 2), middle * (1 + _MIN_SPAN / 2))
     panel.axes.set_ylim(0, 100)
 
 

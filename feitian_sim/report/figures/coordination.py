@@ -8,61 +8,61 @@ from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, latency, round_window_s
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
+from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.operations import longest_open_s, slowest, step_series
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, counts, edges, over_runs
-from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _OPERATION = "nuwa.operation"
 _WRITES = ("create", "put", "delete", "multi")
 #: The operation names under which unanswered reads and writes are recorded.
-_ASKED = {"writes": _WRITES, "reads": ("get", "fresh")}
-_LOOKS = {"writes": Look(BLUE, SOLID), "reads": Look(VERMILLION, DASHED)}
+_REQUESTED = {"writes": _WRITES, "reads": ("get", "fresh")}
+_STYLES = {"writes": SeriesStyle(BLUE, SOLID), "reads": SeriesStyle(VERMILLION, DASHED)}
 #: About as many windows as a figure's column can show.
 _WINDOWS = 150
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Successful operations per second, and the slowest in each window, reads and writes separately."""
-    if not any(len(run.column("nuwa.account", "load")) for run in evidence.runs):
+    if not any(len(run.column("nuwa.account", "load")) for run in data.runs):
         return Omitted("no load used Nuwa: there is no nuwa.account")
-    windows = edges(evidence.duration_s, round_window_s(evidence.duration_s, _WINDOWS))
-    sheet = Sheet([1.5, 1.6], width_in)
+    windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
+    builder = FigureBuilder([1.5, 1.6], width_in)
     with paper_style():
-        panel = sheet.panel("rate", time_scale(evidence), Scale(1.0, "1/s"), "succeeded")
-        for name, look in _LOOKS.items():
-            series = step_series(windows, [_rate(run, name, windows) for run in evidence.runs])
-            if _open_s(evidence, name) or any(len(_asked(run, name).get("time_s", ())) for run in evidence.runs):
-                panel.line(name, series, look, steps=True)
+        panel = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "succeeded")
+        for name, series_style in _STYLES.items():
+            series = step_series(windows, [_rate(run, name, windows) for run in data.runs])
+            if _open_s(data, name) or any(len(_requested(run, name).get("time_s", ())) for run in data.runs):
+                panel.line(name, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
-        _latencies(sheet, evidence, windows)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("coordination", "Reads and writes of Nuwa", _caption(evidence, float(windows[1])))
+        _latencies(builder, data, windows)
+    draw_timeline(builder, data)
+    return builder.finish("coordination", "Reads and writes of Nuwa", _caption(data, float(windows[1])))
 
 
-def _latencies(sheet: Sheet, evidence: Evidence, windows: Floats) -> None:
-    shown = {name: _slowest(evidence, name, windows) for name in _LOOKS}
+def _latencies(builder: FigureBuilder, data: RunData, windows: Floats) -> None:
+    shown = {name: _slowest(data, name, windows) for name in _STYLES}
     shown = {name: series for name, series in shown.items() if np.isfinite(series.y).any()}
     # Operations that started shortly before the end are no sign of a problem.
-    still = {name: open_s for name in _LOOKS if (open_s := _open_s(evidence, name)) > windows[1]}
+    still = {name: open_s for name in _STYLES if (open_s := _open_s(data, name)) > windows[1]}
     if not shown and not still:
         return
-    least = min([float(np.nanmin(series.y)) for series in shown.values()] + list(still.values()))
+    minimum = min([float(np.nanmin(series.y)) for series in shown.values()] + list(still.values()))
     largest = max([series.largest for series in shown.values()] + list(still.values()))
-    panel = sheet.panel("slowest", time_scale(evidence), latency((least * largest) ** 0.5), "slowest")
+    panel = builder.panel("slowest", time_scale(data), latency((minimum * largest) ** 0.5), "slowest")
     for name, series in shown.items():
-        panel.line(name, series, _LOOKS[name])
+        panel.line(name, series, _STYLES[name])
     for name, open_s in still.items():
-        panel.open_mark(f"{name} without an answer", evidence.duration_s, open_s, _LOOKS[name].colour)
+        panel.open_mark(f"{name} without an answer", data.duration_s, open_s, _STYLES[name].colour)
     panel.axes.set_yscale("log")
     panel.axes.yaxis.set_major_formatter(PLAIN)
 
 
-def _open_s(evidence: Evidence, name: str) -> float:
-    return longest_open_s(evidence.runs, _OPERATION, *_ASKED[name])
+def _open_s(data: RunData, name: str) -> float:
+    return longest_open_s(data.runs, _OPERATION, *_REQUESTED[name])
 
 
 def of_loads(run: Tables) -> dict[str, Column]:
@@ -76,7 +76,7 @@ def of_loads(run: Tables) -> dict[str, Column]:
     return {column: values[chosen] for column, values in columns.items()}
 
 
-def _asked(run: Tables, name: str) -> dict[str, Column]:
+def _requested(run: Tables, name: str) -> dict[str, Column]:
     """The reads or the writes of the loads' clients that ended."""
     columns = of_loads(run)
     if not columns:
@@ -87,7 +87,7 @@ def _asked(run: Tables, name: str) -> dict[str, Column]:
 
 def selected(run: Tables, name: str) -> dict[str, Column]:
     """The successful reads or writes."""
-    columns = _asked(run, name)
+    columns = _requested(run, name)
     return {column: values[columns["error"].astype(str) == ""] for column, values in columns.items()}
 
 
@@ -97,14 +97,14 @@ def _rate(run: Tables, name: str, windows: Floats) -> Floats:
     return rates
 
 
-def _slowest(evidence: Evidence, name: str, windows: Floats) -> Series:
-    per_run = [slowest(selected(run, name), windows) for run in evidence.runs]
+def _slowest(data: RunData, name: str, windows: Floats) -> Series:
+    per_run = [slowest(selected(run, name), windows) for run in data.runs]
     return over_runs((windows[:-1] + windows[1:]) / 2, per_run)
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         f"Reads and writes of Nuwa's clients that succeeded, in windows of {format_seconds(window_s)}; below, the "
         "longest of those that ended in each window, from the request to the answer, all retries included. A triangle at "
-        "the end: the oldest unanswered operation, if older than a window." + runs_words(evidence)
+        "the end: the oldest unanswered operation, if older than a window." + format_runs(data)
     )

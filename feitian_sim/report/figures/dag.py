@@ -14,9 +14,9 @@ from matplotlib.ticker import MaxNLocator
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.jobs import STARTED, ShownTask, critical_path, graph_of, most_eventful_job, tasks_of
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import BLUE, VERMILLION, paper_style
 
@@ -26,9 +26,9 @@ _SWEEPS = 8
 Places = dict[str, tuple[float, float]]
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The job with the most tasks in run 0; among several, the one that the Gantt chart shows."""
-    run = evidence.runs[0]
+    run = data.runs[0]
     job = _largest_job(run)
     if job is None:
         return Omitted("no job started a task: there is no fuxi.task_started")
@@ -38,10 +38,10 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     took_s = {name: task.took_s if task.has_ended else run.duration_s - task.start_s for name, task in tasks.items()}
     length_s, path = critical_path({name: task.after for name, task in tasks.items()}, took_s)
     widest = max(np.bincount([int(x) for x, _ in places.values()]).tolist())
-    sheet = Sheet([min(6.0, 1.6 + 0.09 * widest)], width_in)
+    builder = FigureBuilder([min(6.0, 1.6 + 0.09 * widest)], width_in)
     with paper_style():
-        _picture(sheet, tasks, places, path)
-    return sheet.finish("job-dag", f"Tasks of {job}", _caption(job, tasks, path, length_s))
+        _picture(builder, tasks, places, path)
+    return builder.finish("job-dag", f"Tasks of {job}", _caption(job, tasks, path, length_s))
 
 
 def _largest_job(run: Tables) -> str | None:
@@ -79,8 +79,8 @@ def _centred(layer: list[str]) -> dict[str, float]:
     return {name: number - (len(layer) - 1) / 2 for number, name in enumerate(layer)}
 
 
-def _picture(sheet: Sheet, tasks: Mapping[str, ShownTask], places: Places, path: list[str]) -> None:
-    panel = sheet.panel("tasks", Scale(1.0, "layer"), Scale(1.0, ""), "tasks of a layer")
+def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Places, path: list[str]) -> None:
+    panel = builder.panel("tasks", Scale(1.0, "layer"), Scale(1.0, ""), "tasks of a layer")
     axes = panel.axes
     critical = list(pairwise(path))
     edges = [(other, task.name) for task in tasks.values() for other in task.after if other in tasks]
@@ -98,7 +98,7 @@ def _picture(sheet: Sheet, tasks: Mapping[str, ShownTask], places: Places, path:
             sizes = [(5 if crowded else 14) * (1 + np.log10(max(1, tasks[name].instances))) for name in names]
             axes.scatter(x, y, s=sizes, color=colour, zorder=3, linewidths=0)
             panel.entries[label] = Line2D([], [], color=colour, linestyle="none", marker="o", markersize=3.5)
-            sheet.note(panel, label, Series(x, y))
+            builder.note(panel, label, Series(x, y))
     for name in path if crowded else tasks:
         text = axes.annotate(
             _short(name), places[name], xytext=(0, 4.5), textcoords="offset points", ha="center", fontsize=5.5, zorder=4

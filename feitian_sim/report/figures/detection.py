@@ -11,10 +11,10 @@ from matplotlib.ticker import MaxNLocator
 
 from feitian_sim.kernel.metric import AtLeast, kind_of, without_kind
 from feitian_sim.report.axis_units import Scale, scale_of
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import CYCLE, PAGE_IN, Look, paper_style
+from feitian_sim.report.style import CYCLE, PAGE_IN, SeriesStyle, paper_style
 
 _PERCENT = Scale(0.01, "%")
 #: The panels from left to right: metric, name, and the scale where it does not follow from the values.
@@ -41,33 +41,33 @@ class Measured:
 Found = Mapping[str, Measured]
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The metrics of all runs together, with their intervals."""
     found = {}
-    for row in evidence.quantities:
+    for row in data.quantities:
         if row.value is not None:
             low, high = row.interval or (row.value, row.value)
             is_bound = isinstance(row.value, AtLeast)
             found[row.metric] = Measured(float(row.value), low, float(row.value) if high is None else high, is_bound)
-    return draw_detection({"": (found, Look(CYCLE[0].colour, marker="o"))})
+    return draw_detection({"": (found, SeriesStyle(CYCLE[0].colour, marker="o"))})
 
 
-def draw_detection(variants: Mapping[str, tuple[Found, Look]]) -> Drawing | Omitted:
+def draw_detection(variants: Mapping[str, tuple[Found, SeriesStyle]]) -> Drawing | Omitted:
     """A row for each kind of fault, and in it a mark for each set of rules."""
     kinds = {kind_of(name) for found, _ in variants.values() for name in found if without_kind(name) in _METRICS}
     if not kinds:
         return Omitted("nothing was watched: there is no shennong.watched")
     rows = [_ALL, *sorted(kinds - {""})]
-    sheet = Sheet([0.5 + (0.11 + 0.05 * len(variants)) * len(rows)], PAGE_IN, len(_PANELS))
+    builder = FigureBuilder([0.5 + (0.11 + 0.05 * len(variants)) * len(rows)], PAGE_IN, len(_PANELS))
     with paper_style():
         for metric, name, scale in _PANELS:
             largest = max(
                 (measured.value for found, _ in variants.values() for measured in _of(found, metric)), default=1.0
             )
-            panel = sheet.panel(name, scale or scale_of("s", largest), Scale(1.0, ""), "")
+            panel = builder.panel(name, scale or scale_of("s", largest), Scale(1.0, ""), "")
             _marks(panel, metric, rows, variants)
             _axes(panel, name, rows)
-    return sheet.finish(
+    return builder.finish(
         "detection",
         "Detection of faults",
         "For each kind of fault: the share that a rule meant for it noticed; of the alarms of these rules the share that "
@@ -83,9 +83,9 @@ def _of(found: Found, metric: str) -> list[Measured]:
     return [measured for name, measured in found.items() if without_kind(name) == metric]
 
 
-def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tuple[Found, Look]]) -> None:
+def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tuple[Found, SeriesStyle]]) -> None:
     factor = panel.x_scale.factor
-    for number, (label, (found, look)) in enumerate(variants.items()):
+    for number, (label, (found, series_style)) in enumerate(variants.items()):
         shift = (number - (len(variants) - 1) / 2) * 0.6 / len(variants)
         for name, measured in found.items():
             if without_kind(name) != metric:
@@ -99,25 +99,25 @@ def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tu
                 measured.value / factor,
                 row + shift,
                 xerr=[[max(0.0, measured.value - measured.low) / factor], [above / factor]],
-                color=look.colour,
-                marker=look.marker,
+                color=series_style.colour,
+                marker=series_style.marker,
                 markersize=3.5,
                 linewidth=0.8,
-                markerfacecolor="white" if measured.is_bound else look.colour,
+                markerfacecolor="white" if measured.is_bound else series_style.colour,
                 clip_on=False,
                 zorder=3,
             )
             if label:
-                panel.sheet.mark_series(label, look)
+                panel.builder.mark_series(label, series_style)
             if measured.is_bound:
-                panel.sheet.mark_hollow()
+                panel.builder.mark_hollow()
             values = (np.array([value]) for value in (measured.value, float(row), measured.low, high))
-            panel.sheet.note(panel, f"{label} {rows[row]}".strip(), Series(*values))
+            panel.builder.note(panel, f"{label} {rows[row]}".strip(), Series(*values))
 
 
 def _axes(panel: Panel, name: str, rows: list[str]) -> None:
     axes = panel.axes
-    is_first = panel is panel.sheet.panels[0]
+    is_first = panel is panel.builder.panels[0]
     axes.set_yticks(range(len(rows)), rows if is_first else [""] * len(rows))
     axes.set_ylim(len(rows) - 0.5, -0.5)
     axes.set_xlabel(f"{name}\n({panel.x_scale.unit})")

@@ -11,10 +11,10 @@ from matplotlib.ticker import MaxNLocator
 
 from feitian_sim.kernel.metric import Column
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
-from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, SOLID, VERMILLION, SeriesStyle, paper_style
 
 _PERCENT = Scale(0.01, "%")
 #: With more machines, smaller points are drawn, so that neighbours do not overlap.
@@ -23,9 +23,9 @@ _POINTS = 150
 _OF_KINDS = (BLUE, GREEN, PURPLE, ORANGE, SKY, BLACK)
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Used share of each machine's disks at the start and at the end of run 0, machines in order of racks."""
-    columns = evidence.runs[0].columns("hardware.disk_use") if evidence.runs else {}
+    columns = data.runs[0].columns("hardware.disk_use") if data.runs else {}
     if not columns:
         return Omitted("disk use was not sampled: there is no hardware.disk_use")
     names = sorted({str(name) for name in columns["machine"]}, key=_natural)
@@ -33,32 +33,34 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     shares = [_shares(columns, names, float(time_s)) for time_s in (times_s[0], times_s[-1])]
     if not any((share > 0).any() for share in shares):
         return Omitted("no machine holds data")
-    kinds = _kinds(evidence, names)
-    sheet = Sheet([2.2], width_in)
+    kinds = _kinds(data, names)
+    builder = FigureBuilder([2.2], width_in)
     with paper_style():
-        _points(sheet, names, shares, len(times_s) > 1, kinds)
-    return sheet.finish("disk-use", "Disk use across machines", _caption(evidence))
+        _points(builder, names, shares, len(times_s) > 1, kinds)
+    return builder.finish("disk-use", "Disk use across machines", _caption(data))
 
 
-def _kinds(evidence: Evidence, names: list[str]) -> list[str]:
+def _kinds(data: RunData, names: list[str]) -> list[str]:
     """The kind of each machine; all empty where the scenario names no kinds."""
-    kinds = evidence.runs[0].lookup("hardware.machine_installed", "machine", "machine_kind")
+    kinds = data.runs[0].lookup("hardware.machine_installed", "machine", "machine_kind")
     return [kinds.get(name, "") for name in names]
 
 
-def _points(sheet: Sheet, names: list[str], shares: list[Floats], both: bool, kinds: list[str]) -> None:
-    panel = sheet.panel("machines", Scale(1.0, "machine"), _PERCENT, "disk use")
+def _points(builder: FigureBuilder, names: list[str], shares: list[Floats], both: bool, kinds: list[str]) -> None:
+    panel = builder.panel("machines", Scale(1.0, "machine"), _PERCENT, "disk use")
     x = np.arange(len(names), dtype=np.float64)
     size = 3.0 if len(names) <= _POINTS else 1.2
-    looks = (Look(BLUE, "none", 0, "o"), Look(VERMILLION, "none", 0, "x"))
-    for label, share, look in zip(("before", "after"), shares, looks, strict=True):
+    styles = (SeriesStyle(BLUE, "none", 0, "o"), SeriesStyle(VERMILLION, "none", 0, "x"))
+    for label, share, series_style in zip(("before", "after"), shares, styles, strict=True):
         if label == "before" or both:
             for number, kind in enumerate(dict.fromkeys(kinds)):
                 chosen = np.array([machine_kind == kind for machine_kind in kinds])
-                colour = _OF_KINDS[number % len(_OF_KINDS)] if kind else look.colour
-                words = f"{label}, {kind}" if kind else label
+                colour = _OF_KINDS[number % len(_OF_KINDS)] if kind else series_style.colour
+                text = f"{label}, {kind}" if kind else label
                 panel.line(
-                    f"{words}: {_evenness(share[chosen])}", Series(x[chosen], share[chosen]), replace(look, colour=colour)
+                    f"{text}: {_evenness(share[chosen])}",
+                    Series(x[chosen], share[chosen]),
+                    replace(series_style, colour=colour),
                 )
                 panel.axes.lines[-1].set_markersize(size)
                 panel.axes.lines[-1].set_fillstyle("none")
@@ -100,10 +102,10 @@ def _natural(name: str) -> tuple[tuple[int, int, str], ...]:
     return tuple((1, int(part), "") if part.isdigit() else (0, 0, part) for part in parts)
 
 
-def _caption(evidence: Evidence) -> str:
+def _caption(data: RunData) -> str:
     text = (
         "Share of each machine's disk capacity that holds replicas, at the start and at the end of the run, of the "
         "machines that were in service then. "
         "max/mean is the fullest machine over the mean: 1 is even."
     )
-    return text + (" Run 0 is shown." if len(evidence.runs) > 1 else "")
+    return text + (" Run 0 is shown." if len(data.runs) > 1 else "")

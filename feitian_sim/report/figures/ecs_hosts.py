@@ -9,12 +9,23 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.operations import step_series, window_edges
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, counts, held, over_runs, peaks
-from feitian_sim.report.style import BLUE, CYCLE, DASHED, GREEN, SKY, SOLID, TWIN_GREY, VERMILLION, Look, paper_style
+from feitian_sim.report.style import (
+    BLUE,
+    CYCLE,
+    DASHED,
+    GREEN,
+    SKY,
+    SOLID,
+    TWIN_GREY,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
 from feitian_sim.report.timeline import draw_timeline, time_scale
 from feitian_sim.services.ecs.metrics import outages
 
@@ -22,73 +33,76 @@ _SAMPLED = "ecs.sampled"
 _COUNT, _PERCENT = Scale(1.0, ""), Scale(0.01, "%")
 #: Lines of the first two panels: a column of the samples, the column that it is divided by, and the style.
 _HOSTS = MappingProxyType(
-    {"there": ("hosts", "", Look(TWIN_GREY, SOLID, 1.4)), "with instances": ("used_hosts", "", Look(BLUE, SOLID))}
+    {
+        "there": ("hosts", "", SeriesStyle(TWIN_GREY, SOLID, 1.4)),
+        "with instances": ("used_hosts", "", SeriesStyle(BLUE, SOLID)),
+    }
 )
 _SHARES = MappingProxyType(
     {
-        "processors sold": ("sold_cores", "cores", Look(BLUE, SOLID)),
-        "memory sold": ("sold_memory_bytes", "memory_bytes", Look(GREEN, DASHED)),
-        "processors stranded": ("stranded_cores", "cores", Look(VERMILLION, SOLID)),
-        "memory stranded": ("stranded_memory_bytes", "memory_bytes", Look(SKY, DASHED)),
+        "processors sold": ("sold_cores", "cores", SeriesStyle(BLUE, SOLID)),
+        "memory sold": ("sold_memory_bytes", "memory_bytes", SeriesStyle(GREEN, DASHED)),
+        "processors stranded": ("stranded_cores", "cores", SeriesStyle(VERMILLION, SOLID)),
+        "memory stranded": ("stranded_memory_bytes", "memory_bytes", SeriesStyle(SKY, DASHED)),
     }
 )
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Hosts and instances, shares of vCPUs and memory, and outages and rejected requests if there were any."""
-    if not any(run.count(_SAMPLED) for run in evidence.runs):
+    if not any(run.count(_SAMPLED) for run in data.runs):
         return Omitted("there were no hosts of instances: there is no ecs.sampled")
-    windows = window_edges(evidence)
+    windows = window_edges(data)
     few = {
-        "instances\ndown": _each(evidence, windows, _down),
-        "requests\nrefused": _each(evidence, windows, _refused),
+        "instances\ndown": _each(data, windows, _down),
+        "requests\nrefused": _each(data, windows, _rejected),
     }
     few = {label: series for label, series in few.items() if series.largest}
-    sheet = Sheet([1.1, 1.0, 1.5, *[0.75] * len(few)], width_in)
+    builder = FigureBuilder([1.1, 1.0, 1.5, *[0.75] * len(few)], width_in)
     with paper_style():
-        _sampled(sheet, evidence, "hosts", _COUNT, _HOSTS)
-        _sampled(sheet, evidence, "instances", _COUNT, {"instances": ("instances", "", CYCLE[0])})
-        _sampled(sheet, evidence, "share of hosts", _PERCENT, _SHARES)
+        _sampled(builder, data, "hosts", _COUNT, _HOSTS)
+        _sampled(builder, data, "instances", _COUNT, {"instances": ("instances", "", CYCLE[0])})
+        _sampled(builder, data, "share of hosts", _PERCENT, _SHARES)
         for label, series in few.items():
-            panel = sheet.panel(label.replace("\n", " "), time_scale(evidence), _COUNT, label)
+            panel = builder.panel(label.replace("\n", " "), time_scale(data), _COUNT, label)
             panel.line(panel.name, series, CYCLE[1], steps=True)
             panel.axes.set_ylim(0, 1.15 * series.largest)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("instances", "Instances and their hosts", _CAPTION + runs_words(evidence))
+    draw_timeline(builder, data)
+    return builder.finish("instances", "Instances and their hosts", _CAPTION + format_runs(data))
 
 
 def _sampled(
-    sheet: Sheet, evidence: Evidence, label: str, scale: Scale, lines: Mapping[str, tuple[str, str, Look]]
+    builder: FigureBuilder, data: RunData, label: str, scale: Scale, lines: Mapping[str, tuple[str, str, SeriesStyle]]
 ) -> None:
     """A panel with columns of the samples; shares that are always 0 are left out."""
-    runs = [run for run in evidence.runs if run.count(_SAMPLED)]
+    runs = [run for run in data.runs if run.count(_SAMPLED)]
     shown_s = np.unique(np.concatenate([run.column(_SAMPLED, "time_s") for run in runs]))
-    panel = sheet.panel(label.replace("\n", " "), time_scale(evidence), scale, label)
+    panel = builder.panel(label.replace("\n", " "), time_scale(data), scale, label)
     largest = 0.0
-    for name, (part, whole, look) in lines.items():
+    for name, (part, whole, series_style) in lines.items():
         values = [run.column(_SAMPLED, part) / (run.column(_SAMPLED, whole) if whole else 1) for run in runs]
         sampled_s = [run.column(_SAMPLED, "time_s") for run in runs]
         series = over_runs(shown_s, [held(*samples, shown_s) for samples in zip(sampled_s, values, strict=True)])
         if series.largest or not whole:
-            panel.line(name, series, look, steps=True)
+            panel.line(name, series, series_style, steps=True)
             largest = max(largest, series.largest)
     panel.axes.set_ylim(0, 1.1 * max(largest, scale.factor) / scale.factor)
 
 
-def _each(evidence: Evidence, windows: Floats, count: Callable[[Tables, Floats], Floats]) -> Series:
-    found: Sequence[Floats] = [count(run, windows) for run in evidence.runs]
+def _each(data: RunData, windows: Floats, count: Callable[[Tables, Floats], Floats]) -> Series:
+    found: Sequence[Floats] = [count(run, windows) for run in data.runs]
     return step_series(windows, list(found))
 
 
 def _down(run: Tables, windows: Floats) -> Floats:
     """The peak number of instances that were down at the same time, in each window."""
-    began_s, back_s = outages(run)
+    started_s, back_s = outages(run)
     back_s = back_s[np.isfinite(back_s)]
-    steps = np.concatenate([np.ones(len(began_s)), -np.ones(len(back_s))])
-    return peaks(np.concatenate([began_s, back_s]), steps, windows)
+    steps = np.concatenate([np.ones(len(started_s)), -np.ones(len(back_s))])
+    return peaks(np.concatenate([started_s, back_s]), steps, windows)
 
 
-def _refused(run: Tables, windows: Floats) -> Floats:
+def _rejected(run: Tables, windows: Floats) -> Floats:
     return counts(rows(run.columns("ecs.refused"), request="RunInstance").get("time_s", np.zeros(0)), windows)
 
 

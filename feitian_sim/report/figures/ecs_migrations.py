@@ -8,37 +8,37 @@ from matplotlib.ticker import LogLocator, NullFormatter
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, amount, run_time
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
+from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.completion import shares
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
-from feitian_sim.report.style import BLUE, CYCLE, DASHED, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, CYCLE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 
 _MIGRATED, _ROUND = "ecs.migrated", "ecs.migration_round"
 #: Migrations whose rounds are shown.
 _SHOWN = 4
-_PAUSED, _WHOLE = Look(VERMILLION, SOLID), Look(BLUE, DASHED)
+_PAUSED, _WHOLE = SeriesStyle(VERMILLION, SOLID), SeriesStyle(BLUE, DASHED)
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The rounds of a few migrations of run 0, and the distributions of downtimes and durations in all runs."""
-    moved = [rows(run.columns(_MIGRATED), error="") for run in evidence.runs]
+    moved = [rows(run.columns(_MIGRATED), error="") for run in data.runs]
     moved = [migrations for migrations in moved if len(migrations.get("time_s", ()))]
     if not moved:
         return Omitted("no instance was moved while it ran: there is no ecs.migrated without an error")
-    sheet = Sheet([1.9, 1.7], width_in)
+    builder = FigureBuilder([1.9, 1.7], width_in)
     with paper_style():
-        _rounds(sheet, evidence.runs[0], moved[0])
+        _rounds(builder, data.runs[0], moved[0])
         _durations(
-            sheet,
+            builder,
             np.concatenate([migrations["downtime_s"] for migrations in moved]),
             np.concatenate([migrations["time_s"] - migrations["start_s"] for migrations in moved]),
         )
-    return sheet.finish("migrations", "Live migrations", _CAPTION + runs_words(evidence))
+    return builder.finish("migrations", "Live migrations", _CAPTION + format_runs(data))
 
 
-def _rounds(sheet: Sheet, run: Tables, moved: dict[str, Column]) -> None:
+def _rounds(builder: FigureBuilder, run: Tables, moved: dict[str, Column]) -> None:
     """Memory left to copy at the start of each pre-copy round, by the time since the migration started."""
     took_s = moved["time_s"] - moved["start_s"]
     # From the shortest to the longest, evenly by rank.
@@ -49,12 +49,12 @@ def _rounds(sheet: Sheet, run: Tables, moved: dict[str, Column]) -> None:
         shown.setdefault(_label(int(migration["rounds"]), float(migration["downtime_s"])), _left(run, migration))
     curves = list(shown.values())
     scale = run_time(float(took_s.max()))
-    panel = sheet.panel("left to copy", scale, amount(max(curve.largest for curve in curves)), "left to copy")
-    for (label, curve), look in zip(shown.items(), CYCLE, strict=False):
-        panel.line(label, curve, Look(look.colour, look.dash, look.width, "."))
-    for curve, look in zip(curves, CYCLE, strict=False):
-        panel.open_mark("paused", float(curve.x[-2]), float(curve.y[-2]), look.colour)
-    panel.least_named = 1
+    panel = builder.panel("left to copy", scale, amount(max(curve.largest for curve in curves)), "left to copy")
+    for (label, curve), series_style in zip(shown.items(), CYCLE, strict=False):
+        panel.line(label, curve, SeriesStyle(series_style.colour, series_style.dash, series_style.width, "."))
+    for curve, series_style in zip(curves, CYCLE, strict=False):
+        panel.open_mark("paused", float(curve.x[-2]), float(curve.y[-2]), series_style.colour)
+    panel.min_named = 1
     panel.axes.set_ylim(bottom=0)
     panel.axes.set_xlim(left=0)
     panel.axes.set_xlabel(f"time since the migration started ({scale.unit})")
@@ -74,10 +74,10 @@ def _label(rounds: int, down_s: float) -> str:
     return f"{rounds} round{'s' if rounds > 1 else ''}, down {format_seconds(down_s)}"
 
 
-def _durations(sheet: Sheet, down_s: Floats, took_s: Floats) -> None:
-    panel = sheet.panel("durations", Scale(1.0, "s"), Scale(0.01, "%"), "migrations")
-    for label, values, look in (("instance down", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
-        panel.line(label, Series(*thinned(*shares(values, np.zeros(0)))), look, steps=True)
+def _durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
+    panel = builder.panel("durations", Scale(1.0, "s"), Scale(0.01, "%"), "migrations")
+    for label, values, series_style in (("instance down", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
+        panel.line(label, Series(*thinned(*shares(values, np.zeros(0)))), series_style, steps=True)
     panel.axes.set_xscale("log")
     panel.axes.xaxis.set_major_locator(LogLocator())
     panel.axes.xaxis.set_major_formatter(PLAIN)

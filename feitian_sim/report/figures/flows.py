@@ -5,36 +5,36 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.report.axis_units import Scale, latency
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
-from feitian_sim.report.style import BLUE, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, VERMILLION, SeriesStyle, paper_style
 
-_ALL = Look(BLUE)
-_BY_SIZE = (Look(VERMILLION, (0, (4, 1.5))), Look("#009E73", (0, (1, 1.2)), 1.4))
+_ALL = SeriesStyle(BLUE)
+_BY_SIZE = (SeriesStyle(VERMILLION, (0, (4, 1.5))), SeriesStyle("#009E73", (0, (1, 1.2)), 1.4))
 #: Flows below and above this size have separate curves: short flows wait, long flows share.
 _SHORT_BYTES = 1_000_000
 #: Times that differ by more than this are shown on a logarithmic axis.
 _LOG_RANGE = 20.0
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Empirical distribution of flow completion times over all runs, all flows and by size."""
-    times_s, sizes = _completions(evidence)
+    times_s, sizes = _completions(data)
     if not len(times_s):
         return Omitted("no flow of a trace was completed: there is no hardware.flow")
-    still = [run.durations(None, "hardware.flow") for run in evidence.runs]
+    still = [run.durations(None, "hardware.flow") for run in data.runs]
     unfinished = sum(len(durations) for durations in still if durations is not None)
     scale = latency(float(np.median(times_s)))
-    sheet = Sheet([2.3], width_in)
+    builder = FigureBuilder([2.3], width_in)
     with paper_style():
-        panel = sheet.panel("flows", scale, Scale(0.01, "%"), "flows completed")
+        panel = builder.panel("flows", scale, Scale(0.01, "%"), "flows completed")
         panel.line(f"all {len(times_s) + unfinished:,} flows", _distribution(times_s, unfinished), _ALL, steps=True)
         short = sizes < _SHORT_BYTES
         parts = (("below 1 MB", times_s[short]), ("1 MB and more", times_s[~short]))
-        for (label, part), look in zip(parts, _BY_SIZE, strict=True):
+        for (label, part), series_style in zip(parts, _BY_SIZE, strict=True):
             if 0 < len(part) < len(times_s):
-                panel.line(label, _distribution(part), look, steps=True)
+                panel.line(label, _distribution(part), series_style, steps=True)
         if times_s.max() > _LOG_RANGE * times_s.min():
             panel.axes.set_xscale("log")
             panel.axes.xaxis.set_major_formatter(PLAIN)
@@ -42,11 +42,11 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
             panel.axes.set_xlim(left=0)
         panel.axes.set_ylim(0, 100)
         panel.axes.set_xlabel(f"flow completion time ({scale.unit})")
-    return sheet.finish("flows", "Flow completion times", _caption(len(times_s) + unfinished, unfinished))
+    return builder.finish("flows", "Flow completion times", _caption(len(times_s) + unfinished, unfinished))
 
 
-def _completions(evidence: Evidence) -> tuple[Floats, Floats]:
-    tables = [run.columns("hardware.flow") for run in evidence.runs]
+def _completions(data: RunData) -> tuple[Floats, Floats]:
+    tables = [run.columns("hardware.flow") for run in data.runs]
     tables = [columns for columns in tables if columns]
     if not tables:
         return np.zeros(0), np.zeros(0)

@@ -9,9 +9,9 @@ from matplotlib.ticker import FixedLocator, NullFormatter
 
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, run_time
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.jobs import all_attempts_of, most_eventful_job, natural
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
 from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, TWIN_GREY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_span
@@ -25,32 +25,32 @@ _DRAWN = 6_000
 KILLED = ("raced", "revoked", "taken back", "machine lost", "stopped")
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The most eventful job of run 0, with a row for each worker that a machine had at the same time."""
-    run = evidence.runs[0]
+    run = data.runs[0]
     job = most_eventful_job(run)
     if job is None:
         return Omitted("no instance of a job ended: there is no fuxi.instance_ended")
     attempts, step = some_machines(all_attempts_of(run, job), _DRAWN)
-    began_s, ended_s = attempts["began_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
+    started_s, ended_s = attempts["began_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
     machines = [str(name) for name in attempts["machine"].tolist()]
-    rows, starts = lanes(machines, began_s, ended_s)
-    first_s, last_s = float(began_s.min()), float(ended_s.max())
+    rows, starts = lanes(machines, started_s, ended_s)
+    first_s, last_s = float(started_s.min()), float(ended_s.max())
     scale = run_time(last_s)
-    sheet = Sheet([min(5.0, max(1.8, 1.0 + 0.07 * sum(count for _, _, count in starts)))], width_in)
+    builder = FigureBuilder([min(5.0, max(1.8, 1.0 + 0.07 * sum(count for _, _, count in starts)))], width_in)
     with paper_style():
-        panel = sheet.panel("machines", scale, Scale(1.0, ""), "machine")
-        panel.least_named = 1
-        _bars(sheet, panel, attempts, rows, len(rows) and int(rows.max()) + 1)
+        panel = builder.panel("machines", scale, Scale(1.0, ""), "machine")
+        panel.min_named = 1
+        _bars(builder, panel, attempts, rows, len(rows) and int(rows.max()) + 1)
         _marks(panel, attempts, rows)
         _machine_names(panel, starts)
-        draw_span(sheet, evidence, first_s, last_s)
-    return sheet.finish("job-gantt", f"Instances of {job}", _caption(job, len(rows), len(starts), step))
+        draw_span(builder, data, first_s, last_s)
+    return builder.finish("job-gantt", f"Instances of {job}", _caption(job, len(rows), len(starts), step))
 
 
-def some_machines(attempts: dict[str, Column], most: int) -> tuple[dict[str, Column], int]:
-    """The attempts on every n-th machine, about ``most`` in total; and n, which is 1 if all are kept."""
-    step = max(1, -(-len(attempts["machine"]) // most))
+def some_machines(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, Column], int]:
+    """The attempts on every n-th machine, about ``maximum`` in total; and n, which is 1 if all are kept."""
+    step = max(1, -(-len(attempts["machine"]) // maximum))
     if step == 1:
         return attempts, 1
     machines = attempts["machine"].astype(str)
@@ -59,13 +59,13 @@ def some_machines(attempts: dict[str, Column], most: int) -> tuple[dict[str, Col
     return {name: column[chosen] for name, column in attempts.items()}, step
 
 
-def lanes(machines: list[str], began_s: Floats, ended_s: Floats) -> tuple[Floats, list[tuple[str, int, int]]]:
+def lanes(machines: list[str], started_s: Floats, ended_s: Floats) -> tuple[Floats, list[tuple[str, int, int]]]:
     """The row of each attempt, and for each machine its first row and number of rows.
 
     Attempts that run on a machine at the same time get different rows, as few as possible.
     """
     order = sorted(
-        range(len(machines)), key=lambda index: (natural(machines[index]), began_s[index], ended_s[index], index)
+        range(len(machines)), key=lambda index: (natural(machines[index]), started_s[index], ended_s[index], index)
     )
     rows = np.zeros(len(machines))
     starts: list[tuple[str, int, int]] = []
@@ -76,7 +76,7 @@ def lanes(machines: list[str], began_s: Floats, ended_s: Floats) -> tuple[Floats
             first += len(free_s)
             free_s = []
             starts.append((machines[index], first, 0))
-        lane = next((number for number, until_s in enumerate(free_s) if until_s <= began_s[index]), len(free_s))
+        lane = next((number for number, until_s in enumerate(free_s) if until_s <= started_s[index]), len(free_s))
         if lane == len(free_s):
             free_s.append(0.0)
             starts[-1] = (machines[index], first, len(free_s))
@@ -85,28 +85,28 @@ def lanes(machines: list[str], began_s: Floats, ended_s: Floats) -> tuple[Floats
     return rows, starts
 
 
-def _bars(sheet: Sheet, panel: Panel, attempts: dict[str, Column], rows: Floats, count: int) -> None:
+def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], rows: Floats, count: int) -> None:
     scale = panel.x_scale
     tasks = [str(task) for task in attempts["task"].tolist()]
     # In order of their start.
-    began_s = attempts["began_s"]
-    names = list(dict.fromkeys(tasks[attempt] for attempt in np.argsort(began_s, kind="stable").tolist()))
-    width = max(0.5, min(4.0, 0.55 * 72 * sheet.heights_in[0] / max(1, count)))
+    started_s = attempts["began_s"]
+    names = list(dict.fromkeys(tasks[attempt] for attempt in np.argsort(started_s, kind="stable").tolist()))
+    width = max(0.5, min(4.0, 0.55 * 72 * builder.heights_in[0] / max(1, count)))
     for number, name in enumerate(names):
         own = number < len(_COLOURS)
         colour = _COLOURS[number] if own else TWIN_GREY
         label = name if own else "other tasks"
         chosen = [index for index, task in enumerate(tasks) if task == name]
-        began, ended = attempts["began_s"][chosen], attempts["time_s"][chosen]
+        started, ended = attempts["began_s"][chosen], attempts["time_s"][chosen]
         lines = [
             [(start / scale.factor, row), (end / scale.factor, row)]
-            for start, end, row in zip(began, ended, rows[chosen], strict=True)
+            for start, end, row in zip(started, ended, rows[chosen], strict=True)
         ]
         panel.axes.add_collection(
             LineCollection(lines, colors=colour, linewidths=width, capstyle="butt", zorder=3, alpha=0.9)
         )
         panel.entries.setdefault(label, Line2D([], [], color=colour, linewidth=4))
-        sheet.note(panel, label, Series(began, rows[chosen], began, ended))
+        builder.note(panel, label, Series(started, rows[chosen], started, ended))
     panel.axes.set_ylim(count - 0.4, -0.6)
 
 
@@ -130,7 +130,7 @@ def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
                 markeredgecolor=edge, markeredgewidth=0.8, zorder=5, clip_on=False,
             )  # fmt: skip
             panel.entries[label] = line
-            panel.sheet.note(panel, label, Series(attempts[column][chosen].astype(np.float64), rows[chosen]))
+            panel.builder.note(panel, label, Series(attempts[column][chosen].astype(np.float64), rows[chosen]))
 
 
 def _tries(attempts: dict[str, Column]) -> Floats:

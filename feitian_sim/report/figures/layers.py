@@ -11,8 +11,8 @@ from matplotlib.ticker import FixedLocator
 from feitian_sim.experiments.answer.timeline import Link, spans_layers
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, run_time
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import BLUE, MARK_GREY, VERMILLION, paper_style
 
@@ -20,20 +20,20 @@ from feitian_sim.report.style import BLUE, MARK_GREY, VERMILLION, paper_style
 _ROW_IN = 0.19
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """A row for each link of the timeline in run 0, with its duration."""
-    links = evidence.answer.timeline
+    links = data.answer.timeline
     if not spans_layers(links):
         return Omitted("no fault had effects in several layers of the platform")
     start_s = links[0].start_s
-    last_s = max(link.end_s or evidence.duration_s for link in links)
+    last_s = max(link.end_s or data.duration_s for link in links)
     scale = run_time(last_s - start_s)
-    sheet = Sheet([0.4 + _ROW_IN * len(links)], width_in)
+    builder = FigureBuilder([0.4 + _ROW_IN * len(links)], width_in)
     with paper_style():
-        panel = sheet.panel("layers", scale, Scale(1.0, ""), "")
+        panel = builder.panel("layers", scale, Scale(1.0, ""), "")
         axes = panel.axes
         for row, link in enumerate(links):
-            _bar(sheet, panel, link, row, start_s, evidence.duration_s, scale)
+            _bar(builder, panel, link, row, start_s, data.duration_s, scale)
         axes.yaxis.set_major_locator(FixedLocator(range(len(links))))
         before = ["", *(link.layer for link in links)]
         axes.set_yticklabels(
@@ -49,25 +49,27 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
         axes.set_xlabel(f"time since the fault ({scale.unit})")
         axes.grid(axis="y", visible=False)
         # Room for the longest label, which the layout measures too short.
-        engine = sheet.figure.get_layout_engine()
+        engine = builder.figure.get_layout_engine()
         if isinstance(engine, ConstrainedLayoutEngine):
             engine.set(w_pad=0.06)
-    return sheet.finish("layers", "The fault in each layer", _caption(links))
+    return builder.finish("layers", "The fault in each layer", _caption(links))
 
 
-def _bar(sheet: Sheet, panel: Panel, link: Link, row: int, start_s: float, duration_s: float, scale: Scale) -> None:
+def _bar(
+    builder: FigureBuilder, panel: Panel, link: Link, row: int, start_s: float, duration_s: float, scale: Scale
+) -> None:
     end_s = duration_s if link.end_s is None else link.end_s
-    begin, end = (link.start_s - start_s) / scale.factor, (end_s - start_s) / scale.factor
+    start, end = (link.start_s - start_s) / scale.factor, (end_s - start_s) / scale.factor
     colour = MARK_GREY if link.layer == "hardware" else VERMILLION if link.layer == "users" else BLUE
     axes = panel.axes
     axes.add_collection(
-        LineCollection([[(begin, row), (end, row)]], colors=colour, linewidths=6, capstyle="butt", zorder=3)
+        LineCollection([[(start, row), (end, row)]], colors=colour, linewidths=6, capstyle="butt", zorder=3)
     )
-    axes.plot([begin], [row], marker="|", markersize=6, color=colour, zorder=3)
+    axes.plot([start], [row], marker="|", markersize=6, color=colour, zorder=3)
     text = f" {format_seconds(end_s - link.start_s)}" + ("" if link.end_s is not None else ", not ended")
     label = axes.annotate(text, (end, row), va="center", fontsize=5.5, zorder=4)
     label.set_path_effects([withStroke(linewidth=1.5, foreground="white")])
-    sheet.note(panel, f"{link.layer}: {link.what}", Series(np.array([link.start_s, end_s]), np.array([row, row])))
+    builder.note(panel, f"{link.layer}: {link.what}", Series(np.array([link.start_s, end_s]), np.array([row, row])))
 
 
 def _caption(links: tuple[Link, ...]) -> str:

@@ -9,9 +9,9 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Column, Tables
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, held, over_runs
 from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
@@ -29,13 +29,13 @@ _PARTS: Mapping[str, tuple[tuple[str, ...], str, float]] = MappingProxyType(
     }
 )
 #: Maximum number of kinds with their own line; the remaining, rarest kinds share one more line.
-_KINDS_MOST = 6
+_MAX_KINDS = 6
 _OTHERS = "others"
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """One panel for each part of a machine, with a line for each kind: the share in use of all its machines together."""
-    runs = [run for run in evidence.runs if run.columns("hardware.machine_use")]
+    runs = [run for run in data.runs if run.columns("hardware.machine_use")]
     if not runs:
         return Omitted("the use of machines was not sampled: cluster.sample_machines names none")
     kinds = _kinds(runs[0])
@@ -43,10 +43,10 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     shown = {part: found for part, found in shares.items() if any(of_run for of_run in found)}
     times_s = np.unique(np.concatenate([run.columns("hardware.machine_use")["time_s"] for run in runs]))
     names = list(dict.fromkeys(kinds.values()))
-    sheet = Sheet([1.25] * len(shown), width_in)
+    builder = FigureBuilder([1.25] * len(shown), width_in)
     with paper_style():
         for part, found in shown.items():
-            panel = sheet.panel(part.replace(" ", "-"), time_scale(evidence), _PERCENT, part)
+            panel = builder.panel(part.replace(" ", "-"), time_scale(data), _PERCENT, part)
             largest = 0.0
             for place, name in enumerate(names):
                 sampled = [of_run[name] for of_run in found if name in of_run]
@@ -55,8 +55,8 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
                     largest = max(largest, series.largest)
                     panel.line(name or "machines", series, CYCLE[place])
             panel.axes.set_ylim(0, 100 * max(0.02, 1.08 * largest))
-    draw_timeline(sheet, evidence)
-    return sheet.finish("machine-use", "Use of machines by their kind", _caption(evidence))
+    draw_timeline(builder, data)
+    return builder.finish("machine-use", "Use of machines by their kind", _caption(data))
 
 
 def _kinds(run: Tables) -> dict[str, str]:
@@ -66,7 +66,7 @@ def _kinds(run: Tables) -> dict[str, str]:
     of = {machine: kinds[machine] for machine in sampled}
     counts = {kind: list(of.values()).count(kind) for kind in dict.fromkeys(of.values())}
     order = sorted(counts, key=lambda kind: -counts[kind])
-    shown = order if len(order) <= _KINDS_MOST + 1 else order[:_KINDS_MOST]
+    shown = order if len(order) <= _MAX_KINDS + 1 else order[:_MAX_KINDS]
     named = {machine: kind if kind in shown else _OTHERS for machine, kind in of.items()}
     return dict(sorted(named.items(), key=lambda item: (*shown, _OTHERS).index(item[1])))
 
@@ -89,8 +89,8 @@ def _shares(
     }
 
 
-def _caption(evidence: Evidence) -> str:
+def _caption(data: RunData) -> str:
     return (
         "Share in use of all sampled machines of a kind together: cores and memory that processes hold, GPUs, disk "
-        "space, and what bulk transfers carry over the NICs, in and out." + runs_words(evidence)
+        "space, and what bulk transfers carry over the NICs, in and out." + format_runs(data)
     )

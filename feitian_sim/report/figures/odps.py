@@ -7,35 +7,40 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.latency import (
+    add_fault_free_period,
+    percentile_curves,
+    percentile_panel,
+    percentile_windows,
+)
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held, over_runs
-from feitian_sim.report.style import CYCLE, DOTTED, MARK_GREY, Look, paper_style
+from feitian_sim.report.style import CYCLE, DOTTED, MARK_GREY, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _STATEMENT, _PROJECTS = "odps.statement", "odps.projects"
-_SLOWEST = Look(MARK_GREY, DOTTED, 0.8, ".")
+_SLOWEST = SeriesStyle(MARK_GREY, DOTTED, 0.8, ".")
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Percentiles of the time of statements, and the number of queries that run or wait for their project's quota."""
-    if not any(run.count(_PROJECTS) for run in evidence.runs):
+    if not any(run.count(_PROJECTS) for run in data.runs):
         return Omitted("there is no ODPS: there is no odps.projects")
-    windows = percentile_windows(evidence, max(1, min(run.count(_STATEMENT) for run in evidence.runs)))
-    curves = percentile_curves(evidence.runs, _statements, windows)
-    sheet = Sheet([*[1.5] * bool(curves), 1.2], width_in)
+    windows = percentile_windows(data, max(1, min(run.count(_STATEMENT) for run in data.runs)))
+    curves = percentile_curves(data.runs, _statements, windows)
+    builder = FigureBuilder([*[1.5] * bool(curves), 1.2], width_in)
     with paper_style():
         if curves:
             # Statements are few: often no window has enough for p95, and the median hides what a fault did.
-            slowest = {"slowest": (slowest_curve(evidence.runs, windows), _SLOWEST)}
-            panel = percentile_panel(sheet, evidence, "statement", curves, beside=slowest)
-            if with_twin and evidence.twin is not None:
-                add_calm(panel, percentile_curves((evidence.twin,), _statements, windows))
-        _queries_panel(sheet, evidence)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("queries", "Queries of ODPS", _caption(evidence, float(windows[1])))
+            slowest = {"slowest": (slowest_curve(data.runs, windows), _SLOWEST)}
+            panel = percentile_panel(builder, data, "statement", curves, beside=slowest)
+            if with_baseline and data.twin is not None:
+                add_fault_free_period(panel, percentile_curves((data.twin,), _statements, windows))
+        _queries_panel(builder, data)
+    draw_timeline(builder, data)
+    return builder.finish("queries", "Queries of ODPS", _caption(data, float(windows[1])))
 
 
 def _statements(run: Tables) -> tuple[Floats, Floats]:
@@ -57,13 +62,13 @@ def slowest_curve(runs: tuple[Tables, ...], windows: Floats) -> Series:
     return over_runs((windows[:-1] + windows[1:]) / 2, per_run)
 
 
-def _queries_panel(sheet: Sheet, evidence: Evidence) -> None:
+def _queries_panel(builder: FigureBuilder, data: RunData) -> None:
     """The queries of all projects that run, and those that wait."""
-    panel = sheet.panel("queries", time_scale(evidence), Scale(1.0, ""), "queries")
-    at_s = np.unique(np.concatenate([run.column(_PROJECTS, "time_s") for run in evidence.runs]))
-    for label, column, look in (("running", "running", CYCLE[0]), ("waiting for the quota", "waiting", CYCLE[1])):
-        series = over_runs(at_s, [_summed(run, column, at_s) for run in evidence.runs])
-        panel.line(label, series, look, steps=True)
+    panel = builder.panel("queries", time_scale(data), Scale(1.0, ""), "queries")
+    at_s = np.unique(np.concatenate([run.column(_PROJECTS, "time_s") for run in data.runs]))
+    for label, column, series_style in (("running", "running", CYCLE[0]), ("waiting for the quota", "waiting", CYCLE[1])):
+        series = over_runs(at_s, [_summed(run, column, at_s) for run in data.runs])
+        panel.line(label, series, series_style, steps=True)
     panel.axes.set_ylim(bottom=0)
 
 
@@ -76,9 +81,9 @@ def _summed(run: Tables, column: str, at_s: Floats) -> Floats:
     return held(times_s, np.bincount(places, found[column]).astype(np.float64), at_s)
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         "Percentiles of the time from sending a statement until its client had read the answer, for those answered in "
         f"each window of {format_seconds(window_s)}, and the slowest of them; below, the queries whose jobs run, and "
-        "those that wait for others of their project." + runs_words(evidence)
+        "those that wait for others of their project." + format_runs(data)
     )

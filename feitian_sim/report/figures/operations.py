@@ -9,17 +9,17 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import round_window_s
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, counts, edges, over_runs, spread_rate, window_largest
 
 #: About as many windows as a 3.5 in figure can show.
 WINDOWS = 120
 
 
-def operation_names(evidence: Evidence) -> tuple[str, ...]:
+def operation_names(data: RunData) -> tuple[str, ...]:
     """The kinds of operations that clients made, those that moved the most bytes first."""
     moved: dict[str, float] = {}
-    for run in evidence.runs:
+    for run in data.runs:
         columns = run.columns("pangu.operation")
         for name in np.unique(columns["op"].astype(str)).tolist() if columns else ():
             moved[name] = moved.get(name, 0.0) + float(columns["size_bytes"][columns["op"] == name].sum())
@@ -46,9 +46,9 @@ def longest_open_s(runs: tuple[Tables, ...], ends_as: str, *what: str) -> float:
     return max((float(durations.longest()) for durations in still if durations is not None), default=0.0)
 
 
-def window_edges(evidence: Evidence) -> Floats:
+def window_edges(data: RunData) -> Floats:
     """The windows for which rates are shown."""
-    return edges(evidence.duration_s, round_window_s(evidence.duration_s, WINDOWS))
+    return edges(data.duration_s, round_window_s(data.duration_s, WINDOWS))
 
 
 def throughput(runs: tuple[Tables, ...], name: str | None, windows: Floats) -> Series:

@@ -6,14 +6,20 @@ import numpy as np
 
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import amount
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.latency import Took, add_calm, percentile_curves, percentile_panel, percentile_windows
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.latency import (
+    Took,
+    add_fault_free_period,
+    percentile_curves,
+    percentile_panel,
+    percentile_windows,
+)
 from feitian_sim.report.figures.operations import longest_open_s
 from feitian_sim.report.figures.service_operations import rates_panel, took_by
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series, held, over_runs
-from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _OPERATION, _SPACE = "oss.operation", "oss.space"
@@ -22,28 +28,31 @@ _LARGE_BYTES = 1 << 20
 #: The latencies that are shown: the operation, and whether of large objects.
 _SHOWN = {"get": ("get", False), "put": ("put", False), "large get": ("get", True), "large put": ("put", True)}
 _PANELS = 3
-_BYTES = {"stored": ("stored_bytes", Look(BLUE, SOLID)), "of living objects": ("living_bytes", Look(VERMILLION, DASHED))}
+_BYTES = {
+    "stored": ("stored_bytes", SeriesStyle(BLUE, SOLID)),
+    "of living objects": ("living_bytes", SeriesStyle(VERMILLION, DASHED)),
+}
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Operations per second by kind, latency percentiles of reads and writes, and bytes stored, over time."""
-    if not any(run.count(_OPERATION) for run in evidence.runs):
+    if not any(run.count(_OPERATION) for run in data.runs):
         return Omitted("there were no operations on objects: there is no oss.operation")
-    windows = percentile_windows(evidence, min(run.count(_OPERATION, op="get") for run in evidence.runs))
-    curves = {name: percentile_curves(evidence.runs, _took(*kind), windows) for name, kind in _SHOWN.items()}
+    windows = percentile_windows(data, min(run.count(_OPERATION, op="get") for run in data.runs))
+    curves = {name: percentile_curves(data.runs, _took(*kind), windows) for name, kind in _SHOWN.items()}
     shown = [name for name, found in curves.items() if any(_is_curve(series) for series in found.values())][:_PANELS]
-    sheet = Sheet([1.2, *[1.35] * len(shown), 1.1], width_in)
+    builder = FigureBuilder([1.2, *[1.35] * len(shown), 1.1], width_in)
     with paper_style():
-        rates_panel(sheet, evidence, _OPERATION)
+        rates_panel(builder, data, _OPERATION)
         for name in shown:
             op, is_large = _SHOWN[name]
-            open_s = 0.0 if is_large else longest_open_s(evidence.runs, _OPERATION, op)
-            panel = percentile_panel(sheet, evidence, name, curves[name], open_s if open_s > windows[1] else 0.0)
-            if with_twin and evidence.twin is not None:
-                add_calm(panel, percentile_curves((evidence.twin,), _took(op, is_large), windows))
-        _space(sheet, evidence)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("objects", "Operations on objects", _caption(evidence, float(windows[1])))
+            open_s = 0.0 if is_large else longest_open_s(data.runs, _OPERATION, op)
+            panel = percentile_panel(builder, data, name, curves[name], open_s if open_s > windows[1] else 0.0)
+            if with_baseline and data.twin is not None:
+                add_fault_free_period(panel, percentile_curves((data.twin,), _took(op, is_large), windows))
+        _space(builder, data)
+    draw_timeline(builder, data)
+    return builder.finish("objects", "Operations on objects", _caption(data, float(windows[1])))
 
 
 def _is_curve(series: Series) -> bool:
@@ -51,16 +60,16 @@ def _is_curve(series: Series) -> bool:
     return int(np.count_nonzero(np.isfinite(series.y))) > len(series.y) // 4
 
 
-def _space(sheet: Sheet, evidence: Evidence) -> None:
-    shown_s = np.unique(np.concatenate([run.column(_SPACE, "time_s") for run in evidence.runs]))
+def _space(builder: FigureBuilder, data: RunData) -> None:
+    shown_s = np.unique(np.concatenate([run.column(_SPACE, "time_s") for run in data.runs]))
     curves = {
         label: over_runs(
-            shown_s, [held(run.column(_SPACE, "time_s"), run.column(_SPACE, name), shown_s) for run in evidence.runs]
+            shown_s, [held(run.column(_SPACE, "time_s"), run.column(_SPACE, name), shown_s) for run in data.runs]
         )
         for label, (name, _) in _BYTES.items()
     }
     scale = amount(max(series.largest for series in curves.values()))
-    panel = sheet.panel("space", time_scale(evidence), scale, "bytes")
+    panel = builder.panel("space", time_scale(data), scale, "bytes")
     for label, series in curves.items():
         panel.line(label, series, _BYTES[label][1])
     panel.axes.set_ylim(bottom=0)
@@ -70,10 +79,10 @@ def _took(op: str, is_large: bool) -> Took:
     return took_by(_OPERATION, op, lambda ended: (ended["size_bytes"] > _LARGE_BYTES) == is_large)
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         "Operations on objects that succeeded, by kind, and those that ended with an error; percentiles of how long "
         f"reads and writes took that ended in each window of {format_seconds(window_s)}, tries and parts included; "
         "large: above 1 MiB; bytes in the files of the store, without replicas, and those of them that belong to objects."
-        + runs_words(evidence)
+        + format_runs(data)
     )

@@ -6,11 +6,11 @@ import numpy as np
 from matplotlib.lines import Line2D
 
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held, over_runs
-from feitian_sim.report.style import CYCLE, MARK_GREY, Look, paper_style
+from feitian_sim.report.style import CYCLE, MARK_GREY, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _QUOTA = "fuxi.quota"
@@ -18,38 +18,44 @@ _QUOTA = "fuxi.quota"
 _SHOWN = 6
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The dominant share of each group; thin lines of the same colour show its guarantee."""
-    groups = _groups(evidence)
+    groups = _groups(data)
     if len(groups) < 2:
         return Omitted("there were fewer than two quota groups: there is no fuxi.quota of a second one")
-    sheet = Sheet([2.1], width_in)
+    builder = FigureBuilder([2.1], width_in)
     with paper_style():
-        panel = sheet.panel("quota", time_scale(evidence), Scale(0.01, "%"), "dominant share")
-        panel.least_named = 1
-        for group, look in zip(groups, CYCLE, strict=False):
-            guaranteed = _series(evidence, group, "guaranteed_ratio")
+        panel = builder.panel("quota", time_scale(data), Scale(0.01, "%"), "dominant share")
+        panel.min_named = 1
+        for group, series_style in zip(groups, CYCLE, strict=False):
+            guaranteed = _series(data, group, "guaranteed_ratio")
             if guaranteed.largest:
-                panel.line(f"{group}, guaranteed", guaranteed, Look(look.colour, look.dash, 0.5), steps=True, front=2)
+                panel.line(
+                    f"{group}, guaranteed",
+                    guaranteed,
+                    SeriesStyle(series_style.colour, series_style.dash, 0.5),
+                    steps=True,
+                    front=2,
+                )
                 del panel.entries[f"{group}, guaranteed"]
-                sheet.mark("thin: guaranteed share", Line2D([], [], color=MARK_GREY, linewidth=0.5))
-            panel.line(group, _series(evidence, group, "share_ratio"), look, steps=True)
+                builder.mark("thin: guaranteed share", Line2D([], [], color=MARK_GREY, linewidth=0.5))
+            panel.line(group, _series(data, group, "share_ratio"), series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("quota", "Shares of quota groups", _CAPTION + runs_words(evidence))
+    draw_timeline(builder, data)
+    return builder.finish("quota", "Shares of quota groups", _CAPTION + format_runs(data))
 
 
-def _groups(evidence: Evidence) -> list[str]:
-    most: dict[str, float] = {}
-    for run in evidence.runs:
+def _groups(data: RunData) -> list[str]:
+    maximum: dict[str, float] = {}
+    for run in data.runs:
         columns = run.columns(_QUOTA)
         for group, share in zip(columns["group"].astype(str), columns["share_ratio"], strict=True) if columns else ():
-            most[group] = max(most.get(group, 0.0), float(share))
-    return sorted(sorted(most, key=lambda group: (-most[group], group))[:_SHOWN])
+            maximum[group] = max(maximum.get(group, 0.0), float(share))
+    return sorted(sorted(maximum, key=lambda group: (-maximum[group], group))[:_SHOWN])
 
 
-def _series(evidence: Evidence, group: str, column: str) -> Series:
-    sampled = [_sampled(run.columns(_QUOTA), group, column) for run in evidence.runs]
+def _series(data: RunData, group: str, column: str) -> Series:
+    sampled = [_sampled(run.columns(_QUOTA), group, column) for run in data.runs]
     times_s = np.unique(np.concatenate([times for times, _ in sampled]))
     return over_runs(times_s, [held(times, values, times_s) for times, values in sampled])
 

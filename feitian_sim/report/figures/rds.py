@@ -7,11 +7,16 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import latency
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.latency import (
+    add_fault_free_period,
+    percentile_curves,
+    percentile_panel,
+    percentile_windows,
+)
 from feitian_sim.report.figures.service_operations import rates_panel
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, over_runs, window_largest
 from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
@@ -19,24 +24,24 @@ from feitian_sim.report.timeline import draw_timeline, time_scale
 _TRANSACTION, _COMMIT, _LAG = "rds.transaction", "rds.commit_answered", "rds.lag"
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Transactions per second by kind, percentiles of the commit latency, and the lag of read replicas, over time."""
-    if not any(run.count(_COMMIT) for run in evidence.runs):
+    if not any(run.count(_COMMIT) for run in data.runs):
         return Omitted("no database has committed anything: there is no rds.commit_answered")
-    windows = percentile_windows(evidence, min(run.count(_COMMIT) for run in evidence.runs))
-    curves = percentile_curves(evidence.runs, _commits, windows)
-    has_replicas = any(run.count(_LAG, is_replica=True) for run in evidence.runs)
-    sheet = Sheet([1.3, *[1.5] * bool(curves), *[1.1] * has_replicas], width_in)
+    windows = percentile_windows(data, min(run.count(_COMMIT) for run in data.runs))
+    curves = percentile_curves(data.runs, _commits, windows)
+    has_replicas = any(run.count(_LAG, is_replica=True) for run in data.runs)
+    builder = FigureBuilder([1.3, *[1.5] * bool(curves), *[1.1] * has_replicas], width_in)
     with paper_style():
-        rates_panel(sheet, evidence, _TRANSACTION, most=5)
+        rates_panel(builder, data, _TRANSACTION, maximum=5)
         if curves:
-            panel = percentile_panel(sheet, evidence, "commit", curves)
-            if with_twin and evidence.twin is not None:
-                add_calm(panel, percentile_curves((evidence.twin,), _commits, windows))
+            panel = percentile_panel(builder, data, "commit", curves)
+            if with_baseline and data.twin is not None:
+                add_fault_free_period(panel, percentile_curves((data.twin,), _commits, windows))
         if has_replicas:
-            _lag_panel(sheet, evidence)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("databases", "Transactions of databases", _caption(evidence, float(windows[1])))
+            _lag_panel(builder, data)
+    draw_timeline(builder, data)
+    return builder.finish("databases", "Transactions of databases", _caption(data, float(windows[1])))
 
 
 def _commits(run: Tables) -> tuple[Floats, Floats]:
@@ -47,21 +52,21 @@ def _commits(run: Tables) -> tuple[Floats, Floats]:
     return found["time_s"], found["time_s"] - found["written_s"]
 
 
-def _lag_panel(sheet: Sheet, evidence: Evidence) -> None:
+def _lag_panel(builder: FigureBuilder, data: RunData) -> None:
     """The largest lag of a read replica."""
-    sampled_s = np.unique(np.concatenate([run.column(_LAG, "time_s") for run in evidence.runs]))
-    edges = np.append(sampled_s, evidence.duration_s)
-    found = [rows(run.columns(_LAG), is_replica=True) for run in evidence.runs]
+    sampled_s = np.unique(np.concatenate([run.column(_LAG, "time_s") for run in data.runs]))
+    edges = np.append(sampled_s, data.duration_s)
+    found = [rows(run.columns(_LAG), is_replica=True) for run in data.runs]
     largest = [window_largest(samples["time_s"], samples["lag_s"], edges) for samples in found if samples]
     series = over_runs(sampled_s, largest)
-    panel = sheet.panel("lag", time_scale(evidence), latency(series.largest), "lag")
+    panel = builder.panel("lag", time_scale(data), latency(series.largest), "lag")
     panel.line("of the replica furthest behind", series, CYCLE[0])
     panel.axes.set_ylim(bottom=0)
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         "Transactions that have committed, by kind, and those that were given up; percentiles of how long a commit took "
         f"that was answered in each window of {format_seconds(window_s)}, until its record was durable wherever it must "
-        "be; the self-reported lag of read replicas." + runs_words(evidence)
+        "be; the self-reported lag of read replicas." + format_runs(data)
     )

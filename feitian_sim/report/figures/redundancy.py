@@ -6,38 +6,38 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held, over_runs
-from feitian_sim.report.style import BLUE, DASHED, DOTTED, ORANGE, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, DASHED, DOTTED, ORANGE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
-_LOOKS = {1: Look(BLUE, SOLID), 2: Look(ORANGE, DASHED, 1.3), 3: Look(VERMILLION, DOTTED, 1.6)}
+_STYLES = {1: SeriesStyle(BLUE, SOLID), 2: SeriesStyle(ORANGE, DASHED, 1.3), 3: SeriesStyle(VERMILLION, DOTTED, 1.6)}
 #: If levels differ by more than this factor, the scale is linear up to 1 and logarithmic above.
 _LOG_RANGE = 50.0
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Chunks by number of missing replicas."""
-    if not levels(evidence):
+    if not levels(data):
         return Omitted("no chunk was under-replicated in any sample")
-    sheet = Sheet([2.3], width_in)
+    builder = FigureBuilder([2.3], width_in)
     with paper_style():
-        redundancy_panel(sheet, evidence)
-    draw_timeline(sheet, evidence)
-    title = "Stripes by missing pieces" if _is_coded(evidence) else "Chunks by missing replicas"
-    return sheet.finish("redundancy", title, caption(evidence))
+        redundancy_panel(builder, data)
+    draw_timeline(builder, data)
+    title = "Stripes by missing pieces" if _is_coded(data) else "Chunks by missing replicas"
+    return builder.finish("redundancy", title, caption(data))
 
 
-def redundancy_panel(sheet: Sheet, evidence: Evidence) -> Panel:
+def redundancy_panel(builder: FigureBuilder, data: RunData) -> Panel:
     """The panel of chunks by missing replicas."""
-    shown = {level: _chunks(evidence, level) for level in levels(evidence)}
-    groups, part = ("stripes", "piece") if _is_coded(evidence) else ("chunks", "replica")
-    panel = sheet.panel("redundancy", time_scale(evidence), Scale(1.0, ""), groups)
-    panel.least_named = 1
+    shown = {level: _chunks(data, level) for level in levels(data)}
+    groups, part = ("stripes", "piece") if _is_coded(data) else ("chunks", "replica")
+    panel = builder.panel("redundancy", time_scale(data), Scale(1.0, ""), groups)
+    panel.min_named = 1
     for level, series in shown.items():
-        panel.line(_label(level, part), series, _LOOKS.get(level, _LOOKS[3]), steps=True)
+        panel.line(_label(level, part), series, _STYLES.get(level, _STYLES[3]), steps=True)
     peaks = [series.largest for series in shown.values()]
     if max(peaks) > _LOG_RANGE * min(peaks):
         panel.counts_by_decade(max(peaks))
@@ -46,36 +46,36 @@ def redundancy_panel(sheet: Sheet, evidence: Evidence) -> Panel:
     return panel
 
 
-def levels(evidence: Evidence) -> tuple[int, ...]:
+def levels(data: RunData) -> tuple[int, ...]:
     """The numbers of missing replicas that occurred for any chunk, ascending."""
     seen = set()
-    for run in evidence.runs:
+    for run in data.runs:
         columns = run.columns("pangu.redundancy")
         if columns:
             seen |= set(columns["missing"][(columns["missing"] > 0) & (columns["chunks"] > 0)].tolist())
     return tuple(sorted(seen))
 
 
-def caption(evidence: Evidence) -> str:
+def caption(data: RunData) -> str:
     """Text below the figure."""
-    if _is_coded(evidence):
+    if _is_coded(data):
         return (
             "Stripes that miss that many of their pieces on disks that work and can be reached, sampled through the run. "
-            "A chunk that is still replicated counts as a stripe of its replicas." + runs_words(evidence)
+            "A chunk that is still replicated counts as a stripe of its replicas." + format_runs(data)
         )
     return (
         "Chunks that miss that many of their replicas on disks that work and can be reached, sampled through the "
-        "run. A chunk that misses all of them cannot be read while it does." + runs_words(evidence)
+        "run. A chunk that misses all of them cannot be read while it does." + format_runs(data)
     )
 
 
-def _is_coded(evidence: Evidence) -> bool:
-    return any(run.last("pangu.space", "coded_bytes") for run in evidence.runs)
+def _is_coded(data: RunData) -> bool:
+    return any(run.last("pangu.space", "coded_bytes") for run in data.runs)
 
 
-def _chunks(evidence: Evidence, level: int) -> Series:
-    times_s = _sample_times(evidence.runs[0])
-    return over_runs(times_s, [held(*_samples(run, level), times_s) for run in evidence.runs])
+def _chunks(data: RunData, level: int) -> Series:
+    times_s = _sample_times(data.runs[0])
+    return over_runs(times_s, [held(*_samples(run, level), times_s) for run in data.runs])
 
 
 def _samples(run: Tables, level: int) -> tuple[Floats, Floats]:

@@ -10,66 +10,66 @@ from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, rate
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.operations import step_series, window_edges
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held, over_runs, peaks, spread_rate, window_of
-from feitian_sim.report.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
-_RATE = Look(GREEN, SOLID)
-_BACKLOG = Look(VERMILLION, DASHED)
-_RUNNING = Look(PURPLE, SOLID)
+_RATE = SeriesStyle(GREEN, SOLID)
+_BACKLOG = SeriesStyle(VERMILLION, DASHED)
+_RUNNING = SeriesStyle(PURPLE, SOLID)
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Bytes cloned per second; below, the replicas that are still to be restored and the running clones."""
-    if not repaired(evidence):
+    if not repaired(data):
         return Omitted("nothing was repaired")
-    sheet = Sheet([1.6, 1.1], width_in)
+    builder = FigureBuilder([1.6, 1.1], width_in)
     with paper_style():
-        repair_panel(sheet, evidence)
-        panel = backlog_panel(sheet, evidence)
-        running = _running(evidence)
+        repair_panel(builder, data)
+        panel = backlog_panel(builder, data)
+        running = _running(data)
         if running.largest > 0:
             panel.line("clones running", running, _RUNNING, steps=True)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("repair", "Repair", caption(evidence))
+    draw_timeline(builder, data)
+    return builder.finish("repair", "Repair", caption(data))
 
 
-def repaired(evidence: Evidence) -> bool:
+def repaired(data: RunData) -> bool:
     """Whether any chunk was repaired in any run."""
-    return any(run.columns("pangu.repair") for run in evidence.runs)
+    return any(run.columns("pangu.repair") for run in data.runs)
 
 
-def repair_panel(sheet: Sheet, evidence: Evidence) -> Panel:
+def repair_panel(builder: FigureBuilder, data: RunData) -> Panel:
     """The panel of repair throughput."""
-    windows = window_edges(evidence)
-    series = step_series(windows, [_rate(run.columns("pangu.repair"), windows) for run in evidence.runs])
-    panel = sheet.panel("repair", time_scale(evidence), rate(series.largest), "repair")
+    windows = window_edges(data)
+    series = step_series(windows, [_rate(run.columns("pangu.repair"), windows) for run in data.runs])
+    panel = builder.panel("repair", time_scale(data), rate(series.largest), "repair")
     panel.line("repair", series, _RATE, steps=True)
     panel.axes.set_ylim(bottom=0)
     return panel
 
 
-def backlog_panel(sheet: Sheet, evidence: Evidence) -> Panel:
+def backlog_panel(builder: FigureBuilder, data: RunData) -> Panel:
     """The panel of replicas to restore, with the maximum in each window."""
-    windows = window_edges(evidence)
-    series = step_series(windows, [_backlog(run, windows) for run in evidence.runs])
-    panel = sheet.panel("backlog", time_scale(evidence), Scale(1.0, ""), "replicas" + sheet.label_break + "to restore")
+    windows = window_edges(data)
+    series = step_series(windows, [_backlog(run, windows) for run in data.runs])
+    panel = builder.panel("backlog", time_scale(data), Scale(1.0, ""), "replicas" + builder.label_break + "to restore")
     panel.line("replicas to restore", series, _BACKLOG, steps=True)
     panel.counts_by_decade(series.largest)
     return panel
 
 
-def caption(evidence: Evidence) -> str:
+def caption(data: RunData) -> str:
     """Text below the figure."""
-    window_s = float(window_edges(evidence)[1])
+    window_s = float(window_edges(data)[1])
     return (
         f"Bytes of finished clones per second in windows of {format_seconds(window_s)}, each clone spread evenly from "
         "its start to its end. Replicas to restore: the peak in each window that the master had queued and that were not "
-        "yet restored; clones running: as sampled." + runs_words(evidence)
+        "yet restored; clones running: as sampled." + format_runs(data)
     )
 
 
@@ -93,8 +93,8 @@ def _rate(columns: Mapping[str, Column], windows: Floats) -> Floats:
     return spread_rate(columns["started_s"], columns["time_s"], sizes, windows)
 
 
-def _running(evidence: Evidence) -> Series:
-    sampled = [(_column(run, "time_s"), _column(run, "running")) for run in evidence.runs]
+def _running(data: RunData) -> Series:
+    sampled = [(_column(run, "time_s"), _column(run, "running")) for run in data.runs]
     times_s = sampled[0][0]
     return over_runs(times_s, [held(run_times_s, running, times_s) for run_times_s, running in sampled])
 

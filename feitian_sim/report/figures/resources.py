@@ -6,63 +6,82 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held, over_runs
-from feitian_sim.report.style import BLACK, BLUE, DASH_DOT, DASHED, DOTTED, GREEN, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import (
+    BLACK,
+    BLUE,
+    DASH_DOT,
+    DASHED,
+    DOTTED,
+    GREEN,
+    SOLID,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _USAGE = "fuxi.usage"
 _PERCENT = Scale(0.01, "%")
 #: From requested down to used, with the terms of the Fuxi paper (VLDB 2014, fig. 10).
 _LEVELS = {
-    "wanted": ("requested", Look(BLACK, DOTTED, 0.9)),
-    "planned": ("granted", Look(BLUE, SOLID)),
-    "obtained": ("held by applications", Look(GREEN, DASH_DOT)),
-    "used": ("used by processes", Look(VERMILLION, DASHED)),
+    "wanted": ("requested", SeriesStyle(BLACK, DOTTED, 0.9)),
+    "planned": ("granted", SeriesStyle(BLUE, SOLID)),
+    "obtained": ("held by applications", SeriesStyle(GREEN, DASH_DOT)),
+    "used": ("used by processes", SeriesStyle(VERMILLION, DASHED)),
 }
 #: Demand above this is cut off; otherwise the other lines would lie at the bottom.
-_MOST = 3.0
+_MAXIMUM = 3.0
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """One panel for each resource that the cell has."""
-    names = resource_names(evidence)
+    names = resource_names(data)
     if not names:
         return Omitted("resources were not sampled: there is no fuxi.usage")
-    sheet = Sheet([1.35] * len(names), width_in)
+    builder = FigureBuilder([1.35] * len(names), width_in)
     cut = False
     with paper_style():
         for name in names:
-            panel = sheet.panel(name, time_scale(evidence), _PERCENT, name)
+            panel = builder.panel(name, time_scale(data), _PERCENT, name)
             largest = 0.0
-            for column, (label, look) in _LEVELS.items():
-                series = _series(evidence, name, column)
+            for column, (label, series_style) in _LEVELS.items():
+                series = _series(data, name, column)
                 largest = max(largest, series.largest)
-                panel.line(label, series, look)
-                if series.largest > _MOST:
+                panel.line(label, series, series_style)
+                if series.largest > _MAXIMUM:
                     cut = True
-                    _mark_cut(panel, label, series, look)
-            panel.axes.set_ylim(0, 100 * min(_MOST, max(0.05, 1.08 * largest)))
-    draw_timeline(sheet, evidence)
-    return sheet.finish("resources", "Resources requested, granted and used", _caption(evidence, cut))
+                    _mark_cut(panel, label, series, series_style)
+            panel.axes.set_ylim(0, 100 * min(_MAXIMUM, max(0.05, 1.08 * largest)))
+    draw_timeline(builder, data)
+    return builder.finish("resources", "Resources requested, granted and used", _caption(data, cut))
 
 
-def _mark_cut(panel: Panel, label: str, series: Series, look: Look) -> None:
+def _mark_cut(panel: Panel, label: str, series: Series, series_style: SeriesStyle) -> None:
     """Draw the clipped part of a line along the panel's upper edge, and label it with its maximum."""
-    axes, beyond = panel.axes, np.where(series.y > _MOST, 100 * _MOST, np.nan)
+    axes, beyond = panel.axes, np.where(series.y > _MAXIMUM, 100 * _MAXIMUM, np.nan)
     times = series.x / panel.x_scale.factor
-    axes.plot(times, beyond, color=look.colour, linestyle=look.dash, linewidth=2 * look.width, clip_on=False, zorder=4)
-    words = f"\N{UPWARDS ARROW} {label}: up to {100 * series.largest:,.0f} %"
+    axes.plot(
+        times,
+        beyond,
+        color=series_style.colour,
+        linestyle=series_style.dash,
+        linewidth=2 * series_style.width,
+        clip_on=False,
+        zorder=4,
+    )
+    text = f"\N{UPWARDS ARROW} {label}: up to {100 * series.largest:,.0f} %"
     box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0}
-    axes.text(0.5, 0.93, words, transform=axes.transAxes, ha="center", va="top", fontsize=6, bbox=box, zorder=5)
+    axes.text(0.5, 0.93, text, transform=axes.transAxes, ha="center", va="top", fontsize=6, bbox=box, zorder=5)
 
 
-def resource_names(evidence: Evidence) -> tuple[str, ...]:
+def resource_names(data: RunData) -> tuple[str, ...]:
     """The sampled resources that the cell has and that were requested, in the order of the samples."""
     found: dict[str, None] = {}
-    for run in evidence.runs:
+    for run in data.runs:
         columns = run.columns(_USAGE)
         if columns:
             there = (columns["capacity"] > 0) & (columns["wanted"] > 0)
@@ -80,15 +99,15 @@ def share(run: Tables, resource: str, column: str) -> tuple[Floats, Floats]:
     return columns["time_s"][chosen].astype(np.float64), columns[column][chosen] / capacity
 
 
-def _series(evidence: Evidence, resource: str, column: str) -> Series:
-    sampled = [share(run, resource, column) for run in evidence.runs]
+def _series(data: RunData, resource: str, column: str) -> Series:
+    sampled = [share(run, resource, column) for run in data.runs]
     times_s = np.unique(np.concatenate([times for times, _ in sampled]))
     return over_runs(times_s, [held(times, values, times_s) for times, values in sampled])
 
 
-def _caption(evidence: Evidence, cut: bool) -> str:
+def _caption(data: RunData, cut: bool) -> str:
     text = (
         "Shares of each resource of all machines: requested (granted and waited for), granted by the FuxiMaster, held by "
         "applications as far as they know, and used by the processes that Tubos have."
     )
-    return text + (f" Requests above {100 * _MOST:g} % are cut off." if cut else "") + runs_words(evidence)
+    return text + (f" Requests above {100 * _MAXIMUM:g} % are cut off." if cut else "") + format_runs(data)

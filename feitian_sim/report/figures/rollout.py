@@ -14,12 +14,12 @@ from feitian_sim.kernel.metric import Column, Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.versions import version_numbers
 from feitian_sim.report.axis_units import Scale, round_window_s
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures import coordination
 from feitian_sim.report.figures.latency import latency_panel
 from feitian_sim.report.figures.operations import slowest, step_series
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, counts, edges, held, over_runs
 from feitian_sim.report.style import BLACK, BLUE, CYCLE, GREEN, MARK_GREY, ORANGE, PURPLE, SKY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_instants, draw_timeline, time_scale
@@ -55,32 +55,34 @@ _GATES = MappingProxyType(
 _Running = Mapping[str, tuple[Floats, Floats]]
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Each module's processes by version, users' maximum latency, offline machines, and failed operations."""
-    run, windows = evidence.runs[0], edges(evidence.duration_s, round_window_s(evidence.duration_s, _WINDOWS))
+    run, windows = data.runs[0], edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
     if not run.count("dayu.rollout_begun"):
         return Omitted("no version was rolled out: there is no dayu.rollout_begun")
     modules = _modules(run)
-    waits = {name: _waits(evidence, name, windows) for name in _USERS}
+    waits = {name: _waits(data, name, windows) for name in _USERS}
     waits = {name: series for name, series in waits.items() if np.isfinite(series.y).any()}
-    few = {"machines\naway": _away(run), "failed\noperations": _failures(evidence, windows)}
+    few = {"machines\naway": _away(run), "failed\noperations": _failures(data, windows)}
     few = {label: series for label, series in few.items() if series.largest}
-    sheet = Sheet([0.15 + _ROW_IN * max(3, len(modules)), *[1.5] * bool(waits), *[0.7] * len(few)], width_in)
+    builder = FigureBuilder([0.15 + _ROW_IN * max(3, len(modules)), *[1.5] * bool(waits), *[0.7] * len(few)], width_in)
     with paper_style():
-        _versions_panel(sheet, evidence, modules)
+        _versions_panel(builder, data, modules)
         if waits:
-            looks = {name: (series, look) for (name, series), look in zip(waits.items(), CYCLE, strict=False)}
-            latency_panel(sheet, evidence, "largest", looks)
+            styles = {
+                name: (series, series_style) for (name, series), series_style in zip(waits.items(), CYCLE, strict=False)
+            }
+            latency_panel(builder, data, "largest", styles)
         for label, series in few.items():
-            panel = sheet.panel(label.replace("\n", " "), time_scale(evidence), _COUNT, label)
+            panel = builder.panel(label.replace("\n", " "), time_scale(data), _COUNT, label)
             panel.line(panel.name, series, CYCLE[0], steps=True)
             panel.axes.set_ylim(0, 1.15 * series.largest)
-    draw_timeline(sheet, evidence)
-    judged = fact_rows(run, "dayu.gate_judged")
+    draw_timeline(builder, data)
+    evaluated = fact_rows(run, "dayu.gate_judged")
     for verdict, (marker, colour) in _GATES.items():
-        times_s = [gate["time_s"] for gate in judged if gate["verdict"] == verdict]
-        draw_instants(sheet, f"gate: {verdict}", times_s, marker, colour)
-    return sheet.finish("rollout", "Versions and user impact", _caption(evidence, float(windows[1])))
+        times_s = [gate["time_s"] for gate in evaluated if gate["verdict"] == verdict]
+        draw_instants(builder, f"gate: {verdict}", times_s, marker, colour)
+    return builder.finish("rollout", "Versions and user impact", _caption(data, float(windows[1])))
 
 
 # Versions
@@ -114,24 +116,24 @@ def _summed(steps: list[tuple[float, int]]) -> tuple[Floats, Floats]:
     return times_s, np.cumsum(changes)
 
 
-def _versions_panel(sheet: Sheet, evidence: Evidence, modules: Mapping[str, _Running]) -> None:
+def _versions_panel(builder: FigureBuilder, data: RunData, modules: Mapping[str, _Running]) -> None:
     """Fill the row of each module from below: the newest version first. What is not filled has no version yet."""
-    panel = sheet.panel("versions", time_scale(evidence), _COUNT, "processes\nby version")
+    panel = builder.panel("versions", time_scale(data), _COUNT, "processes\nby version")
     versions = sorted({version for running in modules.values() for version in running if version}, key=version_numbers)
     colours = {version: _COLOURS[place % len(_COLOURS)] for place, version in enumerate(versions)}
     for place, (module, running) in enumerate(modules.items(), start=1):
-        times_s = np.unique(np.concatenate([times_s for times_s, _ in running.values()] + [[evidence.duration_s]]))
+        times_s = np.unique(np.concatenate([times_s for times_s, _ in running.values()] + [[data.duration_s]]))
         count = {version: held(*changes, times_s) for version, changes in running.items()}
         whole, level = sum(count.values()), np.full(len(times_s), float(len(modules) - place))
         for version in reversed([listed for listed in versions if listed in running]):
             top = level + _FILLED * count[version] / whole
-            look: dict[str, Any] = {"color": colours[version], "linewidth": 0, "zorder": 3}
-            panel.axes.fill_between(times_s / panel.x_scale.factor, level, top, step="post", **look)
-            sheet.note(panel, f"{module} {version}", Series(times_s, count[version]))
+            series_style: dict[str, Any] = {"color": colours[version], "linewidth": 0, "zorder": 3}
+            panel.axes.fill_between(times_s / panel.x_scale.factor, level, top, step="post", **series_style)
+            builder.note(panel, f"{module} {version}", Series(times_s, count[version]))
             level = top
     for version, colour in colours.items():
         panel.entries[version] = Patch(color=colour, linewidth=0)
-    panel.least_named = 1
+    panel.min_named = 1
     panel.axes.grid(visible=False, axis="y")
     panel.axes.set_yticks(len(modules) - 1 - np.arange(len(modules)) + _FILLED / 2, list(modules))
     panel.axes.set_ylim(_FILLED - 1, len(modules))
@@ -156,20 +158,20 @@ def _ended(run: Tables, name: str, *, good: bool) -> dict[str, Column]:
     return {column: values[chosen] for column, values in columns.items()}
 
 
-def _waits(evidence: Evidence, name: str, windows: Floats) -> Series:
-    per_run = [slowest(_ended(run, name, good=True), windows) for run in evidence.runs]
+def _waits(data: RunData, name: str, windows: Floats) -> Series:
+    per_run = [slowest(_ended(run, name, good=True), windows) for run in data.runs]
     return over_runs((windows[:-1] + windows[1:]) / 2, per_run)
 
 
-def _failures(evidence: Evidence, windows: Floats) -> Series:
-    failed = [[_ended(run, name, good=False).get("time_s", np.zeros(0)) for name in _USERS] for run in evidence.runs]
+def _failures(data: RunData, windows: Floats) -> Series:
+    failed = [[_ended(run, name, good=False).get("time_s", np.zeros(0)) for name in _USERS] for run in data.runs]
     return step_series(windows, [counts(np.concatenate(times_s), windows) for times_s in failed])
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         "The processes of each module by the version that is installed, as shares of its row; above it the gates, by "
         "what was decided. Below, the largest latency of users' operations that ended in each window of "
         f"{format_seconds(window_s)}, all tries included; machines that did not answer, which rollouts skip; "
-        "operations that failed permanently." + runs_words(evidence)
+        "operations that failed permanently." + format_runs(data)
     )

@@ -7,50 +7,55 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.latency import (
+    add_fault_free_period,
+    percentile_curves,
+    percentile_panel,
+    percentile_windows,
+)
 from feitian_sim.report.figures.operations import step_series, window_edges
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, counts, held, over_runs
-from feitian_sim.report.style import BLUE, DASHED, DOTTED, GREEN, SOLID, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, DASHED, DOTTED, GREEN, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _REQUEST, _MOVED = "fuxi.service_request", "fuxi.partition_moved"
-_ANSWERED, _FAILED = Look(BLUE, SOLID), Look(VERMILLION, DASHED)
+_ANSWERED, _FAILED = SeriesStyle(BLUE, SOLID), SeriesStyle(VERMILLION, DASHED)
 #: Curves of partitions: the change of the count by each kind of fact.
 _PARTITIONS = {
-    "served": ({"fuxi.partition_loaded": 1, "fuxi.partition_unloaded": -1}, Look(BLUE, SOLID)),
-    "splits so far": ({"fuxi.partition_split": 1}, Look(VERMILLION, DASHED)),
-    "moves so far": ({_MOVED: 1}, Look(GREEN, DOTTED, 1.4)),
+    "served": ({"fuxi.partition_loaded": 1, "fuxi.partition_unloaded": -1}, SeriesStyle(BLUE, SOLID)),
+    "splits so far": ({"fuxi.partition_split": 1}, SeriesStyle(VERMILLION, DASHED)),
+    "moves so far": ({_MOVED: 1}, SeriesStyle(GREEN, DOTTED, 1.4)),
 }
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Requests per second, latency percentiles, and partitions, over time."""
-    if not any(run.count(_REQUEST) for run in evidence.runs):
+    if not any(run.count(_REQUEST) for run in data.runs):
         return Omitted("there were no requests to services: there is no fuxi.service_request")
-    windows = percentile_windows(evidence, min(len(_took(run)[0]) for run in evidence.runs))
-    sheet = Sheet([1.2, 1.5, 1.2], width_in)
+    windows = percentile_windows(data, min(len(_took(run)[0]) for run in data.runs))
+    builder = FigureBuilder([1.2, 1.5, 1.2], width_in)
     with paper_style():
-        _rates(sheet, evidence)
-        curves = percentile_curves(evidence.runs, _took, windows)
+        _rates(builder, data)
+        curves = percentile_curves(data.runs, _took, windows)
         if curves:
-            panel = percentile_panel(sheet, evidence, "request", curves)
-            if with_twin and evidence.twin is not None:
-                add_calm(panel, percentile_curves((evidence.twin,), _took, windows))
-        partitions_panel(sheet, evidence)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("service", "Requests to services", _caption(evidence, float(windows[1])))
+            panel = percentile_panel(builder, data, "request", curves)
+            if with_baseline and data.twin is not None:
+                add_fault_free_period(panel, percentile_curves((data.twin,), _took, windows))
+        partitions_panel(builder, data)
+    draw_timeline(builder, data)
+    return builder.finish("service", "Requests to services", _caption(data, float(windows[1])))
 
 
-def _rates(sheet: Sheet, evidence: Evidence) -> None:
-    windows = window_edges(evidence)
-    panel = sheet.panel("rate", time_scale(evidence), Scale(1.0, "1/s"), "requests")
-    for name, ok, look in (("answered", True, _ANSWERED), ("failed", False, _FAILED)):
-        rates = [counts(_ended_s(run, ok), windows) / np.diff(windows) for run in evidence.runs]
+def _rates(builder: FigureBuilder, data: RunData) -> None:
+    windows = window_edges(data)
+    panel = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "requests")
+    for name, ok, series_style in (("answered", True, _ANSWERED), ("failed", False, _FAILED)):
+        rates = [counts(_ended_s(run, ok), windows) / np.diff(windows) for run in data.runs]
         if any(rate.any() for rate in rates):
-            panel.line(name, step_series(windows, rates), look, steps=True)
+            panel.line(name, step_series(windows, rates), series_style, steps=True)
     panel.axes.set_ylim(bottom=0)
 
 
@@ -65,19 +70,19 @@ def _took(run: Tables) -> tuple[Floats, Floats]:
     return ended_s, ended_s - run.column(_REQUEST, "start_s")[ok]
 
 
-def partitions_panel(sheet: Sheet, evidence: Evidence) -> None:
+def partitions_panel(builder: FigureBuilder, data: RunData) -> None:
     """A panel with the partitions that are served, and how often they were split and moved."""
-    panel = sheet.panel("partitions", time_scale(evidence), Scale(1.0, ""), "partitions")
-    for name, (steps, look) in _PARTITIONS.items():
-        series = _counted(evidence, steps)
+    panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
+    for name, (steps, series_style) in _PARTITIONS.items():
+        series = _counted(data, steps)
         if series.largest:
-            panel.line(name, series, look, steps=True)
+            panel.line(name, series, series_style, steps=True)
     panel.axes.set_ylim(bottom=0)
 
 
-def _counted(evidence: Evidence, steps: dict[str, int]) -> Series:
-    per_run = [_levels(run, steps) for run in evidence.runs]
-    shown_s = np.unique(np.concatenate([[0.0, evidence.duration_s], *(times_s for times_s, _ in per_run)]))
+def _counted(data: RunData, steps: dict[str, int]) -> Series:
+    per_run = [_levels(run, steps) for run in data.runs]
+    shown_s = np.unique(np.concatenate([[0.0, data.duration_s], *(times_s for times_s, _ in per_run)]))
     return over_runs(shown_s, [held(times_s, levels, shown_s) for times_s, levels in per_run])
 
 
@@ -98,9 +103,9 @@ def _when(run: Tables, kind: str) -> Floats:
     return times_s
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         "Requests that were answered and that failed; percentiles of how long those took that were answered in each "
         f"window of {format_seconds(window_s)}, from the first try to the answer; partitions that a worker serves, and "
-        "how often one was split, or went from one worker to another." + runs_words(evidence)
+        "how often one was split, or went from one worker to another." + format_runs(data)
     )

@@ -11,24 +11,24 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Sheet
+from feitian_sim.report.figure_builder import FigureBuilder
 from feitian_sim.report.figures.latency import Took
 from feitian_sim.report.figures.operations import step_series, window_edges
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, counts
-from feitian_sim.report.style import CYCLE, Look
+from feitian_sim.report.style import CYCLE, SeriesStyle
 from feitian_sim.report.timeline import time_scale
 
-_FAILED = Look(CYCLE[6].colour, width=0.9)
+_FAILED = SeriesStyle(CYCLE[6].colour, width=0.9)
 #: Maximum number of kinds of operations with a curve, and the minimum share of all operations that a kind needs.
-_MOST, _LEAST = 4, 0.01
+_MAXIMUM, _MINIMUM = 4, 0.01
 
 
-def kinds_by_frequency(evidence: Evidence, fact: str) -> list[str]:
+def kinds_by_frequency(data: RunData, fact: str) -> list[str]:
     """The kinds of operations, the most frequent first; without those that are less than 1 % of all."""
-    names = np.concatenate([run.column(fact, "op").astype(str) for run in evidence.runs])
+    names = np.concatenate([run.column(fact, "op").astype(str) for run in data.runs])
     found, times = np.unique(names, return_counts=True)
-    return [str(found[place]) for place in np.argsort(-times, kind="stable") if times[place] >= _LEAST * len(names)]
+    return [str(found[place]) for place in np.argsort(-times, kind="stable") if times[place] >= _MINIMUM * len(names)]
 
 
 def took_by(fact: str, op: str, chosen: Callable[[dict[str, Column]], Column] | None = None) -> Took:
@@ -44,20 +44,20 @@ def took_by(fact: str, op: str, chosen: Callable[[dict[str, Column]], Column] | 
     return took
 
 
-def rates_panel(sheet: Sheet, evidence: Evidence, fact: str, most: int = _MOST) -> None:
-    """Successful operations per second for the ``most`` most frequent kinds, and failed operations per second."""
-    windows = window_edges(evidence)
-    panel = sheet.panel("rate", time_scale(evidence), Scale(1.0, "1/s"), "operations")
+def rates_panel(builder: FigureBuilder, data: RunData, fact: str, maximum: int = _MAXIMUM) -> None:
+    """Successful operations per second for the ``maximum`` most frequent kinds, and failed operations per second."""
+    windows = window_edges(data)
+    panel = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "operations")
 
     def rate(ended: list[Floats]) -> Series:
         return step_series(windows, [counts(ended_s, windows) / np.diff(windows) for ended_s in ended])
 
     highest = 0.0
-    for op, look in zip(kinds_by_frequency(evidence, fact)[:most], CYCLE, strict=False):
-        series = rate([rows(run.columns(fact), op=op, error="").get("time_s", np.zeros(0)) for run in evidence.runs])
-        highest = max(highest, float(np.max(series.y[series.x >= evidence.warmup_s], initial=0.0)))
-        panel.line(op, series, look, steps=True)
-    failed = [_failed_s(run, fact) for run in evidence.runs]
+    for op, series_style in zip(kinds_by_frequency(data, fact)[:maximum], CYCLE, strict=False):
+        series = rate([rows(run.columns(fact), op=op, error="").get("time_s", np.zeros(0)) for run in data.runs])
+        highest = max(highest, float(np.max(series.y[series.x >= data.warmup_s], initial=0.0)))
+        panel.line(op, series, series_style, steps=True)
+    failed = [_failed_s(run, fact) for run in data.runs]
     if any(len(failed_s) for failed_s in failed):
         panel.line("with an error", rate(failed), _FAILED, steps=True)
     # During the warm-up a load may write what it needs as fast as it can.

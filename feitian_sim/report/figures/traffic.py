@@ -9,9 +9,9 @@ import numpy as np
 from feitian_sim.kernel.metric import Column, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import rate, round_window_s
-from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
-from feitian_sim.report.figures.throughput import runs_words
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, edges, over_runs
 from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
@@ -22,35 +22,35 @@ _WINDOWS = 120
 _TRAFFIC = "hardware.traffic"
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Bytes per second summed over all links of a class."""
-    classes = _classes(evidence)
+    classes = _classes(data)
     if not classes:
         return Omitted("no traffic was sampled: there is no hardware.traffic")
-    windows = edges(evidence.duration_s, sampled_window_s(evidence, _TRAFFIC))
-    shown = {name: growth(evidence, windows, _TRAFFIC, "bytes", link_class=name) for name in classes}
+    windows = edges(data.duration_s, sampled_window_s(data, _TRAFFIC))
+    shown = {name: growth(data, windows, _TRAFFIC, "bytes", link_class=name) for name in classes}
     shown = {name: series for name, series in shown.items() if series.largest > 0}
     if not shown:
         return Omitted("no link carried anything")
-    sheet = Sheet([2.3], width_in)
+    builder = FigureBuilder([2.3], width_in)
     with paper_style():
         scale = rate(max(series.largest for series in shown.values()))
-        panel = sheet.panel("traffic", time_scale(evidence), scale, "traffic")
+        panel = builder.panel("traffic", time_scale(data), scale, "traffic")
         for index, (name, series) in enumerate(shown.items()):
             panel.line(name, series, CYCLE[index % len(CYCLE)], steps=True)
         panel.axes.set_ylim(bottom=0)
-    draw_timeline(sheet, evidence)
-    return sheet.finish("traffic", "Traffic by class of link", _caption(evidence, float(windows[1])))
+    draw_timeline(builder, data)
+    return builder.finish("traffic", "Traffic by class of link", _caption(data, float(windows[1])))
 
 
-def _classes(evidence: Evidence) -> list[str]:
-    seen = {str(name) for run in evidence.runs for name in run.columns(_TRAFFIC).get("link_class", ())}
+def _classes(data: RunData) -> list[str]:
+    seen = {str(name) for run in data.runs for name in run.columns(_TRAFFIC).get("link_class", ())}
     return sorted(seen, key=lambda name: (_ORDER.index(name) if name in _ORDER else len(_ORDER), name))
 
 
-def growth(evidence: Evidence, windows: Floats, kind: str, column: str, **values: object) -> Series:
+def growth(data: RunData, windows: Floats, kind: str, column: str, **values: object) -> Series:
     """The growth per second of a sampled running total in each window; ``values``: only the samples that have these."""
-    rates = [_rate(rows(run.columns(kind), **values), column, windows) for run in evidence.runs]
+    rates = [_rate(rows(run.columns(kind), **values), column, windows) for run in data.runs]
     return over_runs(windows, [np.append(values, values[-1]) for values in rates])
 
 
@@ -63,17 +63,17 @@ def _rate(samples: Mapping[str, Column], column: str, windows: Floats) -> Floats
     return rates
 
 
-def sampled_window_s(evidence: Evidence, kind: str) -> float:
+def sampled_window_s(data: RunData, kind: str) -> float:
     """Width of the windows for samples of that kind, at least the time between two of them."""
-    times_s = np.unique(evidence.runs[0].columns(kind).get("time_s", np.zeros(0)))
-    sampled_s = float(np.median(np.diff(times_s))) if len(times_s) > 1 else evidence.duration_s
-    window_s = round_window_s(evidence.duration_s, _WINDOWS)
-    return max(window_s, min(sampled_s, evidence.duration_s))
+    times_s = np.unique(data.runs[0].columns(kind).get("time_s", np.zeros(0)))
+    sampled_s = float(np.median(np.diff(times_s))) if len(times_s) > 1 else data.duration_s
+    window_s = round_window_s(data.duration_s, _WINDOWS)
+    return max(window_s, min(sampled_s, data.duration_s))
 
 
-def _caption(evidence: Evidence, window_s: float) -> str:
+def _caption(data: RunData, window_s: float) -> str:
     return (
         f"Bytes per second summed over all links of each class, in windows of {format_seconds(window_s)}: machines' "
         "network interfaces, racks' links to the core, the core itself, disks read and written. One byte that crosses "
-        "several links counts in each." + runs_words(evidence)
+        "several links counts in each." + format_runs(data)
     )

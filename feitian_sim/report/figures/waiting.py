@@ -6,41 +6,41 @@ import numpy as np
 
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, latency
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
-from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
+from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
-from feitian_sim.report.style import BLUE, DASHED, VERMILLION, Look, paper_style
+from feitian_sim.report.style import BLUE, DASHED, VERMILLION, SeriesStyle, paper_style
 
-_WAITED, _SERVED = Look(BLUE), Look(VERMILLION, DASHED)
+_WAITED, _SERVED = SeriesStyle(BLUE), SeriesStyle(VERMILLION, DASHED)
 #: Number of the longest times that are left out, because they are too few for a share.
 _FEWEST = 10
 
 
-def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The shares of requests that wait or are served for longer than a time; exponential times give a line."""
-    waited_s, served_s = (_times(evidence, column) for column in ("waited_s", "service_s"))
+    waited_s, served_s = (_times(data, column) for column in ("waited_s", "service_s"))
     if len(waited_s) <= _FEWEST:
         return Omitted("no request was served by a core alone: there is no hardware.request")
-    still = [run.durations(None, "hardware.request", "wait") for run in evidence.runs]
+    still = [run.durations(None, "hardware.request", "wait") for run in data.runs]
     open_s = [np.concatenate([durations.open, durations.recurring]) for durations in still if durations is not None]
     waited_s = np.concatenate([waited_s, *open_s])
     scale = latency(float(waited_s.mean()) or float(served_s.mean()))
-    sheet = Sheet([2.3], width_in)
+    builder = FigureBuilder([2.3], width_in)
     with paper_style():
-        panel = sheet.panel("waiting", scale, Scale(0.01, "%"), "requests that take longer")
+        panel = builder.panel("waiting", scale, Scale(0.01, "%"), "requests that take longer")
         panel.line(f"waiting, mean {format_seconds(float(waited_s.mean()))}", _longer(waited_s), _WAITED)
         panel.line(f"service, mean {format_seconds(float(served_s.mean()))}", _longer(served_s), _SERVED)
         panel.axes.set_yscale("log")
         panel.axes.yaxis.set_major_formatter(PLAIN)
         panel.axes.set_xlim(left=0)
         panel.axes.set_xlabel(f"time ({scale.unit})")
-    return sheet.finish("waiting", "Waiting times", _CAPTION)
+    return builder.finish("waiting", "Waiting times", _CAPTION)
 
 
-def _times(evidence: Evidence, column: str) -> Floats:
+def _times(data: RunData, column: str) -> Floats:
     """Times of all runs together, without requests that arrived during the warm-up."""
-    tables = [run.columns("hardware.request") for run in evidence.runs]
-    parts = [columns[column][columns["arrived_s"] >= evidence.warmup_s] for columns in tables if columns]
+    tables = [run.columns("hardware.request") for run in data.runs]
+    parts = [columns[column][columns["arrived_s"] >= data.warmup_s] for columns in tables if columns]
     return np.concatenate(parts).astype(np.float64) if parts else np.zeros(0)
 
 

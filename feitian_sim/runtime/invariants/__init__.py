@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.runtime.invariants.registrations import LeadersServe, NamesLeadToServers, NodesComeBack, WorkersRegister
-from feitian_sim.runtime.invariants.renewals import CapabilitiesAreRenewed, LeasesAreRenewed, NewsArrive
+from feitian_sim.runtime.invariants.renewals import CapabilitiesAreRenewed, KeyUpdatesArrive, LeasesAreRenewed
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:
@@ -17,7 +17,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         NamesLeadToServers(context.core),
         WorkersRegister(context.core),
         CapabilitiesAreRenewed(context.core),
-        NewsArrive(context.core),
+        KeyUpdatesArrive(context.core),
         LeasesAreRenewed(context.core),
         NodesComeBack(context.core),
     ]

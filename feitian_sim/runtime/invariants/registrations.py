@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Protocol
 
+from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import on
-from feitian_sim.checking.promises import Core, Open, Promises
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
@@ -36,7 +36,7 @@ def _machine_of(address: str) -> str:
     return address.removeprefix("tcp://").rpartition(":")[0]
 
 
-class WorkersRegister(Promises):
+class WorkersRegister(EventualInvariant):
     """RG1: chunk servers, Tubos, agents of Shennong and hosts of ECS, as they and their leader see it."""
 
     id = "RG1"
@@ -49,7 +49,7 @@ class WorkersRegister(Promises):
         self._workers: dict[str, status_facts.WorkersStatus] = {}
 
     @on("runtime.workers_status")
-    def _told(self, now_ns: int, fact: status_facts.WorkersStatus) -> None:
+    def _on_report(self, now_ns: int, fact: status_facts.WorkersStatus) -> None:
         self._workers[fact.role] = fact
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -71,7 +71,7 @@ class WorkersRegister(Promises):
                     yield Open((role, machine, "dead"), text, workers.timeout_ns)
 
 
-class LeadersServe(Promises):
+class LeadersServe(EventualInvariant):
     """RG2: elections and recoveries end, in each service."""
 
     id = "RG2"
@@ -101,7 +101,7 @@ class LeadersServe(Promises):
                     yield Open((role, machine), f"{role} on {machine} runs and follows no leader")
 
 
-class NamesLeadToServers(Promises):
+class NamesLeadToServers(EventualInvariant):
     """RG3: NW16 and KF7 for the services of the platform itself."""
 
     id = "RG3"
@@ -156,7 +156,7 @@ class NamesLeadToServers(Promises):
                         yield Open((service, knower, address, "stale"), text, name.session_ns)
 
 
-class NodesComeBack(Promises):
+class NodesComeBack(EventualInvariant):
     """DY6: the repair of offline nodes ends; DY1 checks the versions that they run."""
 
     id = "DY6"

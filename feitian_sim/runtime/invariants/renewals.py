@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, ClassVar, Protocol
 
+from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.checking.promises import Core, Open, Promises
 from feitian_sim.kernel import Fact
 
 if TYPE_CHECKING:
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 _AUTHORITY = "zhongkui.authority"
 #: The deadline of the authority's key and revocation updates, and its first retry backoff.
-_NEWS_NS = 3_000_000_000
+_UPDATES_NS = 3_000_000_000
 
 
 class _Revoked(Protocol):
@@ -67,7 +67,7 @@ class _ServerDead(Protocol):
     server: str
 
 
-class CapabilitiesAreRenewed(Promises):
+class CapabilitiesAreRenewed(EventualInvariant):
     """ZG8: renewals."""
 
     id = "ZG8"
@@ -93,7 +93,7 @@ class CapabilitiesAreRenewed(Promises):
         self._revoked.pop(fact.subject, None)
 
     @on("zhongkui.renewal_due")
-    def _told(self, now_ns: int, fact: _RenewalDue) -> None:
+    def _on_report(self, now_ns: int, fact: _RenewalDue) -> None:
         if now_ns != self._due_at_ns:
             self._due, self._due_at_ns = [], now_ns
         self._due.append(fact)
@@ -106,7 +106,7 @@ class CapabilitiesAreRenewed(Promises):
                 yield Open((due.machine, due.subject, due.expires_ns), text, due.retry_ns)
 
 
-class NewsArrive(Promises):
+class KeyUpdatesArrive(EventualInvariant):
     """ZG9: changes of keys, and revocations."""
 
     id = "ZG9"
@@ -127,7 +127,7 @@ class NewsArrive(Promises):
         self._made_ns.append(now_ns)
 
     @on("zhongkui.news_heard")
-    def _heard(self, now_ns: int, fact: _NewsHeard) -> None:
+    def _on_received(self, now_ns: int, fact: _NewsHeard) -> None:
         self.evaluated += 1
         self._known[fact.machine] = fact.version
 
@@ -137,7 +137,7 @@ class NewsArrive(Promises):
             known = self._known.get(machine, 0)
             if known < len(self._made_ns):
                 # The authority doubles its backoff, so the next pause is about as long as all earlier ones together.
-                grace_ns = max(0, self.core.healed_ns - self._made_ns[-1]) + _NEWS_NS
+                grace_ns = max(0, self.core.healed_ns - self._made_ns[-1]) + _UPDATES_NS
                 yield Open((machine, known), f"{machine} knows version {known} of {len(self._made_ns)}", grace_ns)
 
 
@@ -156,11 +156,11 @@ class LeasesAreRenewed(Invariant):
         super().__init__()
         self._core = core
         # Time of the last disturbance: a fault, an upgrade, a missing leader, or a leader outside the core.
-        self._calm_ns = core.healed_ns
+        self._fault_free_ns = core.healed_ns
 
     @on("faults.started", "faults.ended", "dayu.process_stopped", "hardware.machine_switched_off")
     def _disturbed(self, now_ns: int, fact: Fact) -> None:
-        self._calm_ns = max(self._calm_ns, now_ns)
+        self._fault_free_ns = max(self._fault_free_ns, now_ns)
 
     @on("run.inspected")
     def _inspected(self, now_ns: int, fact: status_facts.Inspected) -> None:
@@ -168,8 +168,8 @@ class LeasesAreRenewed(Invariant):
         if not core.is_healthy or any(
             status.leader and status.leader not in core.machines for status in core.roles.values()
         ):
-            self._calm_ns = now_ns
-        self.evaluated += now_ns >= self._calm_ns + core.bound_ns
+            self._fault_free_ns = now_ns
+        self.evaluated += now_ns >= self._fault_free_ns + core.bound_ns
 
     @on("fuxi.partition_unloaded")
     def _unloaded(self, now_ns: int, fact: _PartitionUnloaded) -> None:
@@ -192,8 +192,10 @@ class LeasesAreRenewed(Invariant):
             self._expired(now_ns, f"the session of {fact.owner}")
 
     def _expired(self, now_ns: int, what: str) -> None:
-        if now_ns >= self._calm_ns + self._core.bound_ns:
-            self.broken(now_ns, f"{what} expired, {(now_ns - self._calm_ns) / 1e9:.1f} s after the last disturbance")
+        if now_ns >= self._fault_free_ns + self._core.bound_ns:
+            self.violate(
+                now_ns, f"{what} expired, {(now_ns - self._fault_free_ns) / 1e9:.1f} s after the last disturbance"
+            )
 
     def settled(self, now_ns: int) -> bool:
         """Always true: only runs that continue to their end are evaluated."""

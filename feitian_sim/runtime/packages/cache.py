@@ -78,30 +78,32 @@ class PackageCache:
             return
         self._waiting[name] = [then]
         sim = self._datacenter.sim
-        self._coming[name] = sim.unfinished.begin(sim.now, self._settings.facts.fetched.kind, name)
-        self._begin(name, sim.now)
+        self._coming[name] = sim.unfinished.start(sim.now, self._settings.facts.fetched.kind, name)
+        self._start(name, sim.now)
 
-    def _begin(self, name: str, asked_ns: int) -> None:
+    def _start(self, name: str, requested_ns: int) -> None:
         context = self._context
         assert context is not None, "nothing is fetched without a source"
         place = self._store.place_of(name)
         if place is None:
             self._ended(name, "no-disk")
         else:
-            context.endpoint.owner.process(self._download(name, place, asked_ns, context))
+            context.endpoint.owner.process(self._download(name, place, requested_ns, context))
 
-    def _download(self, name: str, place: Deposit, asked_ns: int, context: DownloadContext) -> Generator[Any, Any, None]:
+    def _download(
+        self, name: str, place: Deposit, requested_ns: int, context: DownloadContext
+    ) -> Generator[Any, Any, None]:
         try:
             size_bytes = yield from context.source.size_of(name)
         except (PackageMissing, SourceUnavailable) as error:
-            waited_ns = self._datacenter.sim.now - asked_ns
+            waited_ns = self._datacenter.sim.now - requested_ns
             if isinstance(error, PackageMissing) and waited_ns >= self._settings.missing_ns:
                 self._ended(name, "no-package")
             else:
-                context.endpoint.owner.call_later(self._settings.retry_ns, self._begin, name, asked_ns)
+                context.endpoint.owner.call_later(self._settings.retry_ns, self._start, name, requested_ns)
             return
         then = partial(self._fetched, name, place, size_bytes)
-        Download(name, size_bytes, place, context, asked_ns, then).begin()
+        Download(name, size_bytes, place, context, requested_ns, then).start()
 
     def _fetched(self, name: str, place: Deposit, size_bytes: int, ok: bool) -> None:
         self._came(name)
@@ -131,7 +133,7 @@ class PackageCache:
             self._store.lose(name)
             self._ended(name, "no-disk")
 
-    def _ended(self, name: str, why: Why) -> None:
+    def _ended(self, name: str, reason: Why) -> None:
         self._came(name)
         for then in self._waiting.pop(name, ()):
-            then(why)
+            then(reason)

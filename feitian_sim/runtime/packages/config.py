@@ -13,8 +13,8 @@ class UnpackConfig(StrictModel):
     ratio: float = Field(
         default=3.15,
         ge=0,
-        description="Bytes on the disk for each byte of a package; 0: it is used without unpacking (ratio); default 3.15. "
-        "Source: own measurement, gzip -6 of 514 MB of shared libraries and Python.",
+        description="Bytes on the disk for each byte of a package; 0: it is used without unpacking (ratio); default "
+        "3.15. Source: own measurement, gzip -6 of 514 MB of shared libraries and Python.",
     )
     rate: Bandwidth = Field(
         default=written("200MB/s"),

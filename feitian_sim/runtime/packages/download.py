@@ -35,17 +35,17 @@ class DownloadSlots:
         self._sim = sim
         self._free = at_once
         self._waiting: list[tuple[int, int, Event]] = []
-        self._asked = 0
+        self._requested = 0
 
     def take(self, since_ns: int) -> Event:
-        """An event that happens when a slot is free and no earlier request waits; :meth:`give_back` frees the slot."""
+        """An event that happens when a slot is free and no earlier request waits; :meth:`release` frees the slot."""
         event = self._sim.event()
-        self._asked += 1
-        heappush(self._waiting, (since_ns, self._asked, event))
+        self._requested += 1
+        heappush(self._waiting, (since_ns, self._requested, event))
         self._next()
         return event
 
-    def give_back(self) -> None:
+    def release(self) -> None:
         """Free a slot."""
         self._free += 1
         self._next()
@@ -78,7 +78,7 @@ class Download:
         size_bytes: int,
         deposit: Deposit,
         context: DownloadContext,
-        asked_ns: int,
+        requested_ns: int,
         done: Callable[[bool], object],
     ) -> None:
         self._package = package
@@ -86,7 +86,7 @@ class Download:
         self._deposit = deposit
         self._disk = deposit.disk
         self._context = context
-        self._asked_ns = asked_ns
+        self._requested_ns = requested_ns
         self._done = done
         self._endpoint = context.endpoint
         self._settings = context.settings
@@ -101,7 +101,7 @@ class Download:
         self._tracker = context.peer.tracker_of(package, 0) if self._settings.spread.peers else ""
         self._is_over = False
 
-    def begin(self) -> None:
+    def start(self) -> None:
         """Fetch the missing pieces."""
         if self._has == self._all:
             self._end(True)
@@ -115,7 +115,7 @@ class Download:
 
     def _fetch_pieces(self) -> Steps:
         """Fetch one piece after the other."""
-        ended, failed, since_ns = -1, "", self._asked_ns
+        ended, failed, since_ns = -1, "", self._requested_ns
         while not self._is_over:
             yield self._context.slots.take(since_ns)
             place: PieceAt = yield from self._place(ended, failed)
@@ -123,7 +123,7 @@ class Download:
             comes = self._has | self._coming
             is_new = ended >= 0 and not comes >> ended & 1
             came = is_new and (yield from self._fetch(place))
-            self._context.slots.give_back()
+            self._context.slots.release()
             if not is_new and comes == self._all:
                 return
             if not came:
@@ -141,7 +141,7 @@ class Download:
         while self._tracker and self._turn < _TRACKERS:
             turn = self._turn
             try:
-                place = yield endpoint.ask(self._tracker, message, settings.call_ns)
+                place = yield endpoint.query(self._tracker, message, settings.call_ns)
             except CallFailed:
                 self._turn = max(self._turn, turn + 1)
                 self._tracker = self._context.peer.tracker_of(self._package, self._turn)
@@ -160,8 +160,8 @@ class Download:
         self._coming |= bit
         try:
             if place.source:
-                ask = SendPiece(self._package, place.piece, size_bytes, self._disk.name)
-                yield self._endpoint.ask(self._settings.address_of(place.source), ask, self._settings.call_ns)
+                request = SendPiece(self._package, place.piece, size_bytes, self._disk.name)
+                yield self._endpoint.query(self._settings.address_of(place.source), request, self._settings.call_ns)
                 self._peers_bytes += size_bytes
             else:
                 yield from self._context.source.fetch(self._package, first_byte, size_bytes, self._disk)
@@ -179,7 +179,7 @@ class Download:
         """A piece has arrived, and other machines may fetch it from here."""
         self._context.store.put(self._package, piece)
         if self._has == self._all:
-            took_ns = self._sim.now - self._asked_ns
+            took_ns = self._sim.now - self._requested_ns
             machine = self._endpoint.machine.name
             fetched = self._settings.facts.fetched
             self._sim.emit(fetched(machine, self._package, self._size_bytes, self._peers_bytes, took_ns))

@@ -67,16 +67,16 @@ class MachineSource:
 
     def size_of(self, package: str) -> Generator[Any, Any, int]:
         """The size of a package in bytes."""
-        found: PackageFound = yield from self._ask(FindPackage(package))
+        found: PackageFound = yield from self._request(FindPackage(package))
         return found.size_bytes
 
     def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
         """Have a part of a package sent to a disk of this machine."""
-        yield from self._ask(SendRange(package, first_byte, size_bytes, disk.name))
+        yield from self._request(SendRange(package, first_byte, size_bytes, disk.name))
 
-    def _ask(self, message: object) -> Generator[Any, Any, Any]:
+    def _request(self, message: object) -> Generator[Any, Any, Any]:
         try:
-            return (yield self._endpoint.ask(self._address, message, self._call_ns))
+            return (yield self._endpoint.query(self._address, message, self._call_ns))
         except CallFailed as failure:
             # Only the source itself answers with such an error.
             kind = PackageMissing if failure.kind == "remote" else SourceUnavailable

@@ -26,7 +26,7 @@ class PackageStore:
 
     def place_of(self, package: str) -> Deposit | None:
         """The disk of a package, or the next working disk in turn for a new one. None if no disk works."""
-        self._look_for(package)
+        self._find(package)
         place = self._places.get(package)
         if place is None:
             working = [disk for disk in self._machine.disks if disk.works]
@@ -37,12 +37,12 @@ class PackageStore:
 
     def pieces_of(self, package: str) -> int:
         """The pieces that are here, as a set of bits."""
-        self._look_for(package)
+        self._find(package)
         return self._pieces.get(package, 0)
 
     def has(self, package: str) -> bool:
         """Whether a package is here, ready to be used."""
-        self._look_for(package)
+        self._find(package)
         return package in self._unpacked
 
     def put(self, package: str, piece: int) -> None:
@@ -65,7 +65,7 @@ class PackageStore:
         self._pieces.pop(package, None)
         self._unpacked.pop(package, None)
 
-    def _look_for(self, package: str) -> None:
+    def _find(self, package: str) -> None:
         place = self._places.get(package)
         if place is not None and not place.is_there:
             self.lose(package)

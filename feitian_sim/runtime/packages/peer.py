@@ -40,18 +40,18 @@ class Peer:
     # As a tracker
 
     def _seek(self, call: IncomingCall) -> None:
-        ask: SeekPiece = call.message
+        request: SeekPiece = call.message
         now_ns = self._endpoint.now_ns
-        key = (ask.package, ask.pieces)
+        key = (request.package, request.pieces)
         tracker = self._trackers.get(key)
         if tracker is None:
             self._forget(now_ns)
-            tracker = Tracker(ask.pieces, self._settings.spread, self._settings.patience_ns, self._settings.imports)
+            tracker = Tracker(request.pieces, self._settings.spread, self._settings.timeout_ns, self._settings.imports)
             self._trackers[key] = tracker
         self._tickets += 1
         ticket = self._tickets
         self._calls[ticket] = call
-        self._answer(tracker.seek(ticket, ask, now_ns))
+        self._answer(tracker.seek(ticket, request, now_ns))
         if ticket in self._calls:
             # The caller must get an answer before its timeout, or it would consider the tracker dead.
             left_ns = max(0, call.deadline_ns - now_ns - self._settings.margin_ns)

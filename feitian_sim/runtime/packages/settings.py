@@ -44,7 +44,7 @@ class CacheSettings:
     #: Delay before a retry.
     retry_ns: int
     #: Timeout after which a tracker considers a download without messages abandoned.
-    patience_ns: int
+    timeout_ns: int
     #: A package counts as missing if the source still does not have it after this time.
     missing_ns: int
     #: A tracker answers a waiting call this long before its deadline.

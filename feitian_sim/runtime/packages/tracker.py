@@ -47,17 +47,17 @@ class _Member:
 
 
 class Tracker:
-    """The tracker of one package. Downloads without a message for ``patience_ns`` time out.
+    """The tracker of one package. Downloads without a message for ``timeout_ns`` time out.
 
     ``imports``: how many pieces the machines of a rack fetch from other racks at a time; None: any number.
     """
 
-    def __init__(self, pieces: int, config: SpreadConfig, patience_ns: int, imports: int | None = None) -> None:
+    def __init__(self, pieces: int, config: SpreadConfig, timeout_ns: int, imports: int | None = None) -> None:
         self._pieces = pieces
         self._all = (1 << pieces) - 1
         self._config = config
-        self._patience_ns = patience_ns
-        self._most_imports = imports
+        self._timeout_ns = timeout_ns
+        self._max_imports = imports
         self._members: dict[str, _Member] = {}
         # For each piece: the number of machines that have it or are fetching it.
         self._count = [0] * pieces
@@ -74,18 +74,18 @@ class Tracker:
         # none. While none of these is available, the waiting requests are skipped.
         self._wanted = 0
         # All downloads, in order of time.
-        self._under_way: dict[tuple[str, int], int] = {}
+        self._in_flight: dict[tuple[str, int], int] = {}
         self.asked_ns = 0
 
-    def seek(self, ticket: int, ask: SeekPiece, now_ns: int) -> list[Answer]:
+    def seek(self, ticket: int, request: SeekPiece, now_ns: int) -> list[Answer]:
         """Handle a machine's request. Returns answers to it and to others that waited, by their tickets."""
         self.asked_ns = now_ns
         self._give_up(now_ns)
-        if ask.failed:
-            self._has_not(ask.failed)
-        member = self._member(ask)
-        self._end(member, ask.ended)
-        self._learn(member, ask.have)
+        if request.failed:
+            self._has_not(request.failed)
+        member = self._member(request)
+        self._end(member, request.ended)
+        self._learn(member, request.have)
         if not member.missing:
             return [(ticket, NOTHING), *self._serve_waiting(now_ns)]
         answers = self._serve_waiting(now_ns)
@@ -106,13 +106,13 @@ class Tracker:
 
     # State
 
-    def _member(self, ask: SeekPiece) -> _Member:
-        member = self._members.get(ask.machine)
+    def _member(self, request: SeekPiece) -> _Member:
+        member = self._members.get(request.machine)
         if member is None:
-            member = _Member(ask.machine, ask.machine.partition("/")[0], ask.incarnation, self._all)
-            self._members[ask.machine] = member
-        elif member.incarnation != ask.incarnation:
-            member.incarnation = ask.incarnation
+            member = _Member(request.machine, request.machine.partition("/")[0], request.incarnation, self._all)
+            self._members[request.machine] = member
+        elif member.incarnation != request.incarnation:
+            member.incarnation = request.incarnation
             for piece in list(member.coming):
                 self._end(member, piece)
         return member
@@ -152,7 +152,7 @@ class Tracker:
             return
         member.fetching &= ~(1 << piece)
         self._note_missing(member)
-        del self._under_way[member.name, piece]
+        del self._in_flight[member.name, piece]
         self._count[piece] -= 1
         if not coming[0]:
             self._seeding -= 1
@@ -165,9 +165,9 @@ class Tracker:
             self._list(source, source.have)
 
     def _give_up(self, now_ns: int) -> None:
-        while self._under_way:
-            (name, piece), since_ns = next(iter(self._under_way.items()))
-            if now_ns - since_ns < self._patience_ns:
+        while self._in_flight:
+            (name, piece), since_ns = next(iter(self._in_flight.items()))
+            if now_ns - since_ns < self._timeout_ns:
                 return
             self._end(self._members[name], piece)
 
@@ -225,12 +225,12 @@ class Tracker:
         if not self._may_seed and not missing & self._givable(member):
             return None
         answer = self._choose(member, missing)
-        self._begin(member, answer, now_ns)
+        self._start(member, answer, now_ns)
         return answer
 
     def _givable(self, member: _Member) -> int:
         """The pieces that some machine can send to this one."""
-        if self._most_imports is None or self._imports.get(member.rack, 0) < self._most_imports:
+        if self._max_imports is None or self._imports.get(member.rack, 0) < self._max_imports:
             return self._available
         return self._near.get(member.rack, 0)
 
@@ -242,7 +242,7 @@ class Tracker:
         """The piece that a machine fetches next, and its source. The caller guarantees that one exists."""
         givable = missing & self._givable(member)
         # Machines that request at the same time start with different pieces.
-        turn = len(self._under_way) % self._pieces
+        turn = len(self._in_flight) % self._pieces
         if self._may_seed:
             piece = self._rarest(missing, turn)
             if not self._count[piece] or not givable:
@@ -258,11 +258,11 @@ class Tracker:
         count, among = self._count, self._pieces
         return min(_bits(pieces), key=lambda piece: (count[piece], (piece - turn) % among))
 
-    def _begin(self, member: _Member, answer: PieceAt, now_ns: int) -> None:
+    def _start(self, member: _Member, answer: PieceAt, now_ns: int) -> None:
         member.coming[answer.piece] = (answer.source, now_ns)
         member.fetching |= 1 << answer.piece
         self._note_missing(member)
-        self._under_way[member.name, answer.piece] = now_ns
+        self._in_flight[member.name, answer.piece] = now_ns
         self._count[answer.piece] += 1
         if not answer.source:
             self._seeding += 1

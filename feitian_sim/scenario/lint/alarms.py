@@ -9,12 +9,12 @@ from feitian_sim.faults.cluster_names import places, process_name
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import roles
 from feitian_sim.scenario.source.schema_walk import branches
 from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
 from feitian_sim.shennong.alarms import silencers
-from feitian_sim.shennong.figures import FIGURES, subject_of
+from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.rules.rule import RuleOptions
 from feitian_sim.shennong.rules.threshold import ThresholdRule
@@ -22,44 +22,44 @@ from feitian_sim.shennong.truth import BAD_RELEASE
 
 _RULES: KeyPath = ("shennong", "rules")
 #: Metrics that are never above 1.
-_SHARES = tuple(name for name in FIGURES if name.endswith("_ratio") and name != "machine.slowdown_ratio")
+_SHARES = tuple(name for name in METRICS if name.endswith("_ratio") and name != "machine.slowdown_ratio")
 #: The keys of rules that name a metric.
 _FIGURES = ("metric", "over", "load")
 
 
-def _rules(draft: Draft) -> Sequence[RuleOptions]:
+def _rules(draft: PartialScenario) -> Sequence[RuleOptions]:
     config = draft.scenario.shennong
-    return config.rules if config is not None and draft.sound(("shennong",)) else ()
+    return config.rules if config is not None and draft.is_valid(("shennong",)) else ()
 
 
-def rules_have_figures(draft: Draft) -> Iterator[Problem]:
+def rules_have_figures(draft: PartialScenario) -> Iterator[Problem]:
     """Every metric that a rule watches is reported, and metrics that it compares have the same subjects."""
     parts = draft.scenario.configured()
     for place, rule in enumerate(_rules(draft)):
         named = [(key, getattr(rule, key)) for key in _FIGURES if hasattr(rule, key)]
-        for key, figure in named:
-            if figure not in FIGURES and not _is_given(figure, parts):
-                known = [*FIGURES, *(name for name in GAUGES if _is_given(name, parts))]
-                message = f"no process reports the metric {figure!r}{suggestion(figure, known)}"
+        for key, metric in named:
+            if metric not in METRICS and not _is_given(metric, parts):
+                known = [*METRICS, *(name for name in GAUGES if _is_given(name, parts))]
+                message = f"no process reports the metric {metric!r}{suggestion(metric, known)}"
                 yield draft.problem((*_RULES, place, key), message)
-            elif subject_of(figure) not in ("machine", subject_of(rule.metric)):
-                message = f"{figure} is of each {subject_of(figure)}, and {rule.metric} of each {subject_of(rule.metric)}"
+            elif subject_of(metric) not in ("machine", subject_of(rule.metric)):
+                message = f"{metric} is of each {subject_of(metric)}, and {rule.metric} of each {subject_of(rule.metric)}"
                 yield draft.problem((*_RULES, place, key), f"{message}: name one of the same, or of machines")
         if rule.group == "role" and subject_of(rule.metric) != "process":
             message = f"{rule.metric} is of each {subject_of(rule.metric)}, which has no role: group by machine or rack"
             yield draft.problem((*_RULES, place, "group"), message)
 
 
-def _is_given(figure: str, parts: Container[str]) -> bool:
+def _is_given(metric: str, parts: Container[str]) -> bool:
     """Whether one of these subsystems exports the gauge. Any name is accepted for a user's own subsystem."""
-    of, _, name = figure.partition(".")
-    return of in parts and bool(name) and (figure in GAUGES or of not in [one.name for one in SUBSYSTEMS])
+    of, _, name = metric.partition(".")
+    return of in parts and bool(name) and (metric in GAUGES or of not in [one.name for one in SUBSYSTEMS])
 
 
-def rules_have_samples(draft: Draft) -> Iterator[Problem]:
+def rules_have_samples(draft: PartialScenario) -> Iterator[Problem]:
     """No metric is sent, and no rule evaluated, more often than samples are taken."""
     config = draft.scenario.shennong
-    if config is None or not draft.sound(("shennong",)):
+    if config is None or not draft.is_valid(("shennong",)):
         return
     periods: list[tuple[KeyPath, int | None]] = [
         (("shennong", "period"), config.period),
@@ -75,7 +75,7 @@ def rules_have_samples(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(path, f"a period of {format_duration(period)} is {message}")
 
 
-def rules_silence_others(draft: Draft) -> Iterator[Problem]:
+def rules_silence_others(draft: PartialScenario) -> Iterator[Problem]:
     """Names are unique, inhibited rules exist, and no rule inhibits itself through others."""
     rules = _rules(draft)
     names = [rule.name for rule in rules]
@@ -96,10 +96,10 @@ def rules_silence_others(draft: Draft) -> Iterator[Problem]:
         yield draft.problem((*_RULES, names.index(circle[0]), "inhibits"), message)
 
 
-def rules_have_subjects(draft: Draft) -> Iterator[Problem]:
+def rules_have_subjects(draft: PartialScenario) -> Iterator[Problem]:
     """The pattern of each rule matches a machine, a disk or a process, or a whole rack or role."""
     rules = [(place, rule) for place, rule in enumerate(_rules(draft)) if rule.where != "*"]
-    if not rules or not draft.sound(("cluster",)):
+    if not rules or not draft.is_valid(("cluster",)):
         return
     running = roles(draft.scenario)
     there = places(draft.scenario.cluster, running)
@@ -115,7 +115,7 @@ def rules_have_subjects(draft: Draft) -> Iterator[Problem]:
             yield draft.problem((*_RULES, place, "where"), message)
 
 
-def rules_mean_faults(draft: Draft) -> Iterator[Problem]:
+def rules_mean_faults(draft: PartialScenario) -> Iterator[Problem]:
     """The faults that a rule is meant to detect are existing kinds, or a bad release."""
     kinds = [*(str(branch.tag) for branch in branches(FaultConfig)), BAD_RELEASE]
     for place, rule in enumerate(_rules(draft)):
@@ -125,16 +125,21 @@ def rules_mean_faults(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem((*_RULES, place, "detects", number), message)
 
 
-def rule_set_has_rules(draft: Draft) -> Iterator[Problem]:
+def rule_set_has_rules(draft: PartialScenario) -> Iterator[Problem]:
     """The set that is in force has a rule."""
     config = draft.scenario.configured().get("shennong")
     sets = {rule.rule_set for rule in _rules(draft) if rule.rule_set is not None}
-    if config is not None and config.rule_set is not None and config.rule_set not in sets and draft.sound(("shennong",)):
+    if (
+        config is not None
+        and config.rule_set is not None
+        and config.rule_set not in sets
+        and draft.is_valid(("shennong",))
+    ):
         message = f"no rule has rule_set: {config.rule_set}{suggestion(config.rule_set, sets)}"
         yield draft.problem(("shennong", "rule_set"), message)
 
 
-def rules_can_fire(draft: Draft) -> Iterator[Problem]:
+def rules_can_fire(draft: PartialScenario) -> Iterator[Problem]:
     """The threshold of a ratio is at most 1."""
     for place, rule in enumerate(_rules(draft)):
         key = "above" if rule.above is not None else "below"

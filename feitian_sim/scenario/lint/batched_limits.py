@@ -77,14 +77,14 @@ def check_memory(scenario: Scenario, tables: int | None = None) -> None:
     if config is None or config.dataset is None:
         return
     chunks, there_bytes = chunk_count(config), machine_bytes()
-    needed_bytes = least_bytes = batched_bytes(scenario, tables or 1)
+    needed_bytes = min_bytes = batched_bytes(scenario, tables or 1)
     if tables is None:
         needed_bytes = _PROCESS_BYTES + config.scheme.groups_for(chunks) * config.scheme.width * _EXPLICIT_PIECE_BYTES
     if needed_bytes <= there_bytes:
         return
     remedy = "make pangu.dataset.bytes smaller, or pangu.chunk_size and the files larger"
-    if least_bytes <= there_bytes:
-        remedy = f"set pangu.model: batched, which needs {least_bytes / 2**30:,.1f} GiB, or {remedy}"
+    if min_bytes <= there_bytes:
+        remedy = f"set pangu.model: batched, which needs {min_bytes / 2**30:,.1f} GiB, or {remedy}"
     raise ScenarioError(
         f"pangu.dataset: {rounded_size(config.dataset.bytes)} in about {chunks:,} chunks need "
         f"{needed_bytes / 2**30:,.1f} GiB of memory, and this machine has {there_bytes / 2**30:,.1f} GiB: {remedy}"

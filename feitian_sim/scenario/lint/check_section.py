@@ -11,15 +11,15 @@ from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.renamed import new_name
 from feitian_sim.scenario.roles import log_sizes
 
 
-def check_is_possible(draft: Draft) -> Iterator[Problem]:
+def check_is_possible(draft: PartialScenario) -> Iterator[Problem]:
     """The invariants, the profile and the loads are known, and the budget of faults leaves a quorum of each group."""
     scenario = draft.scenario
-    if not draft.sound(("cluster",), ("cluster", "machine"), ("pangu",), ("nuwa",), ("load",), ("check",)):
+    if not draft.is_valid(("cluster",), ("cluster", "machine"), ("pangu",), ("nuwa",), ("load",), ("check",)):
         return
     check = scenario.check
     if check is None:
@@ -78,16 +78,16 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
 
 def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
     """Why the budget leaves no majority of a group, with the remedies; empty when it leaves one."""
-    down, lost, most = budget.down_of(members), budget.disks_lost, (members - 1) // 2
+    down, lost, maximum = budget.down_of(members), budget.disks_lost, (members - 1) // 2
     # A member that has lost its disk no longer votes.
-    if down + lost <= most:
+    if down + lost <= maximum:
         return ""
     default = " (the default)" if budget.servers_down is None else ""
-    right_lost = min(lost, most)
+    right_lost = min(lost, maximum)
     return (
         f"servers_down {down}{default} + disks_lost {lost} = {down + lost} of {members} members of {role} cannot be "
-        f"survived: a majority is {members // 2 + 1}, so the sum may be at most {most}; say servers_down: "
-        f"{most - right_lost}, disks_lost: {right_lost}, or give {role} {2 * (down + lost) + 1} members"
+        f"survived: a majority is {members // 2 + 1}, so the sum may be at most {maximum}; say servers_down: "
+        f"{maximum - right_lost}, disks_lost: {right_lost}, or give {role} {2 * (down + lost) + 1} members"
     )
 
 

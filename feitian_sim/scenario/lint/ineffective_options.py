@@ -30,7 +30,7 @@ from feitian_sim.runtime.option_lint import Rule, ineffective_keys, models_in
 from feitian_sim.runtime.packages.config import SpreadConfig
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.nuwa.lock_config import LockLoad
@@ -204,14 +204,14 @@ RULES: tuple[Rule[Scenario], ...] = (
 # fmt: on
 
 
-def options_have_an_effect(draft: Draft) -> Iterator[Problem]:
+def options_have_an_effect(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a key differs from its default, but the rest of the scenario makes it ineffective."""
     pangu = draft.scenario.pangu
     rebalancer = builtin_rebalancer(pangu) if pangu is not None else None
     return ineffective_keys(draft, RULES, draft.scenario, models_in(rebalancer, ("pangu", "rebalance")))
 
 
-def replicas_are_not_overridden(draft: Draft) -> Iterator[Problem]:
+def replicas_are_not_overridden(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: ``pangu.redundancy: replicas-N`` has replaced another value of ``pangu.replicas``."""
     pangu, path = draft.scenario.pangu, ("pangu", "replicas")
     if pangu is None or path not in draft.source.values:

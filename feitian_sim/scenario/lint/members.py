@@ -8,14 +8,14 @@ from feitian_sim.faults.cluster_names import machine_of, places
 from feitian_sim.faults.targets import unknown
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import Problem
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import NUWA_ROLE, roles
 
 
-def members_can_change(draft: Draft) -> Iterator[Problem]:
+def members_can_change(draft: PartialScenario) -> Iterator[Problem]:
     """A leaving server is a member and not the last one. A newcomer has its own machine with a disk."""
     scenario = draft.scenario
-    if not draft.sound(("cluster",), ("cluster", "machine"), ("nuwa",), ("dayu",), ("operations",), ("duration",)):
+    if not draft.is_valid(("cluster",), ("cluster", "machine"), ("nuwa",), ("dayu",), ("operations",), ("duration",)):
         return
     nuwa = scenario.nuwa
     if nuwa is None or not nuwa.changes_members:

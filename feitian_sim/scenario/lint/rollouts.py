@@ -11,10 +11,10 @@ from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRefused
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, Problem, dotted, suggestion
 from feitian_sim.runtime.releases import with_parameters
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, planned
 from feitian_sim.scenario.source.validation_errors import problems_of
-from feitian_sim.shennong.figures import FIGURES, subject_of
+from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.rules.rule import RuleOptions
 
@@ -30,7 +30,7 @@ _SYMPTOMS = {
 }
 
 
-def releases_are_possible(draft: Draft) -> Iterator[Problem]:
+def releases_are_possible(draft: PartialScenario) -> Iterator[Problem]:
     """Each release is of a module of the scenario, and changes only keys that its processes read when they start."""
     config = draft.scenario.dayu
     if config is None or not _is_sound(draft):
@@ -58,7 +58,7 @@ def releases_are_possible(draft: Draft) -> Iterator[Problem]:
                     yield Problem(problem.position, problem.message, f"{dotted(changed)}.{problem.key}")
 
 
-def care_names_roles(draft: Draft) -> Iterator[Problem]:
+def care_names_roles(draft: PartialScenario) -> Iterator[Problem]:
     """``at_once`` names only roles that Dayu installs."""
     config = draft.scenario.dayu
     if config is None or not config.strategy.max_unavailable or not _is_sound(draft):
@@ -71,14 +71,14 @@ def care_names_roles(draft: Draft) -> Iterator[Problem]:
             )
 
 
-def rollouts_are_possible(draft: Draft) -> Iterator[Problem]:
+def rollouts_are_possible(draft: PartialScenario) -> Iterator[Problem]:
     """Dayu would reject none of the commands."""
     plans = _plans(draft)
-    for order, refused in plans.refused if plans is not None else ():
-        yield draft.problem(_place(draft, order, refused), str(refused))
+    for order, rejected in plans.refused if plans is not None else ():
+        yield draft.problem(_place(draft, order, rejected), str(rejected))
 
 
-def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
+def rollouts_have_ended(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: an upgrade is requested while the previous one probably still runs, or too late to finish."""
     plans = _plans(draft)
     if plans is None:
@@ -86,20 +86,20 @@ def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
     for order, last in plans.too_soon:
         message = (
             f"Dayu rejects this unless the rollout of dayu.commands[{last.order}] ends early: that takes "
-            f"{format_duration(last.least_ns)} at least"
+            f"{format_duration(last.min_ns)} at least"
         )
         yield draft.problem(("dayu", "commands", order, "at"), message)
     duration = draft.scenario.duration
-    for rollout in plans.rollouts if draft.sound(("duration",)) else ():
-        if rollout not in plans.cut_short and rollout.at_ns + rollout.least_ns >= duration:
+    for rollout in plans.rollouts if draft.is_valid(("duration",)) else ():
+        if rollout not in plans.cut_short and rollout.at_ns + rollout.min_ns >= duration:
             message = (
-                f"the rollout cannot end in time: it takes {format_duration(rollout.least_ns)} at least, and the "
+                f"the rollout cannot end in time: it takes {format_duration(rollout.min_ns)} at least, and the "
                 f"simulation lasts {format_duration(duration)}"
             )
             yield draft.problem(("dayu", "commands", rollout.order, "at"), message)
 
 
-def gates_can_see_defects(draft: Draft) -> Iterator[Problem]:
+def gates_can_see_defects(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a release with a defect is rolled out, and no rule of Shennong can raise an alarm at its gates in time."""
     plans, config, shennong = _plans(draft), draft.scenario.dayu, draft.scenario.shennong
     if plans is None or config is None:
@@ -145,7 +145,7 @@ def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batc
     """Whether a rule may raise an alarm that counts at the gates of ``batches``, for a defect that ``figures`` show."""
     if rule.group == "rack":
         return False
-    if any(figure not in FIGURES or figure == "process.failed_calls_ratio" for figure in rule.figures):
+    if any(figure not in METRICS or figure == "process.failed_calls_ratio" for figure in rule.figures):
         # These may show the defect in other processes of the same machine.
         return True
     subjects = (
@@ -156,23 +156,23 @@ def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batc
     return any(figure in figures for figure in rule.figures) and any(selects(rule.where, name) for name in subjects)
 
 
-def _plans(draft: Draft) -> RolloutPlans | None:
+def _plans(draft: PartialScenario) -> RolloutPlans | None:
     config = draft.scenario.dayu
     return planned(draft.scenario, config) if config is not None and _is_sound(draft) else None
 
 
-def _is_sound(draft: Draft) -> bool:
-    return draft.sound(("cluster",), ("kuafu",), *((subsystem.name,) for subsystem in draft.scenario.subsystems))
+def _is_sound(draft: PartialScenario) -> bool:
+    return draft.is_valid(("cluster",), ("kuafu",), *((subsystem.name,) for subsystem in draft.scenario.subsystems))
 
 
-def _place(draft: Draft, order: int, refused: PlanRefused) -> KeyPath:
+def _place(draft: PartialScenario, order: int, rejected: PlanRefused) -> KeyPath:
     """The key that a rejection is about; the command itself if the scenario does not have that key."""
     config, ordered = draft.scenario.dayu, ("dayu", "commands", order)
     assert config is not None, "there are orders"
-    where, *rest = refused.key
-    path: KeyPath = (*ordered, *refused.key)
+    where, *rest = rejected.key
+    path: KeyPath = (*ordered, *rejected.key)
     if where == "strategy":
-        path = ("dayu", *refused.key)
+        path = ("dayu", *rejected.key)
     elif where == "releases":
         versions = getattr(config.commands[order], "versions", {})
         found = [(release.module, release.version) for release in config.releases]

@@ -41,12 +41,12 @@ from feitian_sim.scenario.lint.stalls import (
     groups_have_room,
     masters_leave_room,
     readers_have_files,
-    requests_begin_in_time,
+    requests_start_in_time,
     services_fit,
 )
 from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
 from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS
 from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
@@ -55,12 +55,12 @@ _MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_pe
 #: The keys that describe the parts and the kinds of machines.
 _MADE_OF: tuple[KeyPath, ...] = (("cluster", "machine"), ("cluster", "machines"), ("cluster", "machine_list"))
 
-_MACHINES_MOST = 200_000
-_DISKS_MOST = 2_000_000
-_CORES_MOST = 100_000
-_CHUNKS_MOST = 2_000_000_000
-_SAMPLES_MOST = 1_000_000
-_CLIENTS_MOST = 1_000_000
+_MAX_MACHINES = 200_000
+_MAX_DISKS = 2_000_000
+_MAX_CORES = 100_000
+_MAX_CHUNKS = 2_000_000_000
+_MAX_SAMPLES = 1_000_000
+_MAX_CLIENTS = 1_000_000
 _LOAD_KEYS = (
     ("name", "another load is called"),
     ("machine", "there is no machine"),
@@ -69,39 +69,39 @@ _LOAD_KEYS = (
     ("over", "no load called"),
 )
 
-Check = Callable[[Draft], Iterator[Problem]]
+Check = Callable[[PartialScenario], Iterator[Problem]]
 
 
-def needs_are_there(draft: Draft) -> Iterator[Problem]:
+def needs_are_there(draft: PartialScenario) -> Iterator[Problem]:
     """Each subsystem has the others that it needs."""
     configs = draft.scenario.configured()
     for subsystem in draft.scenario.subsystems:
         if subsystem.name in configs:
             for name in subsystem.needs:
-                if name not in configs and draft.sound((name,)):
+                if name not in configs and draft.is_valid((name,)):
                     message = f"{subsystem.name} needs {name}: add the {name} section to the scenario"
                     yield draft.problem((subsystem.name,), message)
 
 
-def warmup_ends(draft: Draft) -> Iterator[Problem]:
+def warmup_ends(draft: PartialScenario) -> Iterator[Problem]:
     """The warm-up leaves something to measure."""
     scenario = draft.scenario
-    if draft.sound(("duration",), ("warmup",)) and scenario.warmup >= scenario.duration:
+    if draft.is_valid(("duration",), ("warmup",)) and scenario.warmup >= scenario.duration:
         warmup, duration = format_duration(scenario.warmup), format_duration(scenario.duration)
         yield draft.problem(("warmup",), f"the warm-up of {warmup} leaves nothing of the duration, {duration}")
 
 
-def sampling_fits(draft: Draft) -> Iterator[Problem]:
+def sampling_fits(draft: PartialScenario) -> Iterator[Problem]:
     """At least one sample is taken."""
     scenario = draft.scenario
-    if draft.sound(("duration",), ("sample_every",)) and (scenario.sample_every or 0) > scenario.duration:
+    if draft.is_valid(("duration",), ("sample_every",)) and (scenario.sample_every or 0) > scenario.duration:
         yield draft.problem(("sample_every",), f"longer than the duration, {format_duration(scenario.duration)}")
 
 
-def sampled_machines_exist(draft: Draft) -> Iterator[Problem]:
+def sampled_machines_exist(draft: PartialScenario) -> Iterator[Problem]:
     """Every pattern of ``cluster.sample_machines`` names a server."""
     cluster = draft.scenario.cluster
-    if not draft.sound(("cluster",)) or not cluster.sample_machines or _is_absurd(draft):
+    if not draft.is_valid(("cluster",)) or not cluster.sample_machines or _is_absurd(draft):
         return
     servers = [(name, kind.name) for name, kind in cluster.inventory.named()]
     for place, pattern in enumerate(cluster.sample_machines):
@@ -111,48 +111,48 @@ def sampled_machines_exist(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("cluster", "sample_machines", place), f"no server is called {pattern!r} ({known})")
 
 
-def cluster_is_not_absurd(draft: Draft) -> Iterator[Problem]:
+def cluster_is_not_absurd(draft: PartialScenario) -> Iterator[Problem]:
     """The numbers of machines, disks, cores, chunks, samples and clients fit into memory."""
-    told: set[str | int] = set()
-    for path, found, most in _amounts(draft):
+    reported: set[str | int] = set()
+    for path, found, maximum in _amounts(draft):
         # Report one problem per section: too many racks also mean too many machines and disks.
-        if found > most and path[0] not in told:
-            told.add(path[0])
+        if found > maximum and path[0] not in reported:
+            reported.add(path[0])
             what = "chunks (bytes over pangu.chunk_size) are" if path[0] == "pangu" else "of them is"
-            yield draft.problem(path, f"{found} {what} more than the {most} that can be simulated")
+            yield draft.problem(path, f"{found} {what} more than the {maximum} that can be simulated")
 
 
-def _amounts(draft: Draft) -> Iterator[tuple[KeyPath, int, int]]:
+def _amounts(draft: PartialScenario) -> Iterator[tuple[KeyPath, int, int]]:
     scenario = draft.scenario
     cluster, pangu = scenario.cluster, scenario.pangu
-    if draft.sound(("cluster",)):
-        yield ("cluster", "racks"), cluster.racks, _MACHINES_MOST
-        yield ("cluster", "machines_per_rack"), cluster.server_count, _MACHINES_MOST
-        yield ("cluster", "machine", "disks"), cluster.disk_count, _DISKS_MOST
-        yield ("cluster", "machine", "cores"), max(kind.machine.cores for kind in cluster.kinds), _CORES_MOST
-        yield ("cluster", "clients", "machines"), cluster.client_config.machines, _MACHINES_MOST
-    if pangu is not None and pangu.dataset is not None and draft.sound(("pangu",)):
-        yield ("pangu", "dataset", "bytes"), pangu.dataset.bytes // pangu.chunk_size, _CHUNKS_MOST
-    if draft.sound(("duration",), ("sample_every",)):
-        yield ("sample_every",), scenario.duration // scenario.sampling_ns, _SAMPLES_MOST
+    if draft.is_valid(("cluster",)):
+        yield ("cluster", "racks"), cluster.racks, _MAX_MACHINES
+        yield ("cluster", "machines_per_rack"), cluster.server_count, _MAX_MACHINES
+        yield ("cluster", "machine", "disks"), cluster.disk_count, _MAX_DISKS
+        yield ("cluster", "machine", "cores"), max(kind.machine.cores for kind in cluster.kinds), _MAX_CORES
+        yield ("cluster", "clients", "machines"), cluster.client_config.machines, _MAX_MACHINES
+    if pangu is not None and pangu.dataset is not None and draft.is_valid(("pangu",)):
+        yield ("pangu", "dataset", "bytes"), pangu.dataset.bytes // pangu.chunk_size, _MAX_CHUNKS
+    if draft.is_valid(("duration",), ("sample_every",)):
+        yield ("sample_every",), scenario.duration // scenario.sampling_ns, _MAX_SAMPLES
     for path, load in draft.items("load"):
-        yield (*path, "clients"), getattr(load, "clients", None) or 0, _CLIENTS_MOST
+        yield (*path, "clients"), getattr(load, "clients", None) or 0, _MAX_CLIENTS
 
 
-def _is_absurd(draft: Draft) -> bool:
-    return any(found > most for _, found, most in _amounts(draft))
+def _is_absurd(draft: PartialScenario) -> bool:
+    return any(found > maximum for _, found, maximum in _amounts(draft))
 
 
-def replicas_fit(draft: Draft) -> Iterator[Problem]:
+def replicas_fit(draft: PartialScenario) -> Iterator[Problem]:
     """There are enough machines with disks for all replicas of a chunk, and enough racks if placement needs them."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
-    if pangu is None or not draft.sound(("pangu", "replicas"), ("cluster",)):
+    if pangu is None or not draft.is_valid(("pangu", "replicas"), ("cluster",)):
         return
     path = ("pangu", "redundancy" if pangu.redundancy and pangu.code is None else "replicas")
     machines, racks = cluster.inventory.with_disks
     disks = " with disks" if machines < cluster.server_count else ""
-    code = pangu.code if draft.sound(("pangu", "redundancy")) else None
-    apart = draft.sound(("pangu", "placement")) and wants_racks(pangu.placement)
+    code = pangu.code if draft.is_valid(("pangu", "redundancy")) else None
+    apart = draft.is_valid(("pangu", "placement")) and wants_racks(pangu.placement)
     if code is not None and code.width > (racks if apart else machines):
         pieces = f"{code.name} has {code.width} pieces ({code.data_count} + {code.width - code.data_count})"
         message = (
@@ -172,36 +172,36 @@ def replicas_fit(draft: Draft) -> Iterator[Problem]:
         )
 
 
-def added_kind_exists(draft: Draft) -> Iterator[Problem]:
+def added_kind_exists(draft: PartialScenario) -> Iterator[Problem]:
     """The kind of machine of which ``pangu.survey`` adds racks exists, and has disks."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
-    asked = pangu.survey.kind_added if pangu is not None and pangu.survey is not None else None
-    if asked is None or not draft.sound(("pangu", "survey"), ("cluster",)):
+    requested = pangu.survey.kind_added if pangu is not None and pangu.survey is not None else None
+    if requested is None or not draft.is_valid(("pangu", "survey"), ("cluster",)):
         return
     kinds = [kind.name for kind in cluster.kinds if kind.name and kind.machine.disk_count]
-    if asked not in kinds:
+    if requested not in kinds:
         known = f"those with disks are {shortened(kinds)}" if kinds else "cluster.machines has none with disks"
-        yield draft.problem(("pangu", "survey", "kind_added"), f"there is no kind of machine {asked!r}: {known}")
+        yield draft.problem(("pangu", "survey", "kind_added"), f"there is no kind of machine {requested!r}: {known}")
 
 
-def surveyed_disks_are_filled(draft: Draft) -> Iterator[Problem]:
+def surveyed_disks_are_filled(draft: PartialScenario) -> Iterator[Problem]:
     """The risks that ``pangu.survey`` reports are not those of a nearly empty cluster. A validation sets its own size."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if pangu is None or pangu.survey is None or draft.scenario.validation is not None:
         return
-    if not draft.sound(("pangu",), ("cluster",)):
+    if not draft.is_valid(("pangu",), ("cluster",)):
         return
     if warning := low_fill_warning(pangu, cluster, "loss probabilities, copysets, imbalance and repair times"):
         yield draft.problem(("pangu", "survey"), warning)
 
 
-def dataset_fits(draft: Draft) -> Iterator[Problem]:
+def dataset_fits(draft: PartialScenario) -> Iterator[Problem]:
     """The preloaded dataset with all its replicas fits on the disks."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if (
         pangu is None
         or pangu.dataset is None
-        or not draft.sound(("pangu", "dataset"), ("pangu", "replicas"), ("cluster",))
+        or not draft.is_valid(("pangu", "dataset"), ("pangu", "replicas"), ("cluster",))
     ):
         return
     scheme = pangu.scheme
@@ -215,10 +215,10 @@ def dataset_fits(draft: Draft) -> Iterator[Problem]:
         )
 
 
-def new_masters_have_no_dataset(draft: Draft) -> Iterator[Problem]:
+def new_masters_have_no_dataset(draft: PartialScenario) -> Iterator[Problem]:
     """Where Pangu is yet to be installed, it has no files."""
     pangu = draft.scenario.pangu
-    if pangu is None or pangu.dataset is None or not draft.sound(("pangu",), ("cluster",)) or _is_absurd(draft):
+    if pangu is None or pangu.dataset is None or not draft.is_valid(("pangu",), ("cluster",)) or _is_absurd(draft):
         return
     bare = dict.fromkeys(bare_machines(draft.scenario))
     if all(name in bare for name in roles(draft.scenario)[MASTER_ROLE]):
@@ -226,9 +226,9 @@ def new_masters_have_no_dataset(draft: Draft) -> Iterator[Problem]:
         yield draft.problem(("pangu", "dataset", "bytes"), message)
 
 
-def loads_make_sense(draft: Draft) -> Iterator[Problem]:
+def loads_make_sense(draft: PartialScenario) -> Iterator[Problem]:
     """Every load has a unique name, and the subsystems and files that it uses exist."""
-    if not draft.sound(*_MACHINES, ("pangu",), ("load",)) or _is_absurd(draft):
+    if not draft.is_valid(*_MACHINES, ("pangu",), ("load",)) or _is_absurd(draft):
         return
     scenario = draft.scenario
     for position, (path, _) in enumerate(draft.items("load")):
@@ -243,7 +243,7 @@ def loads_make_sense(draft: Draft) -> Iterator[Problem]:
             yield draft.problem((*path, about) if about else path, message)
 
 
-def fault_names_are_unique(draft: Draft) -> Iterator[Problem]:
+def fault_names_are_unique(draft: PartialScenario) -> Iterator[Problem]:
     """Names of faults are unique, since they identify faults in facts and random draws."""
     seen: dict[str, KeyPath] = {}
     for path, fault in draft.items("faults"):
@@ -254,14 +254,14 @@ def fault_names_are_unique(draft: Draft) -> Iterator[Problem]:
             seen[fault.name] = (*path, "name")
 
 
-def targets_exist(draft: Draft) -> Iterator[Problem]:
+def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
     """Every fault has a target that exists."""
     cluster = draft.scenario.cluster
-    if not draft.sound(*_MACHINES) or _is_absurd(draft):
+    if not draft.is_valid(*_MACHINES) or _is_absurd(draft):
         return
     known = roles(draft.scenario)
     for path, fault in draft.items("faults"):
-        for message in check_target(fault, cluster, known) if draft.sound(*_target_depends_on(fault)) else ():
+        for message in check_target(fault, cluster, known) if draft.is_valid(*_target_depends_on(fault)) else ():
             yield draft.problem(_target_path(draft, path, message), message)
 
 
@@ -273,10 +273,10 @@ def _target_depends_on(fault: Fault) -> tuple[KeyPath, ...]:
     return _MADE_OF if fault.unit == "disk" or getattr(target, "machine_kind", None) else ()
 
 
-def operations_make_sense(draft: Draft) -> Iterator[Problem]:
+def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
     """Every operation is about machines that hold chunks and can be taken out or put in."""
     scenario = draft.scenario
-    if not draft.sound(*_MACHINES, *_MADE_OF, ("pangu",)) or _is_absurd(draft):
+    if not draft.is_valid(*_MACHINES, *_MADE_OF, ("pangu",)) or _is_absurd(draft):
         return
     for path, operation in draft.items("operations"):
         if scenario.pangu is None:
@@ -292,10 +292,10 @@ def _widest_group(pangu: PanguConfig) -> tuple[int, str]:
     return (code.width, "pieces") if code is not None and code.width > pangu.replicas else (pangu.replicas, "replicas")
 
 
-def drains_can_end(draft: Draft) -> Iterator[Problem]:
+def drains_can_end(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: where too few machines or racks are left, a drain waits for ever."""
     scenario, pangu = draft.scenario, draft.scenario.pangu
-    if pangu is None or not draft.sound(*_MACHINES, ("pangu",), ("operations",)) or _is_absurd(draft):
+    if pangu is None or not draft.is_valid(*_MACHINES, ("pangu",), ("operations",)) or _is_absurd(draft):
         return
     operations = [operation for _, operation in draft.items("operations")]
     machines, racks = racks_left(operations, scenario.cluster, roles(scenario))
@@ -307,7 +307,7 @@ def drains_can_end(draft: Draft) -> Iterator[Problem]:
         yield draft.problem(("operations",), message)
 
 
-def expectations_parse(draft: Draft) -> Iterator[Problem]:
+def expectations_parse(draft: PartialScenario) -> Iterator[Problem]:
     """Every expectation names a metric of the scenario's parts, and a value in its unit."""
     for path, text in draft.items("expect"):
         try:
@@ -318,7 +318,7 @@ def expectations_parse(draft: Draft) -> Iterator[Problem]:
             yield from (draft.problem(path, message) for message in _unmeasurable(draft, metric))
 
 
-def shown_metrics_exist(draft: Draft) -> Iterator[Problem]:
+def shown_metrics_exist(draft: PartialScenario) -> Iterator[Problem]:
     """Every entry of ``show`` names a metric of the scenario's parts."""
     for path, name in draft.items("show"):
         try:
@@ -332,7 +332,7 @@ def shown_metrics_exist(draft: Draft) -> Iterator[Problem]:
             yield from (draft.problem(path, message) for message in _unmeasurable(draft, name))
 
 
-def renamed_metrics(draft: Draft) -> Iterator[Problem]:
+def renamed_metrics(draft: PartialScenario) -> Iterator[Problem]:
     """A metric is named by its former id."""
     for path, text in (*draft.items("expect"), *draft.items("show")):
         for old in DEPRECATED_METRICS:
@@ -340,21 +340,21 @@ def renamed_metrics(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem(path, f"{old} is now {METRICS[old]}: see `feitian explain {METRICS[old]}`")
 
 
-def _unmeasurable(draft: Draft, name: str) -> Iterator[str]:
+def _unmeasurable(draft: PartialScenario, name: str) -> Iterator[str]:
     """The reasons why no run of the scenario can have a value of this name."""
     scenario = draft.scenario
     metric = library(scenario.subsystems).split(name)[0]
     for absent in (subsystem for subsystem in scenario.subsystems if subsystem not in scenario.measured):
         if any(metric.id == declared.id for declared in absent.metrics):
             yield f"nothing can be measured: the scenario has no {absent.name}; write `{absent.name}: {{}}`"
-    if missing := _lacking(draft, metric):
+    if missing := _missing(draft, metric):
         message = f"nothing can be measured: the scenario has no {' and no '.join(missing)}"
         yield f"{message}; `feitian explain {missing[0]}` says what to write"
     if problem := _kind_problem(draft, name):
         yield problem
 
 
-def _kind_problem(draft: Draft, metric: str) -> str:
+def _kind_problem(draft: PartialScenario, metric: str) -> str:
     """The problem of a metric for a kind of machines or faults that the scenario does not have; empty for none."""
     kind, scenario = kind_of(metric), draft.scenario
     kinds = library(scenario.subsystems).split(metric)[0].kinds
@@ -371,30 +371,30 @@ def _kind_problem(draft: Draft, metric: str) -> str:
     else:
         found = [str(getattr(fault, "kind", type(fault).__name__)) for fault in scenario.faults]
         # A scenario may expect no false alarms of a rule even if the rule's kind of fault does not occur.
-        watch = scenario.configured().get("shennong") if draft.sound(("shennong",)) else None
+        watch = scenario.configured().get("shennong") if draft.is_valid(("shennong",)) else None
         found += [kind for rule in watch.rules for kind in rule.detects] if watch is not None else []
         section, key, names = "faults", "faults", list(dict.fromkeys(found))
-    if kind in names or not draft.sound((section,)):
+    if kind in names or not draft.is_valid((section,)):
         return ""
     named = f"allowed: {shortened(names)}" if names else f"{key} names none"
     return f"there is no kind of {kinds.what} {kind!r} ({named})"
 
 
-def _lacking(draft: Draft, metric: Metric) -> list[str]:
+def _missing(draft: PartialScenario, metric: Metric) -> list[str]:
     """The keys that the metric needs and the scenario does not have, though it has their subsystem."""
     configs = draft.scenario.configured()
     found = []
     for needed in metric.needs:
         part, key = needed.split(".")
-        if part in configs and getattr(configs[part], key) is None and draft.sound((part, key)):
+        if part in configs and getattr(configs[part], key) is None and draft.is_valid((part, key)):
             found.append(needed)
     return found
 
 
-def published_metrics_exist(draft: Draft) -> Iterator[Problem]:
+def published_metrics_exist(draft: PartialScenario) -> Iterator[Problem]:
     """Every published number names a metric."""
     validation = draft.scenario.validation
-    if validation is None or not draft.sound(("validation",)):
+    if validation is None or not draft.is_valid(("validation",)):
         return
     for index, published in enumerate(validation.quantities):
         try:
@@ -404,10 +404,10 @@ def published_metrics_exist(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("validation", "quantities", index, "metric"), str(error))
 
 
-def faults_start_in_time(draft: Draft) -> Iterator[Problem]:
+def faults_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a fault or an operation after the end never happens."""
     duration = draft.scenario.duration
-    if not draft.sound(("duration",)):
+    if not draft.is_valid(("duration",)):
         return
     for path, fault in (*draft.items("faults"), *draft.items("operations")):
         for key in ("at", "start"):
@@ -417,7 +417,7 @@ def faults_start_in_time(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem((*path, key), message)
 
 
-def classes_have_an_effect(draft: Draft) -> Iterator[Problem]:
+def classes_have_an_effect(draft: PartialScenario) -> Iterator[Problem]:
     """Traffic classes are simulated only where disks and NICs are shared by class."""
     for path, load in draft.items("load"):
         if getattr(load, "traffic_class", "normal") != "normal" and draft.scenario.cluster.sharing is None:
@@ -425,10 +425,10 @@ def classes_have_an_effect(draft: Draft) -> Iterator[Problem]:
             yield draft.problem((*path, "class"), message)
 
 
-def recorded_files_fit_a_chunk(draft: Draft) -> Iterator[Problem]:
+def recorded_files_fit_a_chunk(draft: PartialScenario) -> Iterator[Problem]:
     """A recorded read must be atomic, which holds only for a read of one chunk."""
     pangu = draft.scenario.pangu
-    if pangu is None or not draft.sound(("pangu",)):
+    if pangu is None or not draft.is_valid(("pangu",)):
         return
     for path, load in draft.items("load"):
         if isinstance(load, FileHistoryLoad) and load.ratios.write and load.file_size > pangu.chunk_size:
@@ -436,10 +436,10 @@ def recorded_files_fit_a_chunk(draft: Draft) -> Iterator[Problem]:
             yield draft.problem((*path, "file_size"), message)
 
 
-def blocks_divide_chunks(draft: Draft) -> Iterator[Problem]:
+def blocks_divide_chunks(draft: PartialScenario) -> Iterator[Problem]:
     """A block of a random access file lies in one chunk."""
     pangu = draft.scenario.pangu
-    if pangu is None or not draft.sound(("pangu",)):
+    if pangu is None or not draft.is_valid(("pangu",)):
         return
     for path, load in draft.items("load"):
         if isinstance(load, OnlineLoad | BlockHistoryLoad) and pangu.chunk_size % load.block_size:
@@ -447,33 +447,33 @@ def blocks_divide_chunks(draft: Draft) -> Iterator[Problem]:
             yield draft.problem((*path, "block_size"), message)
 
 
-def loads_start_in_time(draft: Draft) -> Iterator[Problem]:
+def loads_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a load that starts after the end sends no requests."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
-        if draft.sound(("duration",)) and load.start >= duration:
+        if draft.is_valid(("duration",)) and load.start >= duration:
             message = f"the simulation is over by then: it lasts {format_duration(duration)}"
             yield draft.problem((*path, "start"), message)
 
 
-def ramps_end_in_time(draft: Draft) -> Iterator[Problem]:
+def ramps_end_in_time(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: clients that would start after the end of the load never do."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
         ramp = getattr(load, "ramp", 0)
         ends = min(duration, getattr(load, "stop", None) or duration)
-        if ramp and draft.sound(("duration",)) and load.start + ramp > ends > load.start:
+        if ramp and draft.is_valid(("duration",)) and load.start + ramp > ends > load.start:
             share = (ends - load.start) / ramp
             message = f"the load ends at {format_duration(ends)}, when {share:.0%} of its clients have started"
             yield draft.problem((*path, "ramp"), message)
 
 
-def racks_are_to_spare(draft: Draft) -> Iterator[Problem]:
+def racks_are_to_spare(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: after the loss of a rack the rule of placement cannot be kept any more."""
     pangu, racks = draft.scenario.pangu, draft.scenario.cluster.racks
     if pangu is None or pangu.placement == "random" or _widest_group(pangu)[0] == 1:
         return
-    if not draft.sound(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
+    if not draft.is_valid(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
         return
     width, pieces = _widest_group(pangu)
     if racks == width:
@@ -489,7 +489,7 @@ def racks_are_to_spare(draft: Draft) -> Iterator[Problem]:
         )
 
 
-def files_are_there(draft: Draft) -> Iterator[Problem]:
+def files_are_there(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a trace is missing here (it may exist where the scenario is run)."""
     base_dir, data_dirs = draft.base_dir, draft.data_dirs
     for path, load in draft.items("load"):
@@ -502,7 +502,7 @@ def files_are_there(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(key, message)
 
 
-def move_slots_can_be_filled(draft: Draft) -> Iterator[Problem]:
+def move_slots_can_be_filled(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a server holds fewer chunks than it has slots for moves, whose shares of the bandwidth stay unused."""
     pangu = draft.scenario.pangu
     if pangu is None or pangu.dataset is None:
@@ -558,7 +558,7 @@ WARNINGS: tuple[Check, ...] = (
     groups_have_room,
     services_fit,
     drawn_sizes_are_within_limits,
-    requests_begin_in_time,
+    requests_start_in_time,
     readers_have_files,
     first_machines_hold_replicas,
     rollouts_have_ended,
@@ -570,23 +570,23 @@ WARNINGS: tuple[Check, ...] = (
 )
 
 
-def errors_of(draft: Draft) -> Iterator[Problem]:
+def errors_of(draft: PartialScenario) -> Iterator[Problem]:
     """The errors that the general rules and those of the subsystems find."""
     return _apply(draft, CHECKS, [subsystem.lint for subsystem in draft.scenario.subsystems])
 
 
-def warnings_of(draft: Draft) -> Iterator[Problem]:
+def warnings_of(draft: PartialScenario) -> Iterator[Problem]:
     """The warnings for a scenario without errors."""
     return _apply(draft, WARNINGS, [subsystem.warnings for subsystem in draft.scenario.subsystems])
 
 
-def _apply(draft: Draft, general: Sequence[Check], references: Sequence[str | None]) -> Iterator[Problem]:
+def _apply(draft: PartialScenario, general: Sequence[Check], references: Sequence[str | None]) -> Iterator[Problem]:
     declared: list[LintRule] = [rule for reference in references if reference for rule in resolved(reference)]
     for rule in (*general, *declared):
         yield from rule(draft)
 
 
-def _target_path(draft: Draft, path: KeyPath, message: str) -> KeyPath:
+def _target_path(draft: PartialScenario, path: KeyPath, message: str) -> KeyPath:
     """The key of the target that the message is about."""
     target = (*path, "target")
     for key in ("role", "leader", "rack", "power_domain", "machine", "disk", "switch", "link", "value"):

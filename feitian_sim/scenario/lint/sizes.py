@@ -18,7 +18,7 @@ from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, 
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.runtime.lint import KeyPath, Problem
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.rpc.config import RpcLoad
 
@@ -26,17 +26,17 @@ from feitian_sim.workloads.rpc.config import RpcLoad
 _NUWA_HEADER_BYTES = 160
 
 
-def sizes_are_within_limits(draft: Draft) -> Iterator[Problem]:
+def sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
     """No size is certain to be rejected. Of several limits of one key, the lowest is reported."""
     return size_errors(draft, _limits(draft))
 
 
-def drawn_sizes_are_within_limits(draft: Draft) -> Iterator[Problem]:
+def drawn_sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: some of the sizes that are drawn, or read from a data file, will be rejected."""
     return size_warnings(draft, _limits(draft))
 
 
-def _limits(draft: Draft) -> Iterator[SizeLimit]:
+def _limits(draft: PartialScenario) -> Iterator[SizeLimit]:
     if not has_size_limits(draft, "nuwa"):
         return
     yield message_limit(draft, ("kuafu", "max_message_size"), "even a request without data", SMALL_MESSAGE_BYTES)
@@ -44,7 +44,7 @@ def _limits(draft: Draft) -> Iterator[SizeLimit]:
         yield from _of_load(draft, where, load)
 
 
-def _of_load(draft: Draft, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+def _of_load(draft: PartialScenario, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
     scenario = draft.scenario
     if isinstance(load, RpcLoad):
         yield message_limit(draft, (*path, "request_size"), "a request", load.request_size)
@@ -58,7 +58,7 @@ def _of_load(draft: Draft, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
         yield from _of_file_load(draft, path, load)
 
 
-def _of_file_load(draft: Draft, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+def _of_file_load(draft: PartialScenario, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
     if isinstance(load, WriteLoad | MixLoad) and load.file_size is not None:
         capacity_bytes = draft.scenario.cluster.capacity_bytes
         reason = f"all disks of the cluster hold {rounded_size(capacity_bytes)}"

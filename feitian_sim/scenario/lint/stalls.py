@@ -14,18 +14,18 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.operations.rules import machines_at_first
 from feitian_sim.runtime.lint import KeyPath, Problem, shortened
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import wants_racks
 from feitian_sim.scenario.roles import roles
 
 
-def _fuxi(draft: Draft) -> FuxiConfig | None:
+def _fuxi(draft: PartialScenario) -> FuxiConfig | None:
     """Fuxi's configuration with the resources of this cluster."""
     fuxi = draft.scenario.fuxi
-    return fuxi.in_cluster(draft.scenario.cluster) if fuxi is not None and draft.sound(("cluster",)) else fuxi
+    return fuxi.in_cluster(draft.scenario.cluster) if fuxi is not None and draft.is_valid(("cluster",)) else fuxi
 
 
-def _workers(draft: Draft, job: Any) -> list[Vector]:
+def _workers(draft: PartialScenario, job: Any) -> list[Vector]:
     """The resources that the workers of a job's tasks need, as far as the scenario gives them."""
     amounts = [task.resources.amounts() for task in job.tasks.values()] if isinstance(job, JobDescription) else []
     if shape := amounts_of_shape(job):
@@ -36,11 +36,11 @@ def _workers(draft: Draft, job: Any) -> list[Vector]:
     return [fuxi.resources.dimensions.vector(demand) for demand in amounts if all(name in known for name in demand)]
 
 
-def _is_sound(draft: Draft) -> bool:
-    return draft.scenario.fuxi is not None and draft.sound(("fuxi",), ("cluster",), ("cluster", "machine"), ("load",))
+def _is_sound(draft: PartialScenario) -> bool:
+    return draft.scenario.fuxi is not None and draft.is_valid(("fuxi",), ("cluster",), ("cluster", "machine"), ("load",))
 
 
-def masters_leave_room(draft: Draft) -> Iterator[Problem]:
+def masters_leave_room(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: the masters of the jobs that run at once can fill all machines, so that no worker ever starts."""
     fuxi, cluster = _fuxi(draft), draft.scenario.cluster
     if fuxi is None or not _is_sound(draft):
@@ -86,7 +86,7 @@ def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
     return 0
 
 
-def groups_admit(draft: Draft) -> Iterator[Problem]:
+def groups_admit(draft: PartialScenario) -> Iterator[Problem]:
     """A quota group admits each application.
 
     A rejected application never fails, so an expectation that none fails would hold vacuously.
@@ -108,7 +108,7 @@ def groups_admit(draft: Draft) -> Iterator[Problem]:
         yield draft.problem(where, f"would be rejected: {message}")
 
 
-def groups_have_room(draft: Draft) -> Iterator[Problem]:
+def groups_have_room(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: the maximum of a quota group is less than a worker needs."""
     fuxi, cluster = _fuxi(draft), draft.scenario.cluster
     if fuxi is None or not fuxi.schedule.groups or not _is_sound(draft):
@@ -117,8 +117,8 @@ def groups_have_room(draft: Draft) -> Iterator[Problem]:
     total = _together(offers(fuxi, cluster))
     for where, application, workers in _applications(draft):
         name = _group_of(application, groups)
-        most = tuple(int(amount * groups[name].maximum) for amount in total)
-        if not all(fits(vector, most) for vector in (fuxi.master_unit, *workers)):
+        maximum = tuple(int(amount * groups[name].maximum) for amount in total)
+        if not all(fits(vector, maximum) for vector in (fuxi.master_unit, *workers)):
             share = f"{groups[name].maximum:.3g} of the cluster"
             yield draft.problem(where, f"waits for ever: quota group {name!r} may have {share}, less than it needs")
 
@@ -146,10 +146,10 @@ class _Submitter(NamedTuple):
     group: str = ""
 
 
-def _applications(draft: Draft) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
-    """Each application of the loads and of the services, in the form of :func:`_asking`."""
+def _applications(draft: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+    """Each application of the loads and of the services, in the form of :func:`_requesting`."""
     for path, load in draft.items("load"):
-        yield from _asking(draft, path, load)
+        yield from _requesting(draft, path, load)
     fuxi, odps = _fuxi(draft), draft.scenario.odps
     assert fuxi is not None, "applications are checked where there is Fuxi"
     dimensions, groups = fuxi.resources.dimensions, [group.name for group in fuxi.schedule.groups]
@@ -165,7 +165,7 @@ def _applications(draft: Draft) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
                 yield ("odps", "projects", name, "group"), _Submitter(service, project.group or ""), workers
 
 
-def _asking(draft: Draft, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+def _requesting(draft: PartialScenario, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
     """Each application of a load: its key path, the model with its user and group, and the resources of its workers."""
     if load.kind == "fuxi-trace":
         yield path, load, []
@@ -177,7 +177,7 @@ def _asking(draft: Draft, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, A
                 yield (*path, "jobs", number), choice.job, _workers(draft, choice.job)
 
 
-def services_fit(draft: Draft) -> Iterator[Problem]:
+def services_fit(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a service's workers do not all fit on the machines, even when nothing else runs."""
     fuxi, cluster = _fuxi(draft), draft.scenario.cluster
     if fuxi is None or not _is_sound(draft):
@@ -196,49 +196,49 @@ def services_fit(draft: Draft) -> Iterator[Problem]:
                 continue
             wanted = [sum_ + needed * role.instances for sum_, needed in zip(wanted, vector, strict=True)]
             room = sum(
-                count * min(most // needed for most, needed in zip(there, vector, strict=True) if needed)
+                count * min(maximum // needed for maximum, needed in zip(there, vector, strict=True) if needed)
                 for there, count in offered
             )
-            short = [name for name, sum_, most in zip(dimensions.names, wanted, total, strict=True) if sum_ > most]
+            short = [name for name, sum_, maximum in zip(dimensions.names, wanted, total, strict=True) if sum_ > maximum]
             if room < role.instances or short:
-                why = f"{cluster.server_count} machines have room for {room} of them"
+                reason = f"{cluster.server_count} machines have room for {room} of them"
                 if room >= role.instances:
-                    why = f"with the service's master and the roles before it there is not enough {short[0]}"
-                message = f"not all {role.instances} workers can ever run: {why}"
+                    reason = f"with the service's master and the roles before it there is not enough {short[0]}"
+                message = f"not all {role.instances} workers can ever run: {reason}"
                 yield draft.problem((*path, "service", "roles", name, "instances"), message)
 
 
-def requests_begin_in_time(draft: Draft) -> Iterator[Problem]:
+def requests_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a service whose ``warm`` time is longer than the run never gets a request."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
         warm = getattr(load, "warm", 0)
-        if draft.sound(("duration",)) and load.start < duration <= load.start + warm:
+        if draft.is_valid(("duration",)) and load.start < duration <= load.start + warm:
             message = f"requests begin this long after start, when the run of {format_duration(duration)} is over"
             yield draft.problem((*path, "warm"), message)
 
 
-def readers_have_files(draft: Draft) -> Iterator[Problem]:
+def readers_have_files(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: a load reads the files of another load, and ends before that load starts to write."""
     duration, loads = draft.scenario.duration, draft.items("load")
-    if not draft.sound(("duration",), ("load",)):
+    if not draft.is_valid(("duration",), ("load",)):
         return
     writers = dict(zip(load_names([load for _, load in loads]), (load for _, load in loads), strict=True))
     for path, load in loads:
         writer = writers.get(str(getattr(load, "over", "")))
         ends = min(duration, getattr(load, "stop", None) or duration)
         if writer is not None and writer is not load and load.start < ends <= writer.start:
-            begins, over = format_duration(writer.start), format_duration(ends)
+            starts, over = format_duration(writer.start), format_duration(ends)
             message = (
-                f"there will be nothing to read: {load.over} begins to write at {begins}, and this load ends at {over}"
+                f"there will be nothing to read: {load.over} begins to write at {starts}, and this load ends at {over}"
             )
             yield draft.problem((*path, "over"), message)
 
 
-def first_machines_hold_replicas(draft: Draft) -> Iterator[Problem]:
+def first_machines_hold_replicas(draft: PartialScenario) -> Iterator[Problem]:
     """Warning: until machines are added, there are too few for a chunk's replicas, and nothing can be written."""
     scenario, pangu = draft.scenario, draft.scenario.pangu
-    if pangu is None or not draft.sound(("cluster",), ("pangu",), ("operations",)):
+    if pangu is None or not draft.is_valid(("cluster",), ("pangu",), ("operations",)):
         return
     machines, racks = machines_at_first(scenario.operations, scenario.cluster, roles(scenario))
     if not scenario.operations or scenario.cluster.server_count < pangu.replicas:

@@ -13,7 +13,7 @@ from pydantic.fields import FieldInfo
 
 from feitian_sim.kernel.units import MICROSECOND, format_duration
 from feitian_sim.runtime.lint import KeyPath, Problem
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.source.schema_walk import annotation_of, branches
 
 #: The shortest period. Models wait for fractions of a period (a third of a session, a random share of a backoff), which
@@ -36,10 +36,10 @@ def is_positive_duration(field: FieldInfo) -> bool:
     return format_duration in serializers and any(getattr(item, "gt", None) == 0 for item in field.metadata)
 
 
-def times_are_long_enough(draft: Draft) -> Iterator[Problem]:
+def times_are_long_enough(draft: PartialScenario) -> Iterator[Problem]:
     """No period is so short that simulated time could stall, and no timeout is shorter than a round trip."""
     scenario = draft.scenario
-    has_messages = draft.sound(("cluster",), ("kuafu",), ("pangu", "model")) and not scenario.is_batched
+    has_messages = draft.is_valid(("cluster",), ("kuafu",), ("pangu", "model")) and not scenario.is_batched
     round_trip_ns = _round_trip_ns(draft) if has_messages else 0
     sections = {"cluster": scenario.cluster, "kuafu": scenario.kuafu, "zhongkui": scenario.zhongkui}
     parts: list[tuple[KeyPath, Any]] = [((name,), part) for name, part in (sections | scenario.configured()).items()]
@@ -57,7 +57,7 @@ def times_are_long_enough(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem(path, f"{message}: write {format_duration(MIN_PERIOD_NS)} or more")
 
 
-def _round_trip_ns(draft: Draft) -> int:
+def _round_trip_ns(draft: PartialScenario) -> int:
     """A lower bound of a call between two machines, or within the machine of a cluster that has only one."""
     cluster = draft.scenario.cluster
     latency = cluster.network.latency

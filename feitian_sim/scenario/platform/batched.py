@@ -174,7 +174,7 @@ class BatchedRuns:
                 sim.end("data was lost")
 
         sim.facts.subscribe(DataLost, note_loss)
-        sim.facts.subscribe(Unavailable, lambda time_ns, told: unavailable.append((time_ns, told.groups)))
+        sim.facts.subscribe(Unavailable, lambda time_ns, reported: unavailable.append((time_ns, reported.groups)))
         with blaming(tuple(part.own for part in self._loaded.policies)):
             datacenter = DataCenter(sim, scenario.cluster)
             for name in self._planned.absent:
@@ -205,14 +205,14 @@ class BatchedRuns:
         masters = [datacenter.machine(name) for name in self._roles[MASTER_ROLE]]
         return BatchedCell(datacenter, self._config, self.layout, table, self._rebalancer, masters, on_log, merges=merges)
 
-    def _start(self, datacenter: DataCenter, cell: BatchedCell, striking: Sequence[Fault], duration_ns: int) -> None:
+    def _start(self, datacenter: DataCenter, cell: BatchedCell, injecting: Sequence[Fault], duration_ns: int) -> None:
         """Schedule faults and operations. Other roles that faults name get processes that do nothing."""
         if duration_ns > _MAX_YEARS * YEAR:
             raise ScenarioError(
                 f"duration or durability.horizon: the batched model can simulate at most {_MAX_YEARS} years; "
                 "use more runs of a shorter time, or state durability.repair.time"
             )
-        targets = [getattr(fault, "target", None) for fault in striking]
+        targets = [getattr(fault, "target", None) for fault in injecting]
         named = [getattr(target, key, None) for target in targets for key in ("role", "leader")]
         idle = [
             Daemon(datacenter.machine(name), f"{role}@{name}", role, lambda _: None)
@@ -222,7 +222,7 @@ class BatchedRuns:
         for daemon in idle:
             daemon.start()
         loaded, sim = self._loaded, datacenter.sim
-        faults.install(sim, datacenter, [*cell.daemons, *idle], striking, loaded.data_dirs, loaded.base_dir, duration_ns)
+        faults.install(sim, datacenter, [*cell.daemons, *idle], injecting, loaded.data_dirs, loaded.base_dir, duration_ns)
         operations.schedule(sim, datacenter, cell, self._planned)
 
 

@@ -27,10 +27,10 @@ class Evidence:
         self._first_ns = healed_ns + config.quiet
         self._every_ns = config.check_every
 
-    def next_look_ns(self, now_ns: int) -> int:
+    def next_check_ns(self, now_ns: int) -> int:
         """The time of the next poll."""
-        looks = max(0, (now_ns - self._first_ns) // self._every_ns + 1)
-        return self._first_ns + looks * self._every_ns
+        checks = max(0, (now_ns - self._first_ns) // self._every_ns + 1)
+        return self._first_ns + checks * self._every_ns
 
     def is_enough(self, now_ns: int) -> bool:
         """Whether the run may end now."""
@@ -45,8 +45,8 @@ def evidence(sim: Simulation, scenario: Scenario, checker: Checker, loads: Seque
     if sim.stream("check", "", "end").uniform() < check.end_early.full_run_share:
         return None
     bound_ns = check.liveness.after + check.converge
-    begun = [load for load, line in zip(loads, scenario.load, strict=True) if _start_ns(line) < bound_ns]
-    return Evidence(checker, begun, check.end_early, check.liveness.after)
+    started = [load for load, line in zip(loads, scenario.load, strict=True) if _start_ns(line) < bound_ns]
+    return Evidence(checker, started, check.end_early, check.liveness.after)
 
 
 def _start_ns(line: object) -> int:

@@ -1,6 +1,6 @@
 """Inspections: in the second phase of a check the status of the platform is published at regular times.
 
-Liveness invariants find in them what stays wrong for the whole bound (:mod:`feitian_sim.checking.promises`). An
+Liveness invariants find in them what stays wrong for the whole bound (:mod:`feitian_sim.checking.eventual_invariant`). An
 inspection only reads, between two events, so it does not change the run.
 """
 
@@ -34,12 +34,12 @@ class Inspections:
         context = self._context
         self.next_ns += self._every_ns
         self._last_ns = context.sim.now
-        self._tell_roles()
+        self._emit_roles()
         nuwa = context.find(NuwaCell)
         if nuwa is not None:
-            self._tell_names(nuwa)
-        for tell in context.at_inspection:
-            tell()
+            self._emit_names(nuwa)
+        for notify in context.at_inspection:
+            notify()
         context.sim.emit(Inspected(self._end_ns))
 
     def finish(self) -> None:
@@ -47,7 +47,7 @@ class Inspections:
         if self._last_ns < self._end_ns <= self._context.sim.now:
             self.inspect()
 
-    def _tell_roles(self) -> None:
+    def _emit_roles(self) -> None:
         context = self._context
         roles: dict[str, list[Daemon]] = {}
         for machine in (*context.datacenter.machines, *context.datacenter.client_machines):
@@ -61,7 +61,7 @@ class Inspections:
             leads = (leader() or "") if leader is not None else ""
             context.sim.emit(RoleStatus(role, *machines, leader is not None, leads, role in context.quorums))
 
-    def _tell_names(self, nuwa: NuwaCell) -> None:
+    def _emit_names(self, nuwa: NuwaCell) -> None:
         emit = self._context.sim.emit
         for service, named in nuwa.named.items():
             lists = named.candidates(), named.addresses(), nuwa.listed(service)

@@ -31,13 +31,13 @@ def sample_times_ns(scenario: Scenario) -> list[int]:
     return sorted({*range(0, scenario.duration, scenario.sampling_ns), *possible_ns})
 
 
-def found_warmup_s(tables: Tables, least_s: float) -> float:
-    """The warm-up of a run in seconds, at least ``least_s``; exactly that if nothing was completed."""
+def found_warmup_s(tables: Tables, min_s: float) -> float:
+    """The warm-up of a run in seconds, at least ``min_s``; exactly that if nothing was completed."""
     times = np.concatenate([tables.column(kind, "time_s") for kind in _COMPLETED])
     if not len(times):
-        return least_s
+        return min_s
     series, edges = np.histogram(times, bins=_WINDOWS, range=(0.0, tables.duration_s))
-    return max(least_s, float(edges[mser5(series.tolist())]))
+    return max(min_s, float(edges[mser5(series.tolist())]))
 
 
 def mser5(values: Sequence[float]) -> int:

@@ -20,8 +20,8 @@ from feitian_sim.checking.checker import Checker
 from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults import wiring as faults
 from feitian_sim.hardware import Daemon, DataCenter, Machine
-from feitian_sim.hardware.daemon import tell_roles
-from feitian_sim.hardware.machine_use import tell_installed
+from feitian_sim.hardware.daemon import emit_roles
+from feitian_sim.hardware.machine_use import emit_installed
 from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel import (
     SECOND,
@@ -38,7 +38,7 @@ from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
 from feitian_sim.kernel.metric import Tables, measure, measure_kinds
-from feitian_sim.kernel.stalled import in_words
+from feitian_sim.kernel.stalled import format_text
 from feitian_sim.kuafu import NameResolver
 from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -70,7 +70,7 @@ _EVENTS_PER_INSTANT, _EVENTS_PER_ACTOR = 1_000_000, 100
 
 
 @dataclass(frozen=True, slots=True)
-class Ran:
+class RunResult:
     """The results of a run in memory."""
 
     facts: FactTables
@@ -92,7 +92,7 @@ class Ran:
         """Warnings for the user: why it ended early, work that had stalled, and loads that completed nothing."""
         early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
         of_loads = load_warnings(self.loads, self.load_kinds, self.facts, self.tables)
-        return (*self.left_out, *filter(None, [early]), *in_words(self.tables), *of_loads)
+        return (*self.left_out, *filter(None, [early]), *format_text(self.tables), *of_loads)
 
     @property
     def metrics(self) -> dict[str, float]:
@@ -186,7 +186,7 @@ class Platform:
             data_file=lambda name: find_data_file(name, loaded.base_dir, loaded.data_dirs),
         )
         self.cell = self.context.cell
-        self.context.at_inspection.append(renewals.tell_due)
+        self.context.at_inspection.append(renewals.emit_due)
         if scenario.check is not None and scenario.check.liveness is not None:
             self._inspections = Inspections(self.context, scenario.check, scenario.duration)
         # Before anything is placed: machines that are to be added later hold nothing of the dataset.
@@ -204,8 +204,8 @@ class Platform:
             scenario.duration,
             scenario.known_load_kinds,
         )
-        for begin in (*self.context.at_start, *(load.start for load in self.loads)):
-            begin()
+        for start in (*self.context.at_start, *(load.start for load in self.loads)):
+            start()
         daemons = [*self.context.daemons, *self.kuafu.daemons]
         self.context.on_installed.append(daemons.append)
         #: Every process that a fault can reach.
@@ -260,7 +260,7 @@ class Platform:
         """A new object of the user's own class at ``key``; None where the scenario names none."""
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
 
-    def run(self) -> Ran:
+    def run(self) -> RunResult:
         """Run to the end of the scenario, sampling on the way.
 
         Raises ScenarioError for an error in the user's own class, InvariantError if an invariant does not hold.
@@ -286,7 +286,9 @@ class Platform:
         digests = self.sim.facts.digest(), self.sim.event_digest()
         loads = scenario.load if self.loads else ()
         kinds = scenario.known_load_kinds
-        return Ran(self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads, kinds)
+        return RunResult(
+            self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads, kinds
+        )
 
     def simulate(self) -> None:
         """Run to the end of the scenario. Raises InvariantError for the first invariant that did not hold."""
@@ -312,8 +314,8 @@ class Platform:
 
     def _simulate(self) -> None:
         scenario, sim = self._loaded.scenario, self.sim
-        tell_installed(self.datacenter)
-        tell_roles(sim, self.daemons)
+        emit_installed(self.datacenter)
+        emit_roles(sim, self.daemons)
         self.datacenter.emit_disk_use()
         for time_ns in sample_times_ns(scenario):
             if not self._runs_on_to(time_ns):
@@ -326,12 +328,12 @@ class Platform:
             self._inspections.finish()
         for probe in sim.final_probes:
             probe()
-        for told in sim.unfinished.told():
-            sim.emit(told)
+        for reported in sim.unfinished.told():
+            sim.emit(reported)
         self.datacenter.emit_disk_use()
         if self.checker is not None:
-            for tell in (self.kuafu.check, *self.context.at_end):
-                tell()
+            for notify in (self.kuafu.check, *self.context.at_end):
+                notify()
             self.checker.finish(sim.now)
         wrong = [message for load in self.loads for message in load.check()]
         if wrong:
@@ -339,9 +341,9 @@ class Platform:
 
     def _runs_on_to(self, time_ns: int) -> bool:
         """Run to this time; False when the run was over before."""
-        while self._evidence is not None and (look_ns := self._evidence.next_look_ns(self.sim.now)) < time_ns:
-            self._run_until(look_ns)
-            if self._evidence.is_enough(look_ns):
+        while self._evidence is not None and (check_ns := self._evidence.next_check_ns(self.sim.now)) < time_ns:
+            self._run_until(check_ns)
+            if self._evidence.is_enough(check_ns):
                 return False
         self._run_until(time_ns)
         if self.sim.event_count >= self._huge_pages_at:

@@ -49,8 +49,8 @@ def _read(path: Path, shown: str, chain: tuple[Path, ...]) -> tuple[Source, list
     try:
         base, found = _read(target, os.path.join(os.path.dirname(shown), name), chain)
     except ScenarioProblems as error:
-        why = Problem(place, f"the file that this one extends has problems: {name}", KEY)
-        raise ScenarioProblems([*problems, why, *error.problems]) from None
+        reason = Problem(place, f"the file that this one extends has problems: {name}", KEY)
+        raise ScenarioProblems([*problems, reason, *error.problems]) from None
     _merge(base, source, ())
     # The root position is that of the requested file.
     base.values[()] = source.values[()]

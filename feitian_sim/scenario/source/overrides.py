@@ -25,16 +25,16 @@ def split(text: str) -> tuple[KeyPath, Any]:
     """``"a.b[2]=3"`` as ``(("a", "b", 2), 3)``. Raises ScenarioProblems."""
     name, equals, value = text.partition("=")
     if not equals or not name.strip():
-        raise _refused(text, "write key=value, for example cluster.racks=20")
+        raise _rejected(text, "write key=value, for example cluster.racks=20")
     path = key_path(name)
     if path is None:
-        raise _refused(name, "not a key: write, for example, pangu.replicas or faults[0].at")
+        raise _rejected(name, "not a key: write, for example, pangu.replicas or faults[0].at")
     try:
         source, problems = parse(value, _place(name).file)
     except ScenarioProblems as error:
-        raise _refused(name, error.problems[0].message) from None
+        raise _rejected(name, error.problems[0].message) from None
     if problems:
-        raise _refused(name, problems[0].message)
+        raise _rejected(name, problems[0].message)
     return path, source.data
 
 
@@ -96,18 +96,18 @@ def _start(default: Any, part: str | int) -> Any:
 def _check_fits(container: Any, part: str | int, path: KeyPath, depth: int) -> None:
     name, whole = dotted(path[:depth]), dotted(path)
     if isinstance(part, str) and not isinstance(container, dict):
-        raise _refused(whole, f"{name} is {describe(container)}, not a mapping with a key {part!r}")
+        raise _rejected(whole, f"{name} is {describe(container)}, not a mapping with a key {part!r}")
     if isinstance(part, int) and not isinstance(container, list):
-        raise _refused(whole, f"{name} is {describe(container)}, not a list with an item {part}")
+        raise _rejected(whole, f"{name} is {describe(container)}, not a list with an item {part}")
     if isinstance(part, int) and part > len(container):
-        raise _refused(whole, f"{name} has {len(container)} items, so there is no {name}[{part}]; they count from 0")
+        raise _rejected(whole, f"{name} has {len(container)} items, so there is no {name}[{part}]; they count from 0")
 
 
 def _place(name: str) -> Position:
     return Position(f"--set {name.strip()}")
 
 
-def _refused(name: str, message: str) -> ScenarioProblems:
+def _rejected(name: str, message: str) -> ScenarioProblems:
     return ScenarioProblems([Problem(_place(name), message, name)])
 
 
@@ -121,13 +121,13 @@ def split_axes(settings: Iterable[str]) -> tuple[tuple[str, ...], dict[str, tupl
     for setting in settings:
         key, equals, text = setting.partition("=")
         if not equals or not key.strip():
-            raise _refused(setting, "write key=value, or an axis as key=value,value")
+            raise _rejected(setting, "write key=value, or an axis as key=value,value")
         values = _at_top_level(text)
         if len(values) == 1:
             single.append(setting)
             continue
         if not all(values):
-            raise _refused(key, f"the axis {text!r} has an empty value")
+            raise _rejected(key, f"the axis {text!r} has an empty value")
         axes[key.strip()] = tuple(values)
     return tuple(single), axes
 

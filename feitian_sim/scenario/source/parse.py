@@ -18,10 +18,10 @@ from ruamel.yaml.reader import ReaderError
 
 from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import Position, Problem, nearest
-from feitian_sim.scenario.source.yaml_nodes import DEPTH_MOST, Source, Walk, mark, refused
+from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, mark, rejected
 
 #: A scenario is written by people; a larger file is a mistake.
-SIZE_BYTES_MOST = 1 << 20
+MAX_SIZE_BYTES = 1 << 20
 
 
 def read(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
@@ -33,10 +33,10 @@ def read(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
     source, problems = parse(_text(path, name), name)
     if source.data is None:
         message = "the file is empty: a scenario needs at least name, duration and cluster"
-        raise refused(Position(name, 1, 1), message)
+        raise rejected(Position(name, 1, 1), message)
     if not isinstance(source.data, dict):
         found = describe(source.data)
-        raise refused(source.values[()], f"a scenario is a mapping of keys to values; found {found}")
+        raise rejected(source.values[()], f"a scenario is a mapping of keys to values; found {found}")
     # Keys that start with "x-" hold anchors for use elsewhere in the file.
     for key in [key for key in source.data if key.startswith("x-")]:
         del source.data[key]
@@ -58,18 +58,18 @@ def _text(path: Path, name: str) -> str:
     try:
         status = path.stat()
         if stat.S_ISDIR(status.st_mode):
-            raise refused(whole, "this is a folder; give the scenario file inside it")
+            raise rejected(whole, "this is a folder; give the scenario file inside it")
         if not stat.S_ISREG(status.st_mode):
-            raise refused(whole, "not a regular file")
-        if status.st_size > SIZE_BYTES_MOST:
+            raise rejected(whole, "not a regular file")
+        if status.st_size > MAX_SIZE_BYTES:
             size = f"{status.st_size / (1 << 20):.1f} MiB"
-            raise refused(whole, f"the file has {size}; a scenario has at most 1 MiB (large inputs are traces)")
+            raise rejected(whole, f"the file has {size}; a scenario has at most 1 MiB (large inputs are traces)")
         raw = path.read_bytes()
     except FileNotFoundError:
-        raise refused(whole, f"there is no such file{_neighbours(path)}") from None
+        raise rejected(whole, f"there is no such file{_neighbours(path)}") from None
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
-        raise refused(whole, f"the file cannot be read: {reason}") from None
+        raise rejected(whole, f"the file cannot be read: {reason}") from None
     try:
         return raw.decode("utf-8-sig")
     except UnicodeDecodeError as error:
@@ -77,7 +77,7 @@ def _text(path: Path, name: str) -> str:
         line = before.count(b"\n") + 1
         column = len(before[before.rfind(b"\n") + 1 :].decode("utf-8-sig", "replace")) + 1
         message = f"the file is not UTF-8 (byte 0x{raw[error.start]:02x}): save it as UTF-8"
-        raise refused(Position(name, line, column), message) from None
+        raise rejected(Position(name, line, column), message) from None
 
 
 def _neighbours(path: Path) -> str:
@@ -91,7 +91,7 @@ def _neighbours(path: Path) -> str:
 
 def _compose(text: str, name: str) -> Node | None:
     yaml = YAML(typ="safe", pure=True)
-    yaml.max_depth = DEPTH_MOST
+    yaml.max_depth = MAX_DEPTH
     try:
         with warnings.catch_warnings():
             # YAML 1.2 lets an anchor be defined again.
@@ -101,13 +101,13 @@ def _compose(text: str, name: str) -> Node | None:
     except ReaderError as error:
         before = text[: error.position]
         position = Position(name, before.count("\n") + 1, len(before) - before.rfind("\n"))
-        raise refused(position, f"character U+{ord(text[error.position]):04X} is not allowed in YAML") from None
+        raise rejected(position, f"character U+{ord(text[error.position]):04X} is not allowed in YAML") from None
     except MarkedYAMLError as error:
-        raise refused(mark(name, error.problem_mark or error.context_mark), _yaml_message(error)) from None
+        raise rejected(mark(name, error.problem_mark or error.context_mark), _yaml_message(error)) from None
     except RecursionError:
-        raise refused(Position(name), f"nested deeper than {DEPTH_MOST} levels") from None
+        raise rejected(Position(name), f"nested deeper than {MAX_DEPTH} levels") from None
     except (YAMLError, ValueError, TypeError, AttributeError, IndexError, AssertionError) as error:
-        raise refused(Position(name), f"not YAML: {error}") from None
+        raise rejected(Position(name), f"not YAML: {error}") from None
 
 
 def _yaml_message(error: MarkedYAMLError) -> str:
@@ -115,7 +115,7 @@ def _yaml_message(error: MarkedYAMLError) -> str:
     if "another document" in problem:
         return "a second document begins here: a scenario file holds one (remove the line ---)"
     if "maximum depth" in problem:
-        return f"nested deeper than {DEPTH_MOST} levels"
+        return f"nested deeper than {MAX_DEPTH} levels"
     if "undefined alias" in problem:
         return f"{problem}: no anchor (&name) of this name comes before it"
     hint = ""

@@ -13,7 +13,7 @@ from typing import Any, get_args
 from pydantic import BaseModel
 from pydantic_core import ErrorDetails
 
-from feitian_sim.kernel.value_errors import describe, value_in_words
+from feitian_sim.kernel.value_errors import describe, format_value_error
 from feitian_sim.runtime.lint import KeyPath, Problem, dotted, nearest, shortened
 from feitian_sim.scenario.renamed import new_name, rename_or_suggestion
 from feitian_sim.scenario.source.schema_walk import Branch, Place, annotation_of, branches, field_names, locate
@@ -141,7 +141,7 @@ def _value_message(place: Place, error: ErrorDetails, written: str) -> str:
         return f"{describe(error['input'])} is not allowed here{hint}"
     if kind == "string_pattern_mismatch" and (meaning := _meaning(place, str(place.path[-1]))):
         return f"{describe(error['input'])} does not fit: {meaning}"
-    return value_in_words(error, written)
+    return format_value_error(error, written)
 
 
 def _literals(place: Place) -> list[str]:

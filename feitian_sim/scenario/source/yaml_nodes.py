@@ -15,8 +15,8 @@ from ruamel.yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted
 
 #: Values after aliases are expanded.
-VALUES_MOST = 100_000
-DEPTH_MOST = 60
+MAX_VALUES = 100_000
+MAX_DEPTH = 60
 _TAG = "tag:yaml.org,2002:"
 
 
@@ -63,7 +63,7 @@ class Source:
                 del places[known]
 
 
-def refused(position: Position, message: str) -> ScenarioProblems:
+def rejected(position: Position, message: str) -> ScenarioProblems:
     """One problem that ends the reading."""
     return ScenarioProblems([Problem(position, message)])
 
@@ -89,13 +89,13 @@ class Walk:
         position = mark(self.name, node.start_mark)
         self._spend(position)
         if any(node is outer for outer in self._open):
-            raise refused(position, "an alias (*name) contains itself")
+            raise rejected(position, "an alias (*name) contains itself")
         self.values[path] = position
         if isinstance(node, ScalarNode):
             self.values[path] = replace(position, text=str(node.value))
             return self._scalar(node, path, position)
-        if len(self._open) >= 2 * DEPTH_MOST:
-            raise refused(position, f"aliases (*name) nest deeper than {2 * DEPTH_MOST} levels")
+        if len(self._open) >= 2 * MAX_DEPTH:
+            raise rejected(position, f"aliases (*name) nest deeper than {2 * MAX_DEPTH} levels")
         if str(node.tag) not in {f"{_TAG}map", f"{_TAG}seq"}:
             self._note(position, f"the tag {node.tag} is not allowed here: leave it out", path)
         self._open.append(node)
@@ -146,7 +146,7 @@ class Walk:
 
     def _inherit(self, node: Node, path: KeyPath, result: dict[str, Any]) -> None:
         if any(node is outer for outer in self._open):
-            raise refused(mark(self.name, node.start_mark), "an alias (*name) contains itself")
+            raise rejected(mark(self.name, node.start_mark), "an alias (*name) contains itself")
         self._spend(mark(self.name, node.start_mark))
         self._open.append(node)
         for key_node, value_node in self._pairs(node):
@@ -170,8 +170,8 @@ class Walk:
 
     def _spend(self, position: Position) -> None:
         self._count += 1
-        if self._count > VALUES_MOST:
-            raise refused(position, f"more than {VALUES_MOST} values, aliases (*name) expanded")
+        if self._count > MAX_VALUES:
+            raise rejected(position, f"more than {MAX_VALUES} values, aliases (*name) expanded")
 
     def _note(self, position: Position, message: str, path: KeyPath) -> None:
         self.problems.append(Problem(position, message, dotted(path)))

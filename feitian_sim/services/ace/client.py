@@ -40,7 +40,7 @@ class Browser:
         caller: ServiceCaller,
         application: str,
         writing: Collection[str],
-        patience_ns: int,
+        timeout_ns: int,
         *,
         name: str,
         load: str,
@@ -49,7 +49,7 @@ class Browser:
         self._caller = caller
         self._application = application
         self._writing = writing
-        self._patience_ns = patience_ns
+        self._timeout_ns = timeout_ns
         self._name = name
         self._load = load
         self._requests = 0
@@ -59,9 +59,9 @@ class Browser:
         self._requests += 1
         request = f"{self._name}~{self._requests}"
         start_ns, unfinished = self._sim.now, self._sim.unfinished
-        is_safe, until_ns = page not in self._writing, start_ns + self._patience_ns
+        is_safe, until_ns = page not in self._writing, start_ns + self._timeout_ns
         self._sim.trace(PageAsked, request, self._application, page, not is_safe, until_ns)
-        number = unfinished.begin(start_ns, PageEnded.kind, page, self._load)
+        number = unfinished.start(start_ns, PageEnded.kind, page, self._load)
 
         def ended(error: str, answer: m.Answer) -> None:
             unfinished.end(number)
@@ -76,4 +76,4 @@ class Browser:
             ended(TIMED_OUT if error.kind == "deadline" else NO_ROUTER, _NO_ANSWER)
 
         message = m.Visit(self._application, page, request, item, visitor.user, visitor.cookie)
-        self._caller.call(_ROUTERS, message, self._patience_ns, answered, failed, repeatable=is_safe)
+        self._caller.call(_ROUTERS, message, self._timeout_ns, answered, failed, repeatable=is_safe)

@@ -37,20 +37,20 @@ class WritingPagesRunOnce(Invariant):
     def __init__(self) -> None:
         super().__init__()
         # The instance that started each request.
-        self._begun: dict[str, str] = {}
+        self._started: dict[str, str] = {}
 
     @on("ace.page_began")
-    def _began(self, now_ns: int, fact: facts.PageBegan) -> None:
+    def _on_started(self, now_ns: int, fact: facts.PageBegan) -> None:
         if not fact.writes:
             return
         self.evaluated += 1
-        if fact.request in self._begun:
-            before = self._begun[fact.request]
-            self.broken(now_ns, f"request {fact.request} runs at {fact.address}, and has run at {before}")
-        self._begun[fact.request] = fact.address
+        if fact.request in self._started:
+            before = self._started[fact.request]
+            self.violate(now_ns, f"request {fact.request} runs at {fact.address}, and has run at {before}")
+        self._started[fact.request] = fact.address
 
 
-class SickInstancesGetNothing(Invariant):
+class UnhealthyInstancesGetNothing(Invariant):
     """AC2: checked against each router's health checks."""
 
     id = "AC2"
@@ -81,7 +81,7 @@ class SickInstancesGetNothing(Invariant):
         self.evaluated += 1
         is_healthy, _ = self._health.get((fact.router, fact.address), (False, 0))
         if not is_healthy:
-            self.broken(now_ns, f"{fact.router} has sent {fact.request} to {fact.address}, which is not healthy")
+            self.violate(now_ns, f"{fact.router} has sent {fact.request} to {fact.address}, which is not healthy")
 
 
 class ThreadsAreGivenBack(Invariant):
@@ -105,7 +105,7 @@ class ThreadsAreGivenBack(Invariant):
         waiting = self._open[fact.router, fact.address]
         # A request is retried before its failed call is released.
         if fact.in_flight > waiting + 1:
-            self.broken(now_ns, f"{fact.router} counts {fact.in_flight} requests at {fact.address}, and has {waiting}")
+            self.violate(now_ns, f"{fact.router} counts {fact.in_flight} requests at {fact.address}, and has {waiting}")
 
     @on("ace.returned")
     def _returned(self, now_ns: int, fact: facts.RequestReturned) -> None:
@@ -127,7 +127,7 @@ class NothingIsCutOff(Invariant):
         self._open: Counter[str] = Counter()
 
     @on("ace.page_began")
-    def _began(self, now_ns: int, fact: facts.PageBegan) -> None:
+    def _on_started(self, now_ns: int, fact: facts.PageBegan) -> None:
         self._open[fact.address] += 1
 
     @on("ace.page_over")
@@ -138,7 +138,7 @@ class NothingIsCutOff(Invariant):
     def _ended(self, now_ns: int, fact: facts.InstanceClosed) -> None:
         self.evaluated += 1
         if self._open[fact.address] > 0 and fact.waited_ns < fact.most_ns:
-            self.broken(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages in flight")
+            self.violate(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages in flight")
 
 
 class InstancesAreLimited(Invariant):
@@ -160,9 +160,9 @@ class InstancesAreLimited(Invariant):
         there = self._there.setdefault(fact.application, {})
         there[fact.instance] = None
         if fact.instance in self._names:
-            self.broken(now_ns, f"{fact.instance} is requested a second time")
+            self.violate(now_ns, f"{fact.instance} is requested a second time")
         if len(there) > fact.most:
-            self.broken(now_ns, f"{fact.application} has {len(there)} instances, and may have {fact.most}")
+            self.violate(now_ns, f"{fact.application} has {len(there)} instances, and may have {fact.most}")
         self._names[fact.instance] = None
 
     @on("ace.instance_leaving", "ace.instance_still_leaving")
@@ -206,7 +206,7 @@ class OldLeavesAfterNewServes(Invariant):
         versions = {*staying.values()}
         is_last_old = fact.why == "replaced" and len(versions) == 1 and fact.version not in versions
         if is_last_old and not any(name in self._served for name in staying):
-            self.broken(now_ns, f"{fact.instance} is replaced by {' '.join(staying)}, of which none has served yet")
+            self.violate(now_ns, f"{fact.instance} is replaced by {' '.join(staying)}, of which none has served yet")
 
 
 class RequestsEndOnce(Invariant):
@@ -222,7 +222,7 @@ class RequestsEndOnce(Invariant):
         self._open: dict[str, int] = {}
 
     @on("ace.asked")
-    def _asked(self, now_ns: int, fact: facts.PageAsked) -> None:
+    def _on_request(self, now_ns: int, fact: facts.PageAsked) -> None:
         self._open[fact.request] = fact.until_ns
 
     @on("ace.ended")
@@ -230,15 +230,15 @@ class RequestsEndOnce(Invariant):
         self.evaluated += 1
         until_ns = self._open.pop(fact.request, None)
         if until_ns is None:
-            self.broken(now_ns, f"request {fact.request} has ended twice")
+            self.violate(now_ns, f"request {fact.request} has ended twice")
         elif now_ns > until_ns:
-            self.broken(now_ns, f"request {fact.request} has ended {(now_ns - until_ns) / 1e9:.3f} s too late")
+            self.violate(now_ns, f"request {fact.request} has ended {(now_ns - until_ns) / 1e9:.3f} s too late")
 
     def at_end(self, now_ns: int) -> None:
         """Check the requests that never ended."""
         for request, until_ns in self._open.items():
             if until_ns < now_ns:
-                self.broken(now_ns, f"request {request} has not ended, and should have at {until_ns / 1e9:.3f} s")
+                self.violate(now_ns, f"request {request} has not ended, and should have at {until_ns / 1e9:.3f} s")
 
 
 class PagesAreServedAgain(AnsweredAgain):
@@ -259,11 +259,11 @@ class PagesAreServedAgain(AnsweredAgain):
         self._core = dict.fromkeys(config.liveness.core)
         self._writes: dict[str, bool] = {}
 
-    def hears(self) -> Mapping[str, Handler]:
+    def subscriptions(self) -> Mapping[str, Handler]:
         """Subscribe to the browsers' facts instead of a history."""
-        return {"ace.asked": self._asked, "ace.ended": self._ended}
+        return {"ace.asked": self._on_request, "ace.ended": self._ended}
 
-    def _asked(self, now_ns: int, fact: facts.PageAsked) -> None:
+    def _on_request(self, now_ns: int, fact: facts.PageAsked) -> None:
         self._open[fact.request, 0] = now_ns, SimpleNamespace(op=fact.op, key=fact.key)
         self._writes[fact.request] = fact.writes
 
@@ -280,7 +280,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of ACE."""
     safety: list[Invariant] = [
         WritingPagesRunOnce(),
-        SickInstancesGetNothing(),
+        UnhealthyInstancesGetNothing(),
         ThreadsAreGivenBack(),
         NothingIsCutOff(),
         InstancesAreLimited(),

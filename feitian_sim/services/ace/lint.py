@@ -19,12 +19,12 @@ from feitian_sim.services.rds.config import RdsConfig, RecordsDataset, origin_of
 def applications_are_possible(draft: LintContext) -> Iterator[Problem]:
     """Each application's flavour, released versions and page backends exist."""
     ace, ecs = draft.config(AceConfig), draft.config(EcsConfig)
-    if ace is None or not draft.sound(("ace",)):
+    if ace is None or not draft.is_valid(("ace",)):
         return
     for number, application in enumerate(ace.applications):
         path: KeyPath = ("ace", "applications", number)
         flavours = ecs.flavours if ecs is not None else {}
-        if flavours and draft.sound(("ecs",)) and application.flavour not in flavours:
+        if flavours and draft.is_valid(("ecs",)) and application.flavour not in flavours:
             message = f"there is no flavour {application.flavour!r}{suggestion(application.flavour, flavours)}"
             yield draft.problem((*path, "flavour") if (*path, "flavour") in draft.source.values else path, message)
         yield from _releases(draft, path, application)
@@ -43,10 +43,10 @@ def _releases(draft: LintContext, path: KeyPath, application: ApplicationConfig)
             yield draft.problem((*path, "releases", place, "version"), message)
 
 
-def releases_begin_in_time(draft: LintContext) -> Iterator[Problem]:
+def releases_start_in_time(draft: LintContext) -> Iterator[Problem]:
     """Warning: a release scheduled after the end of the run never starts."""
     ace = draft.config(AceConfig)
-    if ace is None or not draft.sound(("ace",), ("duration",)):
+    if ace is None or not draft.is_valid(("ace",), ("duration",)):
         return
     for number, application in enumerate(ace.applications):
         for place, order in enumerate(application.releases):
@@ -58,7 +58,7 @@ def releases_begin_in_time(draft: LintContext) -> Iterator[Problem]:
 def releases_get_requests(draft: LintContext) -> Iterator[Problem]:
     """Warning: a version with errors is released to an application without users, so ``rollout.errors`` cannot act."""
     ace = draft.config(AceConfig)
-    if ace is None or not draft.sound(("ace",), ("load",)):
+    if ace is None or not draft.is_valid(("ace",), ("load",)):
         return
     loaded = {load.application for _, load in draft.items("load") if isinstance(load, WebLoad)}
     for number, application in enumerate(ace.applications):
@@ -77,16 +77,16 @@ def _steps(draft: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterato
     ots, oss, rds = draft.config(OtsConfig), draft.config(OssConfig), draft.config(RdsConfig)
     for place, step in enumerate(steps):
         at = (*path, place)
-        if isinstance(step, ReadRowStep | WriteRowStep) and draft.sound(("ots",)):
+        if isinstance(step, ReadRowStep | WriteRowStep) and draft.is_valid(("ots",)):
             tables = {table.name: table for table in ots.tables} if ots is not None else {}
             if step.table not in tables:
                 hint = suggestion(step.table, tables) if tables else ": add the section ots with its tables"
                 yield draft.problem((*at, "table"), f"there is no table {step.table!r}{hint}")
             elif list(tables[step.table].key.values()) != ["string"]:
                 yield draft.problem((*at, "table"), f"the key of {step.table} must be one column of type string")
-        elif isinstance(step, GetObjectStep) and oss is None and draft.sound(("oss",)):
+        elif isinstance(step, GetObjectStep) and oss is None and draft.is_valid(("oss",)):
             yield draft.problem((*at, "bucket"), "objects are in OSS: add the sections ots: {} and oss: {}")
-        elif isinstance(step, TransactionStep) and draft.sound(("rds",)):
+        elif isinstance(step, TransactionStep) and draft.is_valid(("rds",)):
             databases = {one.name: one for one in rds.databases} if rds is not None else {}
             found = databases.get(step.database)
             if found is None:
@@ -100,7 +100,7 @@ def _steps(draft: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterato
 def loads_have_applications(draft: LintContext) -> Iterator[Problem]:
     """Each web load names an existing application and pages of that application."""
     ace = draft.config(AceConfig)
-    if ace is None or not draft.sound(("ace",)):
+    if ace is None or not draft.is_valid(("ace",)):
         return
     applications = {candidate.name: candidate for candidate in ace.applications}
     for path, load in draft.items("load"):
@@ -119,4 +119,4 @@ def loads_have_applications(draft: LintContext) -> Iterator[Problem]:
 
 
 ERRORS: tuple[LintRule, ...] = (applications_are_possible, loads_have_applications)
-WARNINGS: tuple[LintRule, ...] = (releases_begin_in_time, releases_get_requests)
+WARNINGS: tuple[LintRule, ...] = (releases_start_in_time, releases_get_requests)

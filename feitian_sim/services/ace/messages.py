@@ -164,6 +164,6 @@ class DrainRouter:
     """Operator to router: leave the list of routers, and answer when all requests have ended."""
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ACE; none for any other answer."""
     return (str(answer.status),) if isinstance(answer, Answer | Page) and answer.status != OK else ()

@@ -27,7 +27,7 @@ _PAGE, _ORDERED, _SERVING = "ace.page", "ace.instance_ordered", "ace.instance_se
 _INSTANTS = 10_000
 #: Minimum time in flight, in seconds, before a request counts as overdue. Source: own choice.
 _OVERDUE_S = 1.0
-_BEGAN, _ENDED = "ace.release_began", "ace.release_ended"
+_STARTED, _ENDED = "ace.release_began", "ace.release_ended"
 
 
 def _per_s(tables: Tables) -> Measured:
@@ -111,14 +111,14 @@ def _starts(tables: Tables) -> Measured:
 
 def _releases(tables: Tables) -> Measured:
     """Duration of each release that was not superseded; one still in progress counts until the end of the run."""
-    began, ended = tables.columns(_BEGAN), tables.columns(_ENDED)
-    if not began:
+    started, ended = tables.columns(_STARTED), tables.columns(_ENDED)
+    if not started:
         return None
     over = rows(ended, outcome=("done", "rolled-back")) if ended else {}
     took = over["time_s"] - over["start_s"] if over else np.zeros(0)
     known = list(zip(ended["application"].tolist(), ended["start_s"].tolist(), strict=True)) if ended else []
-    begins = zip(began["application"].tolist(), began["time_s"].tolist(), strict=True)
-    still = [tables.duration_s - time_s for name, time_s in begins if (name, time_s) not in known]
+    starts = zip(started["application"].tolist(), started["time_s"].tolist(), strict=True)
+    still = [tables.duration_s - time_s for name, time_s in starts if (name, time_s) not in known]
     return Durations(took, np.array(still, dtype=np.float64))
 
 
@@ -162,7 +162,7 @@ METRICS: tuple[Metric, ...] = (
         "ace.rolled_back_count",
         "",
         "Versions that were rolled back, since they did not get healthy or answered with errors (ace.release_ended).",
-        count(_ENDED, if_any=_BEGAN, outcome="rolled-back"),
+        count(_ENDED, if_any=_STARTED, outcome="rolled-back"),
         label="ACE releases rolled back",
         category="failure",
         better="lower",
@@ -211,8 +211,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ace.start_s",
         "s",
-        "Time from the request for each instance until it serves (ace.instance_serving). One that was still starting counts "
-        "with the time until the end of the run.",
+        "Time from the request for each instance until it serves (ace.instance_serving). One that was still starting "
+        "counts with the time until the end of the run.",
         _starts,
         statistics=True,
         label="application instance start time",

@@ -81,7 +81,7 @@ class PageSteps:
         #: CPU time of all pages since the boot.
         self.busy_ns = 0
 
-    def carry_out(self, page: PageConfig, visit: Visit) -> Steps:
+    def execute(self, page: PageConfig, visit: Visit) -> Steps:
         """Execute a page. Raises a SimulatedError if a step fails."""
         for step in page.steps:
             if type(step) is ComputeStep:

@@ -51,7 +51,7 @@ class ApplicationProgram:
         # The servers that run, by the ids of their instances.
         self._servers: dict[str, ApplicationServer] = {}
 
-    def begin(self, instance: RunningInstance) -> None:
+    def start(self, instance: RunningInstance) -> None:
         """See :class:`InstanceProgram`."""
         application, version, name = instance.settings
         config = self._applications[application]
@@ -114,34 +114,34 @@ class ApplicationServer:
         if self._is_closed:
             call.reply(m.Closed())
         elif self._busy < self._config.threads:
-            self._begin(call)
+            self._start(call)
         else:
             self._waiting.append(call)
 
-    def _begin(self, call: IncomingCall) -> None:
+    def _start(self, call: IncomingCall) -> None:
         self._busy += 1
         self._threads.change(1)
-        self._owner.process(self._carry_out(call))
+        self._owner.process(self._execute(call))
 
-    def _carry_out(self, call: IncomingCall) -> Generator[Any, Any, None]:
+    def _execute(self, call: IncomingCall) -> Generator[Any, Any, None]:
         visit: m.Visit = call.message.visit
         page, sim = self._pages.get(visit.page), self._sim
-        is_told = sim.facts.wants(PageBegan)
-        if is_told:
+        is_reported = sim.facts.wants(PageBegan)
+        if is_reported:
             sim.emit(PageBegan(self._endpoint.address, visit.request, page is not None and page.writes))
         status, size_bytes = OK, _ERROR_BYTES
         if page is None:
             status = NOT_FOUND
         else:
             try:
-                yield from self._steps.carry_out(page, visit)
+                yield from self._steps.execute(page, visit)
             except SimulatedError:
                 status = PAGE_FAILED
             else:
                 size_bytes = page.size
         if self._version.errors and self._errors.uniform() < self._version.errors:
             status, size_bytes = PAGE_FAILED, _ERROR_BYTES
-        if is_told:
+        if is_reported:
             sim.emit(PageOver(self._endpoint.address, visit.request))
         call.reply(m.Page(status, self._version.version, size_bytes))
         self._busy -= 1
@@ -154,7 +154,7 @@ class ApplicationServer:
             if call.has_expired:
                 call.expire()
             else:
-                self._begin(call)
+                self._start(call)
         if self._is_closed and not self._busy:
             self._over()
 
@@ -174,7 +174,7 @@ class ApplicationServer:
     def _over(self) -> None:
         closing, self._closing = self._closing, []
         if closing:
-            waited_ns, most_ns = self._sim.now - self._closed_ns, self._config.routing.timeout
-            self._sim.trace(InstanceClosed, self._endpoint.address, waited_ns, most_ns)
+            waited_ns, max_ns = self._sim.now - self._closed_ns, self._config.routing.timeout
+            self._sim.trace(InstanceClosed, self._endpoint.address, waited_ns, max_ns)
         for done in closing:
             done()

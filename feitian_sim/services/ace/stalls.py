@@ -20,9 +20,9 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
         present = sampled["time_s"] == sampled["time_s"][-1]
         is_wanted = bool((sampled["starting"][present] + sampled["unhealthy"][present]).any())
         if is_wanted and last_s < before_s:
-            refused = rows(tables.columns("ace.instance_refused"), application=name)
+            rejected = rows(tables.columns("ace.instance_refused"), application=name)
             has_served = tables.count("ace.instance_serving", application=name)
-            why = "its instances do not pass their health checks" if has_served else "no instance of it has started"
-            if refused and len(refused["text"]) and not has_served:
-                why = str(refused["text"][-1])
-            yield Stalled("ace", f"application ({name})", 1, round(last_s * SECOND), why)
+            reason = "its instances do not pass their health checks" if has_served else "no instance of it has started"
+            if rejected and len(rejected["text"]) and not has_served:
+                reason = str(rejected["text"][-1])
+            yield Stalled("ace", f"application ({name})", 1, round(last_s * SECOND), reason)

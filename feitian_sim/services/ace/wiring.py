@@ -21,7 +21,7 @@ from feitian_sim.services.ace.backends import CellBackends, Content
 from feitian_sim.services.ace.client import Browser
 from feitian_sim.services.ace.config import AceConfig, ApplicationConfig, ReleaseOrder
 from feitian_sim.services.ace.control.fleet import Instances
-from feitian_sim.services.ace.control.server import RECORDS, ControlParts, ControlServer
+from feitian_sim.services.ace.control.server import RECORDS, ControlContext, ControlServer
 from feitian_sim.services.ace.page_steps import Backends
 from feitian_sim.services.ace.ports import CONTROL, CONTROL_ROLE, PROGRAM, ROUTER_PORT, ROUTER_ROLE, ROUTERS, pool_of
 from feitian_sim.services.ace.program import ApplicationProgram
@@ -64,7 +64,7 @@ class AceCell:
             nuwa.make(directory_of(pool_of(application.name)))
         #: What runs in the instances of all applications.
         self.program = ApplicationProgram(self._applications, ground.backends, self._election.directory_on)
-        parts = ControlParts(
+        parts = ControlContext(
             kuafu=context.kuafu,
             identities=context.identities,
             election=self._election,
@@ -112,8 +112,8 @@ class AceCell:
 
     def _sample(self) -> None:
         leader = next((server.term for server in self.controls if server.term is not None), None)
-        for keeper in leader.keepers.values() if leader is not None else ():
-            keeper.sample()
+        for reconciler in leader.reconcilers.values() if leader is not None else ():
+            reconciler.sample()
 
     # Releases
 
@@ -140,14 +140,14 @@ class AceCell:
         """A router has found a healthy instance."""
         if application not in self._serving:
             self._serving[application] = None
-            self._tell_ready()
+            self._emit_ready()
 
     def content_written(self) -> None:
         """Record that the objects that pages fetch have been written."""
         self.has_content = True
-        self._tell_ready()
+        self._emit_ready()
 
-    def _tell_ready(self) -> None:
+    def _emit_ready(self) -> None:
         for application in list(self._waiting) if self.has_content else ():
             if application in self._serving:
                 for then in self._waiting.pop(application):
@@ -156,7 +156,7 @@ class AceCell:
     def when_ready(self, application: str, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as an application serves."""
         self._waiting.setdefault(application, []).append(then)
-        self._tell_ready()
+        self._emit_ready()
 
     def application(self, name: str) -> ApplicationConfig:
         """An application by its name. Raises ScenarioError if there is none."""
@@ -166,12 +166,12 @@ class AceCell:
             )
         return self._applications[name]
 
-    def browser(self, endpoint: Endpoint, application: str, patience_ns: int, *, name: str, load: str) -> Browser:
+    def browser(self, endpoint: Endpoint, application: str, timeout_ns: int, *, name: str, load: str) -> Browser:
         """A browser in the process that has this endpoint."""
         stream = self._sim.stream("ace.browser", name, "retry")
         caller = ServiceCaller(endpoint, self._names.resolver(endpoint.machine), stream)
         writing = self.application(application).writing
-        return Browser(self._sim, caller, application, writing, patience_ns, name=name, load=load)
+        return Browser(self._sim, caller, application, writing, timeout_ns, name=name, load=load)
 
 
 def build(context: CellContext, config: AceConfig) -> AceCell:

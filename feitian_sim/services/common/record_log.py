@@ -101,10 +101,10 @@ class RecordLog:
             self._since_checkpoint += 1
             if self._since_checkpoint >= _CHECKPOINT:
                 self._since_checkpoint = 0
-                self._owner.process(self._begin_anew())
+                self._owner.process(self._restart())
         if then is not None:
             self._waiting.append((self._written, then))
-            self._tell()
+            self._emit()
 
     def close(self) -> None:
         """Stop using the log: callbacks that wait for a write are no longer called."""
@@ -139,9 +139,9 @@ class RecordLog:
         else:
             self._durable += 1
             self._on_durable(changes)
-            self._tell()
+            self._emit()
 
-    def _tell(self) -> None:
+    def _emit(self) -> None:
         while self._waiting and self._waiting[0][0] <= self._durable and not self._is_lost:
             self._waiting.popleft()[1]()
 
@@ -150,7 +150,7 @@ class RecordLog:
             self._is_lost = True
             self._on_lost()
 
-    def _begin_anew(self) -> Steps:
+    def _restart(self) -> Steps:
         state: list[bytes] = []
 
         def rolled() -> None:

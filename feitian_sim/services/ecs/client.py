@@ -99,14 +99,14 @@ class InstanceClient:
 
     def _run(self, request: m.RunInstance, waits: bool) -> Generator[Any, Any, str]:
         try:
-            created: m.Created = yield from self.ask(request)
+            created: m.Created = yield from self.query(request)
         except EcsError as error:
             self._emit_requested(request, error.code)
             raise
         self._emit_requested(request, "")
         self._sim.trace(InstanceWanted, created.id, True)
         if waits:
-            yield from self.ask(m.Describe(self.user, created.id, "running"))
+            yield from self.query(m.Describe(self.user, created.id, "running"))
         return created.id
 
     def _emit_requested(self, request: m.RunInstance, error: str) -> None:
@@ -122,26 +122,26 @@ class InstanceClient:
     def _change(self, instance: str, change: Any, state: str) -> Steps:
         if change in ("stop", "delete"):
             self._sim.trace(InstanceWanted, instance, False)
-        yield from self.ask(m.ChangeInstance(self.user, instance, change))
+        yield from self.query(m.ChangeInstance(self.user, instance, change))
         if change == "start":
             self._sim.trace(InstanceWanted, instance, True)
         if state:
-            yield from self.ask(m.Describe(self.user, instance, state))
+            yield from self.query(m.Describe(self.user, instance, state))
 
     def resize(self, instance: str, flavour: str) -> Steps:
         """Change the flavour of a stopped instance."""
-        yield from self._operation("resize", self.ask(m.ResizeInstance(self.user, instance, flavour)))
+        yield from self._operation("resize", self.query(m.ResizeInstance(self.user, instance, flavour)))
 
     def migrate(self, instance: str, host: str = "") -> Generator[Any, Any, str]:
         """Migrate a running instance to the given host, or to any other; returns the new host."""
         request = m.MigrateInstance(self.user, instance, host)
-        moved = yield from self._operation("migrate", self.ask(request, _MOVE_NS))
+        moved = yield from self._operation("migrate", self.query(request, _MOVE_NS))
         name: str = moved.host
         return name
 
     def describe(self, name: str, until: str = "") -> Generator[Any, Any, tuple[Instance | Disk | Snapshot | None, str]]:
         """The record and state of an instance, a disk or a snapshot; ``until``: wait for this state first."""
-        found: m.Described = yield from self.ask(m.Describe(self.user, name, until))
+        found: m.Described = yield from self.query(m.Describe(self.user, name, until))
         return found.found, found.state
 
     # Disks
@@ -149,22 +149,22 @@ class InstanceClient:
     def create_disk(self, size_bytes: int, snapshot: str = "") -> Generator[Any, Any, str]:
         """Make a disk, empty or from a snapshot; returns its id."""
         request = m.CreateDisk(self._token(), self.user, size_bytes, snapshot)
-        created = yield from self._operation("create-disk", self.ask(request))
+        created = yield from self._operation("create-disk", self.query(request))
         name: str = created.id
         self._sim.trace(DiskMade, name, snapshot)
         return name
 
     def attach(self, disk: str, instance: str) -> Steps:
         """Attach a free disk to an instance."""
-        yield from self._operation("attach", self.ask(m.ChangeDisk(self.user, disk, "attach", instance)))
+        yield from self._operation("attach", self.query(m.ChangeDisk(self.user, disk, "attach", instance)))
 
     def detach(self, disk: str) -> Steps:
         """Detach a disk; what the instance has written to it is durable."""
-        yield from self._operation("detach", self.ask(m.ChangeDisk(self.user, disk, "detach")))
+        yield from self._operation("detach", self.query(m.ChangeDisk(self.user, disk, "detach")))
 
     def delete_disk(self, disk: str) -> Steps:
         """Delete a free disk."""
-        yield from self._operation("delete-disk", self.ask(m.ChangeDisk(self.user, disk, "delete")))
+        yield from self._operation("delete-disk", self.query(m.ChangeDisk(self.user, disk, "delete")))
 
     def snapshot(self, disk: str, *, waits: bool = True) -> Generator[Any, Any, str]:
         """Make a snapshot of a disk; returns its id when it is ready, or at once unless it ``waits``."""
@@ -173,9 +173,9 @@ class InstanceClient:
 
     def _snapshot(self, disk: str, waits: bool) -> Generator[Any, Any, str]:
         start_ns = self._sim.now
-        created: m.Created = yield from self.ask(m.CreateSnapshot(self._token(), self.user, disk))
+        created: m.Created = yield from self.query(m.CreateSnapshot(self._token(), self.user, disk))
         if waits:
-            described: m.Described = yield from self.ask(m.Describe(self.user, created.id, "ready"))
+            described: m.Described = yield from self.query(m.Describe(self.user, created.id, "ready"))
             if described.found is None:
                 raise EcsError(NO_SNAPSHOT, f"{disk} was deleted before {created.id} was ready")
             self._sim.trace(SnapshotTaken, created.id, disk, start_ns)
@@ -183,7 +183,7 @@ class InstanceClient:
 
     def delete_snapshot(self, snapshot: str) -> Steps:
         """Delete a snapshot."""
-        yield from self._operation("delete-snapshot", self.ask(m.DeleteSnapshot(self.user, snapshot)))
+        yield from self._operation("delete-snapshot", self.query(m.DeleteSnapshot(self.user, snapshot)))
 
     # Requests
 
@@ -191,7 +191,7 @@ class InstanceClient:
         self._tokens += 1
         return f"{self.name}-{self._tokens}"
 
-    def ask(self, message: object, deadline_ns: int = 0) -> Steps:
+    def query(self, message: object, deadline_ns: int = 0) -> Steps:
         """Send a request to the master and retry until it answers. Raises :class:`EcsError`."""
         ended, until_ns = CallEvent(self._sim), self._sim.now + (deadline_ns or self._config.deadline)
         self._try(message, until_ns, ended)
@@ -217,7 +217,7 @@ class InstanceClient:
     def _operation(self, op: str, steps: Steps) -> Steps:
         """Execute an operation and emit its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
-        number = unfinished.begin(start_ns, Operation.kind, op if self.load else f"internal {op}", self.load or self.name)
+        number = unfinished.start(start_ns, Operation.kind, op if self.load else f"internal {op}", self.load or self.name)
         self._sim.trace(OperationBegan, self.name, op)
         try:
             answer = yield from steps

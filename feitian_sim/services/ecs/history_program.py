@@ -18,7 +18,7 @@ from feitian_sim.services.ecs.programs import IdleProgram
 #: Runs of blocks that it uses: (first, count). With chunks of 1 MiB the second run is in two files of Pangu.
 _RUNS = ((0, 3), (255, 2))
 #: Interval at which it polls for new disks.
-_LOOK_NS = 50 * MILLISECOND
+_CHECK_NS = 50 * MILLISECOND
 #: Longest computation between two operations.
 _THINK_NS = 150 * MILLISECOND
 
@@ -29,13 +29,13 @@ class HistoryProgram(IdleProgram):
     def __init__(self, is_live: bool) -> None:
         self.is_live = is_live
 
-    def begin(self, instance: Any) -> None:
+    def start(self, instance: Any) -> None:
         """Start to use the disks."""
         # Some pages are always dirty, so that a migration has more than one round.
         instance.memory.write_steadily(instance.memory.size_bytes // 4, instance.memory.size_bytes // 8)
-        instance.owner.process(self._look(instance))
+        instance.owner.process(self._check(instance))
 
-    def _look(self, instance: Guest) -> Steps:
+    def _check(self, instance: Guest) -> Steps:
         used: dict[str, LayeredDisk] = {}
         count = 0
         while True:
@@ -44,7 +44,7 @@ class HistoryProgram(IdleProgram):
                     used[device] = disk
                     count += 1
                     instance.owner.process(_DiskUser(instance, disk, f"{instance.id}#{instance.boot}/{count}").run())
-            yield instance.sim.timeout(_LOOK_NS)
+            yield instance.sim.timeout(_CHECK_NS)
 
 
 class _DiskUser:
@@ -80,14 +80,14 @@ class _DiskUser:
         elif choice < 0.8:
             yield from self._read(first, count)
         else:
-            began_ns = self._sim.now
+            started_ns = self._sim.now
             yield from self._disk.flush()
-            self._sim.trace(facts.DiskFlushed, self._name, self._disk.path, began_ns)
+            self._sim.trace(facts.DiskFlushed, self._name, self._disk.path, started_ns)
 
     def _read(self, first: int, count: int) -> Steps:
-        disk, began_ns = self._disk, self._sim.now
+        disk, started_ns = self._disk, self._sim.now
         values = yield from disk.read(first * disk.block_bytes, count * disk.block_bytes)
-        self._sim.trace(facts.DiskRead, self._name, disk.path, began_ns, first, values_of(values))
+        self._sim.trace(facts.DiskRead, self._name, disk.path, started_ns, first, values_of(values))
 
     def _write(self, place: int) -> Steps:
         disk = self._disk

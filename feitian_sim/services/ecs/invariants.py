@@ -80,16 +80,16 @@ class OneBootRuns(Invariant):
         return [boot for boot in self._there.values() if not self._pauses[boot.host]]
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
+    def _on_started(self, now_ns: int, fact: facts.BootBegan) -> None:
         self._there[fact.host, fact.instance, fact.boot] = fact
-        self._judge(now_ns, fact)
+        self._evaluate(now_ns, fact)
 
-    def _judge(self, now_ns: int, fact: facts.BootBegan) -> None:
+    def _evaluate(self, now_ns: int, fact: facts.BootBegan) -> None:
         self.evaluated += 1
         for other in self.running:
             if other.instance == fact.instance and other is not fact:
                 text = f"boot {other.boot} of {fact.instance} runs on {other.host}, and boot {fact.boot} on {fact.host}"
-                self.broken(now_ns, text)
+                self.violate(now_ns, text)
 
     @on("ecs.boot_ended")
     def _ended(self, now_ns: int, fact: facts.BootEnded) -> None:
@@ -102,7 +102,7 @@ class OneBootRuns(Invariant):
             self._pauses[host] += 1
 
     @on("faults.ended")
-    def _goes_on(self, now_ns: int, fact: _FaultEnded) -> None:
+    def _on_resumed(self, now_ns: int, fact: _FaultEnded) -> None:
         role, _, host = fact.target.partition("@")
         if (fact.fault_kind, role) == ("process-pause", "ecs.host"):
             self._pauses[host] -= 1
@@ -114,7 +114,7 @@ class OneBootRuns(Invariant):
             del self._resumed[host]
             for boot in self.running:
                 if boot.host == host:
-                    self._judge(now_ns, boot)
+                    self._evaluate(now_ns, boot)
 
 
 class OneHostWrites(Invariant):
@@ -145,7 +145,7 @@ class OneHostWrites(Invariant):
     def _written(self, now_ns: int, fact: facts.DiskWritten | pangu_trace_facts.BlocksWritten) -> None:
         self.evaluated += 1
         if self._early.pop((fact.path, fact.holder, fact.number), 0) == 0:
-            self.broken(now_ns, f"{fact.holder} wrote to {fact.path} after {self._holders.get(fact.path)} had opened it")
+            self.violate(now_ns, f"{fact.holder} wrote to {fact.path} after {self._holders.get(fact.path)} had opened it")
 
 
 class HostsHoldWhatFits(Invariant):
@@ -166,29 +166,29 @@ class HostsHoldWhatFits(Invariant):
     @on("ecs.host_opened")
     def _opened(self, now_ns: int, fact: facts.HostOpened) -> None:
         self._offers[fact.host] = fact
-        self._judge_host(now_ns, fact.host)
+        self._evaluate_host(now_ns, fact.host)
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
-        self._judge_host(now_ns, fact.host)
+    def _on_started(self, now_ns: int, fact: facts.BootBegan) -> None:
+        self._evaluate_host(now_ns, fact.host)
         if not fact.group:
             return
         group = [boot.host for boot in self._boots.running if boot.group == fact.group]
         rack = fact.host.partition("/")[0]
-        for place, most, count in (
+        for place, maximum, count in (
             (fact.host, fact.per_host, group.count(fact.host)),
             (rack, fact.per_rack, sum([1 for host in group if host.partition("/")[0] == rack])),
         ):
-            if most and count > most:
-                self.broken(now_ns, f"{count} instances of the group {fact.group} run in {place}, at most {most} may")
+            if maximum and count > maximum:
+                self.violate(now_ns, f"{count} instances of the group {fact.group} run in {place}, at most {maximum} may")
 
-    def _judge_host(self, now_ns: int, host: str) -> None:
+    def _evaluate_host(self, now_ns: int, host: str) -> None:
         self.evaluated += 1
         there, offer = [boot for boot in self._boots.running if boot.host == host], self._offers[host]
         cores, memory_bytes = sum([boot.cores for boot in there]), sum([boot.memory_bytes for boot in there])
         if cores > offer.cores or memory_bytes > offer.memory_bytes:
             has = f"{cores} vCPUs and {memory_bytes} bytes"
-            self.broken(now_ns, f"instances on {host} have {has}; it offers {offer.cores} and {offer.memory_bytes}")
+            self.violate(now_ns, f"instances on {host} have {has}; it offers {offer.cores} and {offer.memory_bytes}")
 
 
 class DisksAreAsWritten(BlocksAreAsWritten):
@@ -206,9 +206,11 @@ class DisksAreAsWritten(BlocksAreAsWritten):
         super().__init__()
         self._copies: dict[str, None] = {}
 
-    def hears(self) -> Any:
+    def subscriptions(self) -> Any:
         """Subscribe to the same facts, from programs instead of clients of Pangu."""
-        return {kind.replace("pangu.blocks", "ecs.disk"): hear for kind, hear in super().hears().items()}
+        return {
+            kind.replace("pangu.blocks", "ecs.disk"): subscribe for kind, subscribe in super().subscriptions().items()
+        }
 
     @on("ecs.disk_made")
     def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
@@ -269,7 +271,7 @@ class SnapshotsAreOfOneInstant(Invariant):
         self._crash_ns = now_ns
 
     @on("ecs.disk_sent")
-    def _begun(self, now_ns: int, fact: facts.DiskSent) -> None:
+    def _on_started(self, now_ns: int, fact: facts.DiskSent) -> None:
         blocks = self._versions.setdefault(fact.path, {})
         version = self._sent[fact.holder, fact.number] = _Version(fact.contents, fact.holder, now_ns)
         blocks.setdefault(fact.first, [_Version("(zeros)")]).append(version)
@@ -302,20 +304,20 @@ class SnapshotsAreOfOneInstant(Invariant):
         for place, value in enumerate(fact.contents.split(), fact.first):
             if place not in copy.read:
                 copy.read[place] = None
-                self._judge(now_ns, fact.path, copy, place, value)
+                self._evaluate(now_ns, fact.path, copy, place, value)
 
-    def _judge(self, now_ns: int, disk: str, copy: _Copy, place: int, value: str) -> None:
+    def _evaluate(self, now_ns: int, disk: str, copy: _Copy, place: int, value: str) -> None:
         self.evaluated += 1
         versions = self._versions.get(copy.source, {}).get(place, [_Version("(zeros)")])
         found = [number for number, version in enumerate(versions) if version.value == value]
         if not found:
-            self.broken(now_ns, f"{disk} has {value} in block {place}, which {copy.source} never had")
+            self.violate(now_ns, f"{disk} has {value} in block {place}, which {copy.source} never had")
             return
         copy.after_ns = max(copy.after_ns, versions[found[0]].sent_ns)
         copy.before_ns = min([copy.before_ns, *(self._certain_ns(version) for version in versions[found[0] + 1 :])])
         if copy.after_ns > copy.before_ns:
             text = f"{disk} has {value} in block {place}, which {copy.source} had until {copy.before_ns} ns at most"
-            self.broken(now_ns, f"{text}; other blocks, or the request, are of {copy.after_ns} ns or later")
+            self.violate(now_ns, f"{text}; other blocks, or the request, are of {copy.after_ns} ns or later")
 
     def _certain_ns(self, version: _Version) -> int:
         """The time from which a write has certainly replaced earlier ones, even after a crash."""
@@ -348,10 +350,10 @@ class InstancesRunAgain(InstancesInTime):
         super().__init__(config, recoverable)
         # Instances that should run, and when each was requested or last active.
         self._wanted: dict[str, int] = {}
-        self._heard: dict[str, None] = {}
+        self._received: dict[str, None] = {}
 
     @on("ecs.instance_wanted")
-    def _asked(self, now_ns: int, fact: facts.InstanceWanted) -> None:
+    def _on_request(self, now_ns: int, fact: facts.InstanceWanted) -> None:
         if fact.runs:
             self._wanted[fact.instance] = now_ns
         else:
@@ -362,23 +364,23 @@ class InstancesRunAgain(InstancesInTime):
         self, now_ns: int, fact: facts.DiskOpened | facts.DiskWritten | facts.DiskFlushed | facts.DiskRead
     ) -> None:
         instance = _instance_of(fact.holder)
-        self._heard[instance] = None
+        self._received[instance] = None
         if instance in self._wanted:
             self.evaluated += now_ns >= self._healed_ns
             self._wanted[instance] = now_ns
 
     def settled(self, now_ns: int) -> bool:
         """Whether all instances were active recently, and after the core was healed."""
-        times = [last_ns for instance, last_ns in self._wanted.items() if instance in self._heard]
+        times = [last_ns for instance, last_ns in self._wanted.items() if instance in self._received]
         return all(now_ns - last_ns < self._bound_ns // 8 and last_ns > self._healed_ns for last_ns in times)
 
     def at_end(self, now_ns: int) -> None:
         """Check the instances that should run."""
         for instance, last_ns in self._wanted.items():
             silent_ns = now_ns - max(last_ns, self._healed_ns)
-            is_late = instance in self._heard and silent_ns >= self._bound_ns
-            if is_late and not self._recoverable.why_not():
-                self.broken(now_ns, f"{instance} is to run, and has done nothing for {silent_ns / 1e9:.1f} s")
+            is_late = instance in self._received and silent_ns >= self._bound_ns
+            if is_late and not self._recoverable.rejection_reason():
+                self.violate(now_ns, f"{instance} is to run, and has done nothing for {silent_ns / 1e9:.1f} s")
 
 
 class InstanceRequestsEnd(InstancesInTime):
@@ -394,7 +396,7 @@ class InstanceRequestsEnd(InstancesInTime):
         self._open: dict[tuple[str, str, int], int] = {}
 
     @on("ecs.operation_began")
-    def _began(self, now_ns: int, fact: facts.OperationBegan) -> None:
+    def _on_started(self, now_ns: int, fact: facts.OperationBegan) -> None:
         key = fact.client, fact.op, now_ns
         self._open[key] = self._open.get(key, 0) + 1
 
@@ -407,8 +409,8 @@ class InstanceRequestsEnd(InstancesInTime):
         if fact.start_ns < self._healed_ns + self._bound_ns:
             return
         self.evaluated += 1
-        if fact.error == _TIMEOUT and not self._recoverable.why_not():
-            self.broken(now_ns, f"{fact.op} of {fact.client}, started in a healthy core, was not answered in time")
+        if fact.error == _TIMEOUT and not self._recoverable.rejection_reason():
+            self.violate(now_ns, f"{fact.op} of {fact.client}, started in a healthy core, was not answered in time")
 
     def settled(self, now_ns: int) -> bool:
         """Whether no request is still open that started before the core was healed."""
@@ -421,9 +423,9 @@ class InstanceRequestsEnd(InstancesInTime):
     def at_end(self, now_ns: int) -> None:
         """Check the open requests."""
         for client, op, start_ns in self._late(now_ns, self._bound_ns):
-            if not self._recoverable.why_not():
+            if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - max(start_ns, self._healed_ns)) / 1e9
-                self.broken(now_ns, f"{op} of {client} has waited {waited_s:.1f} s in a healthy core")
+                self.violate(now_ns, f"{op} of {client} has waited {waited_s:.1f} s in a healthy core")
 
 
 class PlacesAreGivenBack(Invariant):
@@ -437,11 +439,11 @@ class PlacesAreGivenBack(Invariant):
     when: ClassVar[When] = "end"
 
     @on("ecs.host_told")
-    def _told(self, now_ns: int, fact: facts.HostTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.HostTold) -> None:
         self.evaluated += 1
         if fact.placed != fact.needed:
             text = f"{fact.placed} have places on {fact.host}; to run or to move there are {fact.needed or 'none'}"
-            self.broken(now_ns, text)
+            self.violate(now_ns, text)
 
 
 class BootsAreInTheLog(Invariant):
@@ -463,10 +465,10 @@ class BootsAreInTheLog(Invariant):
         self._recorded[fact.instance, fact.boot, fact.host] = None
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
+    def _on_started(self, now_ns: int, fact: facts.BootBegan) -> None:
         self.evaluated += 1
         if (fact.instance, fact.boot, fact.host) not in self._recorded:
-            self.broken(now_ns, f"boot {fact.boot} of {fact.instance} runs on {fact.host}, which no log has")
+            self.violate(now_ns, f"boot {fact.boot} of {fact.instance} runs on {fact.host}, which no log has")
 
 
 class DisksStay(Invariant):
@@ -485,7 +487,7 @@ class DisksStay(Invariant):
     @on("ecs.disk_failed")
     def _failed(self, now_ns: int, fact: facts.DiskFailed) -> None:
         if fact.code in _TAKEN:
-            self.broken(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
+            self.violate(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

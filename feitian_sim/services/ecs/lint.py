@@ -28,7 +28,7 @@ class RunsInstances(Protocol):
 def hosts_are_machines(draft: LintContext) -> Iterator[Problem]:
     """Each host has a machine of its own, which offers its resources."""
     ecs, fuxi, cluster = draft.config(EcsConfig), draft.config(FuxiConfig), draft.cluster
-    if ecs is None or fuxi is None or not draft.sound((*_HOSTS,), ("fuxi",), ("cluster",)):
+    if ecs is None or fuxi is None or not draft.is_valid((*_HOSTS,), ("fuxi",), ("cluster",)):
         return
     count, machines = ecs.hosts.count or 1, cluster.server_count
     if count > machines:
@@ -55,7 +55,7 @@ def hosts_are_machines(draft: LintContext) -> Iterator[Problem]:
 def images_fit_on_disks(draft: LintContext) -> Iterator[Problem]:
     """System disks hold their images."""
     ecs = draft.config(EcsConfig)
-    if ecs is None or not draft.sound(("ecs",)):
+    if ecs is None or not draft.is_valid(("ecs",)):
         return
     for name, image in ecs.images.items():
         if image.size > ecs.system_disk:
@@ -69,7 +69,7 @@ def images_fit_on_disks(draft: LintContext) -> Iterator[Problem]:
 def instances_are_possible(draft: LintContext) -> Iterator[Problem]:
     """The flavours and images that loads request exist, and each flavour fits on a host."""
     ecs = draft.config(EcsConfig)
-    if ecs is None or not draft.sound(("ecs",), ("cluster",)):
+    if ecs is None or not draft.is_valid(("ecs",), ("cluster",)):
         return
     for path, load in draft.items("load"):
         if isinstance(load, InstancesLoad | InstanceTraceLoad) and load.image not in ecs.images:
@@ -128,7 +128,7 @@ def _over_quota(ecs: EcsConfig, instances: int, cores: int) -> str:
 def _service_instances(draft: LintContext) -> Iterator[tuple[KeyPath, str, str, int]]:
     """The initial instances of each database and application: key path, user, flavour and count."""
     ecs = draft.config(EcsConfig)
-    if ecs is None or not draft.sound(("ecs",), ("cluster",)):
+    if ecs is None or not draft.is_valid(("ecs",), ("cluster",)):
         return
     for user, section in draft.sections().items():
         if isinstance(section, RunsInstances):

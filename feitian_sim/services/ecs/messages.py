@@ -357,6 +357,6 @@ class Taken:
     """Target host to source host: the instance was received, now or earlier."""
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ECS; none for any other answer."""
     return (answer.code,) if isinstance(answer, Refused) else ()

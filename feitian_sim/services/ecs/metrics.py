@@ -122,9 +122,9 @@ def _outages(tables: Tables) -> Measured:
     return lengths(zip(start_s.tolist(), end_s.tolist(), strict=True), tables) if len(start_s) else None
 
 
-def _refused_cores(tables: Tables) -> Measured:
-    refused = tables.total(_REQUESTED, "cores", error=NO_STOCK)
-    return ratio(refused, refused + tables.total(_REQUESTED, "cores", error=""))
+def _rejected_cores(tables: Tables) -> Measured:
+    rejected = tables.total(_REQUESTED, "cores", error=NO_STOCK)
+    return ratio(rejected, rejected + tables.total(_REQUESTED, "cores", error=""))
 
 
 def _paused(tables: Tables) -> Measured:
@@ -176,7 +176,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "vCPUs of the instances that were rejected because no host had room, as a share of all that were "
         "requested by loads (ecs.instance_requested).",
-        _refused_cores,
+        _rejected_cores,
         label="vCPUs rejected",
         category="share",
         better="lower",

@@ -32,15 +32,15 @@ class ActiveMaster(ActiveLeader[Term]):
             term.controller.roster.elide(server, elided)
             if not elided:
                 # It may be silent for good.
-                term.controller.look()
+                term.controller.check()
 
-    def heard(self, server: str, at_ns: int) -> None:
+    def record_contact(self, server: str, at_ns: int) -> None:
         """Record that the last elided heartbeat of a host arrived at ``at_ns``."""
         term = self.term
         if term is not None:
-            term.controller.roster.heard(server, at_ns)
+            term.controller.roster.record_contact(server, at_ns)
 
-    def tell_hosts(self, sim: Simulation, hosts: Iterable[EcsHost], config: HostsConfig) -> None:
+    def emit_hosts(self, sim: Simulation, hosts: Iterable[EcsHost], config: HostsConfig) -> None:
         """Emit for checkers which running hosts the master knows with their current resources."""
         known = self.term.controller.roster.hosts if self.term is not None else {}
         registered, closed = [], []
@@ -54,7 +54,7 @@ class ActiveMaster(ActiveLeader[Term]):
         every_ns, timeout_ns = config.heartbeat, config.timeout
         sim.emit(WorkersStatus(HOST_ROLE, MASTER_ROLE, " ".join(registered), every_ns, timeout_ns, " ".join(closed)))
 
-    def tell_places(self, sim: Simulation) -> None:
+    def emit_places(self, sim: Simulation) -> None:
         """Emit the master's allocations, for checkers."""
         if self.term is None or not sim.facts.wants(HostTold):
             return

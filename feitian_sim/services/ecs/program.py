@@ -118,7 +118,7 @@ class InstanceProgram(Protocol):
         callers have connections to the host's machine. It is stopped, and boots on the other host."""
         ...
 
-    def begin(self, instance: RunningInstance) -> None:
+    def start(self, instance: RunningInstance) -> None:
         """The instance has booted."""
         ...
 

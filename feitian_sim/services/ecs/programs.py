@@ -16,7 +16,7 @@ class IdleProgram:
 
     is_live = True
 
-    def begin(self, instance: Any) -> None:
+    def start(self, instance: Any) -> None:
         """Nothing is to be done."""
 
     def prepare_stop(self, instance: Any, done: Callable[[], object]) -> None:
@@ -36,7 +36,7 @@ class LoadProgram(IdleProgram):
         # The blocks that each instance has flushed. Kept outside the instances, only for verification.
         self._flushed: dict[str, dict[int, bytes]] = {}
 
-    def begin(self, instance: Any) -> None:
+    def start(self, instance: Any) -> None:
         """Start the load."""
         settings: Mapping[str, Any] = instance.settings or {}
         instance.cores.keep_busy(round(settings.get("cores", 0) * MILLICORES))

@@ -25,8 +25,8 @@ from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.history_program import HistoryProgram
 from feitian_sim.services.ecs.host.guest import GuestNetwork
-from feitian_sim.services.ecs.host.server import EcsHost, HostParts
-from feitian_sim.services.ecs.master.server import ELECTION, SERVICE, EcsMaster, MasterParts
+from feitian_sim.services.ecs.host.server import EcsHost, HostContext
+from feitian_sim.services.ecs.master.server import ELECTION, SERVICE, EcsMaster, MasterContext
 from feitian_sim.services.ecs.messages import VacateHost
 from feitian_sim.services.ecs.observer import ActiveMaster, HostObserver
 from feitian_sim.services.ecs.paths import image_path
@@ -61,7 +61,7 @@ class EcsCell:
         self._election = context.election(SERVICE, ELECTION, config.session)
         self._clients = 0
         network = GuestNetwork(context.kuafu, context.identities, nuwa)
-        master_parts = MasterParts(
+        master_parts = MasterContext(
             kuafu=context.kuafu,
             identities=context.identities,
             election=self._election,
@@ -80,7 +80,7 @@ class EcsCell:
             leads=lambda master: master.term is not None,
         )
         self.active_master = ActiveMaster(datacenter, self.masters)
-        host_parts = HostParts(
+        host_parts = HostContext(
             datacenter=datacenter,
             kuafu=context.kuafu,
             identities=context.identities,
@@ -105,16 +105,16 @@ class EcsCell:
         for host in self.hosts.values():
             # A restart ends a pause.
             host.process.on_start.append(partial(observer.check_reachability, host.machine))
-        sim.final_probes.append(lambda: self.active_master.tell_places(sim))
-        context.at_inspection.append(lambda: self.active_master.tell_hosts(sim, self.hosts.values(), config.hosts))
+        sim.final_probes.append(lambda: self.active_master.emit_places(sim))
+        context.at_inspection.append(lambda: self.active_master.emit_hosts(sim, self.hosts.values(), config.hosts))
         #: Callbacks that wait until instances can be created; None once they can.
         self._waiting: list[Callable[[], object]] | None = []
         self._has_images = False
-        self._workers_begun = 0
+        self._workers_started = 0
         self._fuxi.services.programs[HOST_ROLE] = self
         context.vacating[HOST_ROLE] = self._vacate
         self._finders: dict[Endpoint, LeaderFinder] = {}
-        context.at_start.append(self._begin)
+        context.at_start.append(self._start)
 
     # Programs
 
@@ -128,7 +128,7 @@ class EcsCell:
 
     # Hosts
 
-    def _begin(self) -> None:
+    def _start(self) -> None:
         """Request hosts from Fuxi, and write the images to Pangu."""
         machine = self._context.datacenter.machines[0]
         owner = self._sim.owner("ecs.setup")
@@ -153,8 +153,8 @@ class EcsCell:
         amounts = self._resources.amounts()
         host = self._opened[context.machine.name] = self.hosts[context.machine.name]
         host.open(context.owner, amounts["cpu"], amounts["memory"])
-        self._workers_begun += 1
-        self._look_if_ready()
+        self._workers_started += 1
+        self._check_if_ready()
 
     def _write_images(self, machine: Machine) -> Generator[Any, Any, None]:
         pangu = self._pangu.client(machine, "ecs.images")
@@ -167,13 +167,13 @@ class EcsCell:
                 else:
                     break
         self._has_images = True
-        self._look_if_ready()
-        self._sim.call_later(_GATHER_NS, self._look_if_ready, 1)
+        self._check_if_ready()
+        self._sim.call_later(_GATHER_NS, self._check_if_ready, 1)
 
-    def _look_if_ready(self, needed: int = 0) -> None:
+    def _check_if_ready(self, needed: int = 0) -> None:
         """Run the waiting callbacks once the images and the hosts are ready."""
         needed = needed or self._count
-        if self._waiting is None or not self._has_images or self._workers_begun < needed:
+        if self._waiting is None or not self._has_images or self._workers_started < needed:
             return
         # After a failure Fuxi may put two workers on one machine.
         if sum([host.held[0] for host in self._opened.values()]) < needed * self._resources.amounts()["cpu"]:

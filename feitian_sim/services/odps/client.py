@@ -77,10 +77,10 @@ class OdpsClient:
         self._tokens += 1
         token = f"{self.name}-{self._tokens}"
         self._sim.trace(StatementBegan, token, text)
-        number = unfinished.begin(start_ns, StatementEnded.kind, name or token, self.load or self.name)
+        number = unfinished.start(start_ns, StatementEnded.kind, name or token, self.load or self.name)
         ended = partial(StatementEnded, self.project, self.load or self.name, name or token, token, start_ns)
         try:
-            answer = yield from self.carry_out(m.RunStatement(token, self.user, self.project, text, wants_rows))
+            answer = yield from self.execute(m.RunStatement(token, self.user, self.project, text, wants_rows))
         except OdpsError as error:
             self._sim.emit(ended(error.code))
             raise
@@ -92,17 +92,17 @@ class OdpsClient:
         self._sim.emit(ended(""))
         return answer
 
-    def carry_out(self, request: m.RunStatement) -> Generator[Any, Any, Answer]:
+    def execute(self, request: m.RunStatement) -> Generator[Any, Any, Answer]:
         """Send a statement, wait for its end and read its answer; emits no fact. Raises :class:`OdpsError`."""
-        said: m.StatementIs = yield from self.ask(request, self._deadline_ns)
-        query = said.query
+        reported: m.StatementIs = yield from self.query(request, self._deadline_ns)
+        query = reported.query
         if query is None:
-            columns = [pa.array([row[at] for row in said.rows], pa.string()) for at in range(len(said.names))]
-            return Answer("", pa.table(columns, names=list(said.names)) if said.names else None)
+            columns = [pa.array([row[at] for row in reported.rows], pa.string()) for at in range(len(reported.names))]
+            return Answer("", pa.table(columns, names=list(reported.names)) if reported.names else None)
         while query.state in ("waiting", "running"):
-            said = yield from self.ask(m.AskQuery(self.user, self.project, query.id), self._deadline_ns, _WATCH_NS)
-            assert said.query is not None, "a query stays in the records"
-            query = said.query
+            reported = yield from self.query(m.AskQuery(self.user, self.project, query.id), self._deadline_ns, _WATCH_NS)
+            assert reported.query is not None, "a query stays in the records"
+            query = reported.query
         if query.state == "failed":
             raise OdpsError(query.code, query.error)
         return Answer(query.id, (yield from self._rows(query)))
@@ -126,13 +126,13 @@ class OdpsClient:
 
     def upload(self, table: Table, partitions: tuple[Partition, ...]) -> Steps:
         """Make a table of files that are in Pangu already."""
-        answer = yield from self.ask(m.UploadTable(self.project, table, partitions), self._deadline_ns)
+        answer = yield from self.query(m.UploadTable(self.project, table, partitions), self._deadline_ns)
         if answer.why:
             raise OdpsError(FORBIDDEN, answer.why)
 
     # Requests
 
-    def ask(self, message: object, deadline_ns: int, call_ns: int = 0) -> Steps:
+    def query(self, message: object, deadline_ns: int, call_ns: int = 0) -> Steps:
         """Retry a request until the master answers. ``call_ns``: timeout of one call. Raises :class:`OdpsError`."""
         ended, until_ns = CallEvent(self._sim), self._sim.now + max(deadline_ns, call_ns)
         self._try(message, until_ns, ended)

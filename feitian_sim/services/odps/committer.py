@@ -53,7 +53,7 @@ class QueryCommitter:
         pangu = host.pangu(f"odps.commit.{self.query}.{host.start.attempt}")
         while True:
             try:
-                written = yield from self._look(pangu, files)
+                written = yield from self._check(pangu, files)
             except PanguError:
                 yield host.sim.timeout(_RETRY_NS)
             else:
@@ -69,7 +69,7 @@ class QueryCommitter:
         answer: Committed = yield answered
         return answer.why
 
-    def _look(self, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, list[WrittenFile]]:
+    def _check(self, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, list[WrittenFile]]:
         """The files that belong to the committed attempts, with their sizes and rows."""
         folder = files[0].rpartition("/")[0]
         names = yield from pangu.list(f"{folder}/")

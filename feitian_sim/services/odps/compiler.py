@@ -20,7 +20,7 @@ from feitian_sim.services.odps.stored_table import StoredTable
 from feitian_sim.services.odps.warehouse import Warehouse
 
 #: Maximum number of cached statements.
-_MOST = 2000
+_MAXIMUM = 2000
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +75,7 @@ class Compiler:
                     tables[source.table.lower()] = catalogue.used[source.table.lower()]
         compiled = Compiled(statement, stages, tables, catalogue.used, own)
         if not isinstance(statement, s.CreateTable | s.DropTable):
-            if len(self._known) >= _MOST:
+            if len(self._known) >= _MAXIMUM:
                 self._known.pop(next(iter(self._known)))
             self._known[project, text] = compiled
         return compiled

@@ -27,7 +27,7 @@ _REMEDY = "add a load of kind odps-queries whose statements run as jobs and writ
 
 _ODPS = ("odps",)
 #: Maximum number of table states that one answer is compared with.
-_STATES_MOST = 64
+_MAX_STATES = 64
 #: Relative error of doubles: sums over parts are added in another order.
 _ERROR = 1e-9
 
@@ -71,9 +71,9 @@ def _table(columns: str, text: str) -> Any:
     return found
 
 
-def _same(said: list[str], right: tuple[Any, ...]) -> bool:
+def _same(reported: list[str], right: tuple[Any, ...]) -> bool:
     """Whether a row of an answer is that of the reference."""
-    for value, other in zip(said, right, strict=True):
+    for value, other in zip(reported, right, strict=True):
         if isinstance(other, float):
             if not value or not math.isclose(float(value), other, rel_tol=_ERROR, abs_tol=_ERROR):
                 return False
@@ -95,24 +95,24 @@ class AnswersAreRight(Invariant):
         super().__init__()
         # The states of each table: since when, and its rows.
         self._states: dict[str, list[tuple[int, Any]]] = {}
-        self._asked: dict[str, tuple[int, str]] = {}
+        self._requested: dict[str, tuple[int, str]] = {}
 
     @on("odps.table_told")
-    def _told(self, now_ns: int, fact: facts.TableTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.TableTold) -> None:
         self._states[fact.table] = [(now_ns, _table(fact.columns, fact.text))]
 
     @on("odps.statement_began")
-    def _began(self, now_ns: int, fact: facts.StatementBegan) -> None:
-        self._asked[fact.query] = now_ns, fact.text
+    def _on_started(self, now_ns: int, fact: facts.StatementBegan) -> None:
+        self._requested[fact.query] = now_ns, fact.text
 
     @on("odps.query_ended")
     def _ended(self, now_ns: int, fact: facts.QueryEnded) -> None:
         """Apply a committed write statement to the reference tables."""
         from sqlglot import exp
 
-        if fact.code or fact.query not in self._asked:
+        if fact.code or fact.query not in self._requested:
             return
-        tree = _parsed(self._asked[fact.query][1])
+        tree = _parsed(self._requested[fact.query][1])
         if not isinstance(tree, exp.Insert):
             return
         # Statements of a checked load read tables that never change.
@@ -130,24 +130,24 @@ class AnswersAreRight(Invariant):
     def _read(self, now_ns: int, fact: facts.RowsRead) -> None:
         from sqlglot import exp
 
-        asked_ns, text = self._asked[fact.query]
+        requested_ns, text = self._requested[fact.query]
         tree = _parsed(text)
         names = list(dict.fromkeys(table.name for table in tree.find_all(exp.Table) if table.name in self._states))
-        _, *said = csv.reader(io.StringIO(fact.text))
+        _, *reported = csv.reader(io.StringIO(fact.text))
         wrong = ""
         self.evaluated += 1
-        for number, states in enumerate(product(*(self._between(name, asked_ns) for name in names))):
-            if number == _STATES_MOST:
+        for number, states in enumerate(product(*(self._between(name, requested_ns) for name in names))):
+            if number == _MAX_STATES:
                 return
             rows = _rows(tree, dict(zip(names, states, strict=True)))
             right = list(zip(*rows.to_pydict().values(), strict=True))
             if not tree.args.get("order"):
                 right.sort(key=str)
-                said.sort(key=lambda row: str(tuple(row)))
-            if _matches(said, right, is_ordered=bool(tree.args.get("order"))):
+                reported.sort(key=lambda row: str(tuple(row)))
+            if _matches(reported, right, is_ordered=bool(tree.args.get("order"))):
                 return
-            wrong = wrong or f"{text!r} is answered with {said[:5]}; the reference has {right[:5]}"
-        self.broken(now_ns, wrong)
+            wrong = wrong or f"{text!r} is answered with {reported[:5]}; the reference has {right[:5]}"
+        self.violate(now_ns, wrong)
 
     def _between(self, name: str, since_ns: int) -> Iterator[Any]:
         """The states that a table has had since a time."""
@@ -157,13 +157,13 @@ class AnswersAreRight(Invariant):
                 yield rows
 
 
-def _matches(said: list[list[str]], right: list[tuple[Any, ...]], *, is_ordered: bool) -> bool:
-    if len(said) != len(right):
+def _matches(reported: list[list[str]], right: list[tuple[Any, ...]], *, is_ordered: bool) -> bool:
+    if len(reported) != len(right):
         return False
     if is_ordered:
-        return all(map(_same, said, right))
+        return all(map(_same, reported, right))
     left = list(right)
-    for row in said:
+    for row in reported:
         place = next((at for at, other in enumerate(left) if _same(row, other)), None)
         if place is None:
             return False
@@ -188,12 +188,12 @@ class OneOutputCounts(Invariant):
     def _committed(self, now_ns: int, fact: facts.FilesCommitted) -> None:
         self.evaluated += 1
         if self._files.setdefault(fact.query, fact.files) != fact.files:
-            self.broken(now_ns, f"{fact.query} is committed with {fact.files} after {self._files[fact.query]}")
+            self.violate(now_ns, f"{fact.query} is committed with {fact.files} after {self._files[fact.query]}")
         attempts: dict[str, str] = {}
         for path in fact.files.split():
             instance, _, attempt = path.rpartition("/")[2].partition(",")[0].partition(".")
             if attempts.setdefault(instance, attempt) != attempt:
-                self.broken(
+                self.violate(
                     now_ns, f"of {instance} of {fact.query} the attempts {attempts[instance]} and {attempt} count"
                 )
 
@@ -211,9 +211,9 @@ class QuotasHold(Invariant):
     def _stands(self, now_ns: int, fact: facts.QuotaStands) -> None:
         self.evaluated += 1
         if fact.running > fact.most_queries:
-            self.broken(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.most_queries} may")
+            self.violate(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.most_queries} may")
         if 0 <= fact.most_bytes < fact.size_bytes:
-            self.broken(
+            self.violate(
                 now_ns, f"{fact.project} has {fact.size_bytes} bytes in its tables, and may have {fact.most_bytes}"
             )
 
@@ -237,17 +237,17 @@ class StatementsEnd(Invariant):
         self._open: dict[str, int] = {}
 
     @on("odps.statement_began")
-    def _began(self, now_ns: int, fact: facts.StatementBegan) -> None:
+    def _on_started(self, now_ns: int, fact: facts.StatementBegan) -> None:
         self._open[fact.query] = now_ns
 
     @on("odps.statement")
     def _ended(self, now_ns: int, fact: facts.StatementEnded) -> None:
-        began_ns = self._open.pop(fact.query)
-        if began_ns < self._healed_ns + self._bound_ns:
+        started_ns = self._open.pop(fact.query)
+        if started_ns < self._healed_ns + self._bound_ns:
             return
         self.evaluated += 1
-        if fact.error and not self._recoverable.why_not():
-            self.broken(now_ns, f"{fact.name}, sent in a healthy core, ended with {fact.error}")
+        if fact.error and not self._recoverable.rejection_reason():
+            self.violate(now_ns, f"{fact.name}, sent in a healthy core, ended with {fact.error}")
 
     def settled(self, now_ns: int) -> bool:
         """Whether no statement is still open that started before the core was healed."""
@@ -255,14 +255,16 @@ class StatementsEnd(Invariant):
 
     def _late(self, now_ns: int, bound_ns: int) -> list[str]:
         """Open statements that have waited longer than the bound in a healthy core."""
-        return [query for query, began_ns in self._open.items() if max(began_ns, self._healed_ns) <= now_ns - bound_ns]
+        return [
+            query for query, started_ns in self._open.items() if max(started_ns, self._healed_ns) <= now_ns - bound_ns
+        ]
 
     def at_end(self, now_ns: int) -> None:
         """Check the open statements."""
         for query in self._late(now_ns, self._bound_ns):
-            if not self._recoverable.why_not():
+            if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - max(self._open[query], self._healed_ns)) / 1e9
-                self.broken(now_ns, f"{query} has waited for {waited_s:.1f} s in a healthy core")
+                self.violate(now_ns, f"{query} has waited for {waited_s:.1f} s in a healthy core")
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

@@ -13,7 +13,7 @@ from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 def projects_have_groups(draft: LintContext) -> Iterator[Problem]:
     """Each project runs its queries in a quota group that Fuxi has."""
     odps, fuxi = draft.config(OdpsConfig), draft.config(FuxiConfig)
-    if odps is None or fuxi is None or not draft.sound(("odps",), ("fuxi",)):
+    if odps is None or fuxi is None or not draft.is_valid(("odps",), ("fuxi",)):
         return
     groups = [group.name for group in fuxi.schedule.groups]
     for name, project in odps.projects.items():
@@ -34,7 +34,7 @@ def statements_compile(draft: LintContext) -> Iterator[Problem]:
 def loads_have_projects(draft: LintContext) -> Iterator[Problem]:
     """Each load of queries names a project, and requests answers only where rows are known."""
     odps = draft.config(OdpsConfig)
-    if odps is None or not draft.sound(("odps",)):
+    if odps is None or not draft.is_valid(("odps",)):
         return
     for path, load in draft.items("load"):
         if not isinstance(load, OdpsQueriesLoad):

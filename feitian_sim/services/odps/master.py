@@ -24,7 +24,7 @@ from feitian_sim.services.common.record_log import RecordLog
 from feitian_sim.services.odps import messages as m
 from feitian_sim.services.odps.permissions import NEEDS
 from feitian_sim.services.odps.ports import MASTER_PORT, MASTER_ROLE
-from feitian_sim.services.odps.queries import FOLDER, Queries, QueryParts
+from feitian_sim.services.odps.queries import FOLDER, Queries, QueryContext
 from feitian_sim.services.odps.records import KINDS
 from feitian_sim.services.odps.statements import Statements
 from feitian_sim.services.odps.warehouse import Warehouse
@@ -34,13 +34,13 @@ ELECTION = "/odps/masters/"
 
 
 @dataclass(frozen=True, slots=True)
-class MasterParts:
+class MasterContext:
     """Context that all masters share."""
 
     kuafu: Kuafu
     identities: Identities
     election: LeaderElection
-    queries: QueryParts
+    queries: QueryContext
     #: Clients of Pangu and of Fuxi that die with the process.
     pangu: Callable[[ServerProcess, str], PanguClient]
     fuxi: Callable[[ServerProcess], FuxiClient]
@@ -62,17 +62,17 @@ Handler = Callable[[Term, IncomingCall], object]
 class OdpsMaster(ElectedServer[Term]):
     """A process of the master."""
 
-    def __init__(self, sim: Simulation, machine: Machine, parts: MasterParts) -> None:
+    def __init__(self, sim: Simulation, machine: Machine, parts: MasterContext) -> None:
         process = ServerProcess(parts.kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT)
         super().__init__(process, parts.election, "not the elected master of ODPS")
         self._sim = sim
         self._parts = parts
-        process.daemon.give("odps.queries_waiting_count", self._queries_waiting)
+        process.daemon.export("odps.queries_waiting_count", self._queries_waiting)
         # The calls of this term, from the oldest one that is not answered.
         self._calls: deque[IncomingCall] = deque()
         handlers: dict[type, Handler] = {
             m.RunStatement: self._run,
-            m.AskQuery: lambda term, call: term.queries.ask(call),
+            m.AskQuery: lambda term, call: term.queries.query(call),
             m.CommitQuery: lambda term, call: term.queries.commit(call),
             m.UploadTable: lambda term, call: term.statements.upload(call),
         }
@@ -107,9 +107,9 @@ class OdpsMaster(ElectedServer[Term]):
 
     def elected(self) -> None:
         """Read the records, then serve."""
-        self.process.owner.process(self._begin(self.epoch))
+        self.process.owner.process(self._start(self.epoch))
 
-    def _begin(self, epoch: int) -> Generator[Any, Any, None]:
+    def _start(self, epoch: int) -> Generator[Any, Any, None]:
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"odps.master.{epoch}")
         log = RecordLog(sim, process.owner, pangu, f"{FOLDER}/master/", epoch, KINDS, lambda: self._lost(epoch))

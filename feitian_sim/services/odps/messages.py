@@ -103,7 +103,7 @@ class UploadTable:
         return 256 + 96 * sum(len(partition.files) for partition in self.partitions)
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ODPS; none for any other answer."""
     if isinstance(answer, StatementIs) and answer.query is not None and answer.query.code:
         return (answer.query.code,)

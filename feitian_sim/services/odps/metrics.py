@@ -10,7 +10,7 @@ from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tabl
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.services.odps.errors import FAILED, TIMEOUT
 
-_STATEMENT, _BEGUN, _PROJECTS = "odps.statement", "odps.query_begun", "odps.projects"
+_STATEMENT, _STARTED, _PROJECTS = "odps.statement", "odps.query_begun", "odps.projects"
 
 
 def _statements(tables: Tables) -> LoadRequests | None:
@@ -43,15 +43,15 @@ def _failed(tables: Tables) -> Measured:
 
 
 def _waited(tables: Tables) -> Measured:
-    return tables.durations(tables.settled(_BEGUN).get("waited_s"), _BEGUN)
+    return tables.durations(tables.settled(_STARTED).get("waited_s"), _STARTED)
 
 
 def _read(tables: Tables) -> Measured:
-    found = tables.settled(_BEGUN)
+    found = tables.settled(_STARTED)
     if not found:
         return None
     read_bytes = float(found["input_bytes"].sum())
-    return AtLeast(read_bytes) if tables.count("run.unfinished", ends_as=_BEGUN) else read_bytes
+    return AtLeast(read_bytes) if tables.count("run.unfinished", ends_as=_STARTED) else read_bytes
 
 
 def _stored(tables: Tables) -> Measured:
@@ -79,7 +79,8 @@ METRICS: tuple[Metric, ...] = (
         "odps.statement_s",
         "s",
         "Time from sending a statement until its client has read the whole answer, after the warm-up (odps.statement); "
-        "without invalid statements and those that only create a table. One that had not ended counts with the time until "
+        "without invalid statements and those that only create a table. One that had not ended counts with the time "
+        "until "
         "the end of the run. One that failed by the platform's fault or was dropped counts as open, and as at least as "
         "slow as the slowest that succeeded.",
         _measured(_latency),

@@ -34,7 +34,7 @@ FOLDER = "/odps"
 
 
 @dataclass(frozen=True, slots=True)
-class QueryParts:
+class QueryContext:
     """Context that the queries of all masters share."""
 
     config: OdpsConfig
@@ -51,7 +51,7 @@ class QueryParts:
 class Queries:
     """The queries of one term."""
 
-    def __init__(self, sim: Simulation, warehouse: Warehouse, fuxi: FuxiClient, parts: QueryParts) -> None:
+    def __init__(self, sim: Simulation, warehouse: Warehouse, fuxi: FuxiClient, parts: QueryContext) -> None:
         self._sim = sim
         self._warehouse = warehouse
         self._log = warehouse.log
@@ -62,13 +62,13 @@ class Queries:
         self._running: dict[str, dict[str, None]] = {name: {} for name in parts.config.projects}
         self._waiting: dict[str, deque[str]] = {name: deque() for name in parts.config.projects}
         # Calls that wait for the end of a query.
-        self._asked: dict[str, list[IncomingCall]] = {}
+        self._requested: dict[str, list[IncomingCall]] = {}
         for query in list(self._log.all(Query).values()):
             if query.state in ("waiting", "running"):
-                self._go_on(query)
+                self._advance(query)
             elif query.id in parts.ends:
                 # The previous master may have died between the write and its acknowledgement.
-                self._tell_end(query)
+                self._emit_end(query)
 
     @property
     def waiting(self) -> int:
@@ -84,7 +84,7 @@ class Queries:
         """The queries of a project that wait, and those that run."""
         return len(self._waiting[project]), len(self._running[project])
 
-    def _go_on(self, query: Query) -> None:
+    def _advance(self, query: Query) -> None:
         """Resume a query of an earlier master."""
         try:
             compiled = self._parts.compiler.compile(query.project, query.text, self._warehouse)
@@ -114,7 +114,7 @@ class Queries:
             self._waiting[project].append(query.id)
             return
         self._running[project][query.id] = None
-        self._tell_quota(project)
+        self._emit_quota(project)
         compiled, config = self._compiled[query.id], self._parts.config
         assert compiled.plan is not None, "only a query runs as a job"
         target = self._target(compiled)
@@ -142,8 +142,8 @@ class Queries:
         )
         read_bytes = self._parts.builder.read_bytes(compiled.plan, compiled.tables)
         waited_ns = self._sim.now - query.began_ns
-        begun = QueryBegun(query.id, project, len(job.tasks), read_bytes, waited_ns, not compiled.has_rows)
-        self._sim.emit(begun)
+        started = QueryBegun(query.id, project, len(job.tasks), read_bytes, waited_ns, not compiled.has_rows)
+        self._sim.emit(started)
         self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)
 
     def _target(self, compiled: Compiled) -> Target | None:
@@ -169,8 +169,10 @@ class Queries:
     def _job_ended(self, query: str, status: object) -> None:
         """The job has ended. If it has succeeded, its result has been committed before."""
         if self._log.all(Query)[query].state == "running":
-            why = status.why if isinstance(status, Status) else str(status)
-            self._fail(query, errors.RUNTIME if "of task" in why else errors.FAILED, why or "its job has disappeared")
+            reason = status.why if isinstance(status, Status) else str(status)
+            self._fail(
+                query, errors.RUNTIME if "of task" in reason else errors.FAILED, reason or "its job has disappeared"
+            )
 
     def _fail(self, name: str, code: str, text: str) -> None:
         query = self._log.all(Query)[name]
@@ -186,7 +188,7 @@ class Queries:
         if self._parts.ends.get(query.id, 0) is not None:
             self._parts.ends[query.id] = rows
 
-    def _tell_end(self, query: Query) -> None:
+    def _emit_end(self, query: Query) -> None:
         """Emit the end of a query, unless another master has done so."""
         rows, self._parts.ends[query.id] = self._parts.ends[query.id], None
         if rows is not None:
@@ -198,21 +200,21 @@ class Queries:
         self._compiled.pop(query.id, None)
         if query.id in self._running[project]:
             del self._running[project][query.id]
-            self._tell_quota(project)
+            self._emit_quota(project)
             if self._waiting[project]:
                 self._admit(self._log.all(Query)[self._waiting[project].popleft()])
-        self._tell_end(query)
-        for call in self._asked.pop(query.id, ()):
+        self._emit_end(query)
+        for call in self._requested.pop(query.id, ()):
             call.reply(m.StatementIs(query))
 
-    def ask(self, call: IncomingCall) -> None:
+    def query(self, call: IncomingCall) -> None:
         """Answer when the query has ended."""
-        asked: m.AskQuery = call.message
-        query = self._log.all(Query).get(asked.query)
-        if query is None or query.project != asked.project:
-            call.reply(m.Refused(errors.FAILED, f"there is no query {asked.query} in project {asked.project}"))
+        requested: m.AskQuery = call.message
+        query = self._log.all(Query).get(requested.query)
+        if query is None or query.project != requested.project:
+            call.reply(m.Refused(errors.FAILED, f"there is no query {requested.query} in project {requested.project}"))
         elif query.state in ("waiting", "running"):
-            self._asked.setdefault(query.id, []).append(call)
+            self._requested.setdefault(query.id, []).append(call)
         else:
             self._log.write((), lambda: call.reply(m.StatementIs(query)))
 
@@ -220,8 +222,8 @@ class Queries:
 
     def commit(self, call: IncomingCall) -> None:
         """Commit the files of a query, or reply with the reason why not."""
-        asked: m.CommitQuery = call.message
-        query = self._log.all(Query).get(asked.query)
+        requested: m.CommitQuery = call.message
+        query = self._log.all(Query).get(requested.query)
         if query is None or query.state == "failed":
             call.reply(m.Committed("the query has ended already"))
             return
@@ -231,31 +233,31 @@ class Queries:
             return
         compiled = self._compiled[query.id]
         try:
-            self._commit(query, compiled, asked, lambda: call.reply(m.Committed()))
+            self._commit(query, compiled, requested, lambda: call.reply(m.Committed()))
         except OdpsError as error:
             self._fail(query.id, error.code, error.text)
             call.reply(m.Committed(error.text))
 
-    def _commit(self, query: Query, compiled: Compiled, asked: m.CommitQuery, done: Callable[[], object]) -> None:
-        self._note_rows(query, sum(file.rows for file in asked.files))
+    def _commit(self, query: Query, compiled: Compiled, requested: m.CommitQuery, done: Callable[[], object]) -> None:
+        self._note_rows(query, sum(file.rows for file in requested.files))
         finished = replace(query, state="finished")
 
         def durable() -> None:
-            self._sim.trace(FilesCommitted, query.id, " ".join(file.path for file in asked.files))
+            self._sim.trace(FilesCommitted, query.id, " ".join(file.path for file in requested.files))
             self._ended(finished)
             done()
 
         statement = compiled.statement
         if isinstance(statement, s.Query):
             columns = tuple((column.name, column.type) for column in statement.columns)
-            finished = replace(finished, files=tuple(file.path for file in asked.files), columns=columns)
+            finished = replace(finished, files=tuple(file.path for file in requested.files), columns=columns)
             self._log.write((finished,), durable)
         else:
-            table, partitions = self._written(query, compiled, asked)
+            table, partitions = self._written(query, compiled, requested)
             self._check_quota(query.project, table, partitions)
             self._warehouse.change("insert", table, partitions, more=(finished,), then=durable)
 
-    def _written(self, query: Query, compiled: Compiled, asked: m.CommitQuery) -> tuple[Table, list[Partition]]:
+    def _written(self, query: Query, compiled: Compiled, requested: m.CommitQuery) -> tuple[Table, list[Partition]]:
         """The table after the query's writes, and its changed partitions."""
         statement = compiled.statement
         name = statement.table if isinstance(statement, s.Insert) else _created(statement).schema.name
@@ -270,8 +272,8 @@ class Queries:
                 raise OdpsError(errors.DDL, f"the table {name} has been dropped or changed meanwhile")
             table = stored.table
             there = {partition.values: partition for partition in stored.partitions}
-        if asked.figures:
-            table = replace(table, figures=asked.figures)
+        if requested.figures:
+            table = replace(table, figures=requested.figures)
         elif compiled.plan is not None and not compiled.has_rows and _replaces_all_rows(statement, table, there):
             # Later queries see the widths and the skew that were estimated for these rows.
             columns = zip(table.columns, compiled.plan.stages[-1].statistics, strict=False)
@@ -282,7 +284,7 @@ class Queries:
             files[()] = []
         elif not statement.dynamic:
             files[tuple(value for _, value in statement.partition or ())] = []
-        for file in asked.files:
+        for file in requested.files:
             files.setdefault(file.values, []).append((file.path, file.size_bytes, file.rows))
         partitions = []
         for values, written in files.items():
@@ -292,8 +294,8 @@ class Queries:
         return table, partitions
 
     def _check_quota(self, project: str, table: Table, partitions: list[Partition]) -> None:
-        most = self._parts.config.projects[project].storage
-        if most is None:
+        maximum = self._parts.config.projects[project].storage
+        if maximum is None:
             return
         stored = self._warehouse.find(project, table.name)
         before = {old.id: old for old in stored.partitions} if stored is not None else {}
@@ -302,12 +304,12 @@ class Queries:
             size for partition in partitions if partition.id in before for _, size, _ in before[partition.id].files
         )
         size_bytes = self._warehouse.size_bytes(project) + more - less
-        if size_bytes > most:
+        if size_bytes > maximum:
             raise OdpsError(
-                errors.QUOTA, f"project {project} may have {most} bytes in its tables, and would have {size_bytes}"
+                errors.QUOTA, f"project {project} may have {maximum} bytes in its tables, and would have {size_bytes}"
             )
 
-    def _tell_quota(self, project: str) -> None:
+    def _emit_quota(self, project: str) -> None:
         config = self._parts.config.projects[project]
         self._sim.trace(
             QuotaStands,

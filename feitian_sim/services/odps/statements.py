@@ -13,7 +13,7 @@ from feitian_sim.services.odps import messages as m
 from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.explain import explained
-from feitian_sim.services.odps.queries import Queries, QueryParts, table_of
+from feitian_sim.services.odps.queries import Queries, QueryContext, table_of
 from feitian_sim.services.odps.records import Partition, Query, partition_id
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.stored_table import StoredTable
@@ -30,7 +30,7 @@ _MAX_RESULT_BYTES = 1e14
 class Statements:
     """Statements of one term."""
 
-    def __init__(self, sim: Simulation, warehouse: Warehouse, queries: Queries, parts: QueryParts) -> None:
+    def __init__(self, sim: Simulation, warehouse: Warehouse, queries: Queries, parts: QueryContext) -> None:
         self._sim = sim
         self._warehouse = warehouse
         self._queries = queries
@@ -38,36 +38,36 @@ class Statements:
 
     def run(self, call: IncomingCall) -> None:
         """Execute a statement, or reject it."""
-        asked: m.RunStatement = call.message
-        if self._refuses_project(call):
+        requested: m.RunStatement = call.message
+        if self._rejects_project(call):
             return
-        known = self._warehouse.log.all(Query).get(asked.token)
+        known = self._warehouse.log.all(Query).get(requested.token)
         if known is not None:
             # It was sent again. The record may not be durable yet.
             self._warehouse.log.write((), lambda: call.reply(m.StatementIs(known)))
             return
         try:
-            self._run(asked, call)
+            self._run(requested, call)
         except OdpsError as error:
             call.reply(m.Refused(error.code, error.text))
 
-    def _refuses_project(self, call: IncomingCall) -> bool:
+    def _rejects_project(self, call: IncomingCall) -> bool:
         """Reject a request for an unknown project; returns whether it was rejected."""
         name, projects = call.message.project, self._parts.config.projects
         if name not in projects:
             call.reply(m.Refused(errors.NO_PROJECT, f"there is no project {name}; there are {', '.join(projects)}"))
         return name not in projects
 
-    def _run(self, asked: m.RunStatement, call: IncomingCall) -> None:
-        compiled = self._parts.compiler.compile(asked.project, asked.text, self._warehouse)
+    def _run(self, requested: m.RunStatement, call: IncomingCall) -> None:
+        compiled = self._parts.compiler.compile(requested.project, requested.text, self._warehouse)
         statement = compiled.statement
-        if isinstance(statement, s.CreateTable) and self._is_there(asked, statement, call):
+        if isinstance(statement, s.CreateTable) and self._is_there(requested, statement, call):
             return
         _check_size(compiled)
-        query = Query(asked.token, asked.project, asked.user, asked.text, self._sim.now)
+        query = Query(requested.token, requested.project, requested.user, requested.text, self._sim.now)
         if compiled.plan is not None and not isinstance(statement, s.Explain):
             without = [name for name, stored in compiled.tables.items() if not stored.table.has_rows]
-            if isinstance(statement, s.Query) and asked.wants_rows and without:
+            if isinstance(statement, s.Query) and requested.wants_rows and without:
                 raise OdpsError(
                     errors.NO_ROWS,
                     f"of {', '.join(without)} only statistics are known, so there is no answer: give the table a file, "
@@ -81,17 +81,17 @@ class Statements:
                 )
             self._queries.run(query, compiled, call)
             return
-        answer = self._answer(asked.project, compiled)
+        answer = self._answer(requested.project, compiled)
         if answer is not None:
             call.reply(m.StatementIs(None, *answer))
             return
         finished = replace(query, state="finished")
-        self._change(asked.project, statement, finished, lambda: call.reply(m.StatementIs(finished)))
+        self._change(requested.project, statement, finished, lambda: call.reply(m.StatementIs(finished)))
 
-    def _is_there(self, asked: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
+    def _is_there(self, requested: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
         """Whether the table exists already. Raises an error unless the statement has IF NOT EXISTS."""
         name = statement.schema.name
-        if self._warehouse.find(asked.project, name) is None:
+        if self._warehouse.find(requested.project, name) is None:
             return False
         if not statement.if_not_exists:
             raise OdpsError(errors.DDL, f"there is a table {name} already")
@@ -175,14 +175,14 @@ class Statements:
 
     def upload(self, call: IncomingCall) -> None:
         """Take over a table whose files a client has written."""
-        asked: m.UploadTable = call.message
-        if self._refuses_project(call):
+        requested: m.UploadTable = call.message
+        if self._rejects_project(call):
             return
-        if self._warehouse.find(asked.project, asked.table.name) is not None:
+        if self._warehouse.find(requested.project, requested.table.name) is not None:
             self._warehouse.log.write((), lambda: call.reply(m.Committed()))
             return
-        partitions = [replace(partition, changed_ns=self._sim.now) for partition in asked.partitions]
-        self._warehouse.change("upload", asked.table, partitions, then=lambda: call.reply(m.Committed()))
+        partitions = [replace(partition, changed_ns=self._sim.now) for partition in requested.partitions]
+        self._warehouse.change("upload", requested.table, partitions, then=lambda: call.reply(m.Committed()))
 
 
 def _check_size(compiled: Compiled) -> None:

@@ -75,7 +75,7 @@ class Warehouse:
 
     def change(
         self,
-        why: str,
+        reason: str,
         table: Table,
         partitions: Sequence[Partition] = (),
         gone: Sequence[Partition] = (),
@@ -103,22 +103,22 @@ class Warehouse:
         self._store(table, there.values())
         needed = {path for partition in partitions for path, _, _ in partition.files}
         unneeded = [path for path in sorted(old_files) if path not in needed]
-        self.log.write(changes, lambda: self._changed(why, table, partitions, gone, unneeded, then))
+        self.log.write(changes, lambda: self._changed(reason, table, partitions, gone, unneeded, then))
         self._watch_lifecycles()
 
     def drop(
-        self, why: str, table: Table, more: Sequence[Change] = (), then: Callable[[], object] = lambda: None
+        self, reason: str, table: Table, more: Sequence[Change] = (), then: Callable[[], object] = lambda: None
     ) -> None:
         """Delete a table."""
         stored = self._stored.pop(table.id)
         self._sizes[table.project] -= stored.size_bytes
         files = [path for partition in stored.partitions for path, _, _ in partition.files]
         changes = [*more, (Table, table.id), *((Partition, partition.id) for partition in stored.partitions)]
-        self.log.write(changes, lambda: self._changed(why, table, (), stored.partitions, files, then))
+        self.log.write(changes, lambda: self._changed(reason, table, (), stored.partitions, files, then))
 
     def _changed(
         self,
-        why: str,
+        reason: str,
         table: Table,
         partitions: Sequence[Partition],
         gone: Sequence[Partition],
@@ -130,7 +130,7 @@ class Warehouse:
             is_gone = partition in gone
             size_bytes = 0 if is_gone else sum(size for _, size, _ in partition.files)
             count = 0 if is_gone else len(partition.files)
-            self._sim.emit(TableChanged(table.id, values, why, count, size_bytes))
+            self._sim.emit(TableChanged(table.id, values, reason, count, size_bytes))
         if files:
             self._owner.process(self._delete(files))
         then()

@@ -19,9 +19,9 @@ from feitian_sim.services.odps.client import OdpsClient
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.facts import ProjectSampled, QueryBegun, TableTold
-from feitian_sim.services.odps.master import ELECTION, SERVICE, MasterParts, OdpsMaster
+from feitian_sim.services.odps.master import ELECTION, SERVICE, MasterContext, OdpsMaster
 from feitian_sim.services.odps.ports import FIRST_CLIENT_PORT, MASTER_ROLE
-from feitian_sim.services.odps.queries import FOLDER, QueryParts
+from feitian_sim.services.odps.queries import FOLDER, QueryContext
 from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.records import Partition, Table, partition_id
 from feitian_sim.services.odps.rows import as_csv
@@ -42,10 +42,10 @@ class OdpsCell:
         #: The content of files of Pangu, by path.
         self.contents: dict[str, Any] = fuxi.contents
         vector = fuxi.config.resources.dimensions.vector(config.worker.amounts())
-        queries = QueryParts(
+        queries = QueryContext(
             config, JobBuilder(config, vector), Compiler(context.programs), self.contents, self._election.directory_on
         )
-        parts = MasterParts(
+        parts = MasterContext(
             kuafu=context.kuafu,
             identities=context.identities,
             election=self._election,
@@ -92,7 +92,7 @@ class OdpsCell:
         client = self.client(machine, table.project, _USER, f"odps.load.{table.id}")
         yield from client.upload(table, tuple(found))
         if table.has_rows and self._sim.facts.wants(TableTold):
-            self._sim.emit(_told(table, found, self.contents))
+            self._sim.emit(_reported(table, found, self.contents))
 
     def _write_file(self, number: int, path: str, size_bytes: int) -> Generator[Any, Any, None]:
         machines = self._context.datacenter.machines
@@ -158,11 +158,11 @@ class OdpsCell:
     def _emit_waiting(self) -> None:
         """Report the queries that still wait for their project's quota at the end of the run."""
         term = next((master.term for master in self.masters if master.term is not None), None)
-        for began_ns in term.queries.waiting_since_ns() if term is not None else ():
-            self._sim.emit(Unfinished(QueryBegun.kind, "wait", "", began_ns, 1))
+        for started_ns in term.queries.waiting_since_ns() if term is not None else ():
+            self._sim.emit(Unfinished(QueryBegun.kind, "wait", "", started_ns, 1))
 
 
-def _told(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TableTold:
+def _reported(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TableTold:
     """All rows of a table, for checkers."""
     parts = []
     for partition in partitions:

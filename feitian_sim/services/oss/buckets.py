@@ -28,43 +28,43 @@ class Buckets:
         self._sim = sim
         self._index = index
 
-    def create(self, asked: m.CreateBucket) -> Generator[Any, Any, m.Done]:
+    def create(self, requested: m.CreateBucket) -> Generator[Any, Any, m.Done]:
         """Create a bucket."""
-        check_bucket_name(asked.bucket)
-        bucket_id = asked.request or self._index.new_stamp()
-        row: Row = {"id": bucket_id, "versioning": asked.versioning, "created": self._sim.now}
+        check_bucket_name(requested.bucket)
+        bucket_id = requested.request or self._index.new_stamp()
+        row: Row = {"id": bucket_id, "versioning": requested.versioning, "created": self._sim.now}
         try:
-            yield from self._index.tables.put(BUCKETS, (asked.bucket,), row, Condition(exists=False))
+            yield from self._index.tables.put(BUCKETS, (requested.bucket,), row, Condition(exists=False))
         except OtsError as error:
             if error.code != CONDITION_FAILED:
                 raise
-            if (yield from self._index.bucket(asked.bucket, fresh=True)).id == bucket_id:
+            if (yield from self._index.bucket(requested.bucket, fresh=True)).id == bucket_id:
                 # An earlier attempt of this request created it.
                 return m.Done()
-            raise OssError(BUCKET_ALREADY_EXISTS, f"bucket {asked.bucket} exists already") from None
+            raise OssError(BUCKET_ALREADY_EXISTS, f"bucket {requested.bucket} exists already") from None
         return m.Done()
 
-    def delete(self, asked: m.DeleteBucket) -> Generator[Any, Any, m.Done]:
+    def delete(self, requested: m.DeleteBucket) -> Generator[Any, Any, m.Done]:
         """Delete an empty bucket. It is closed first, so that nothing is written while it is scanned."""
-        bucket = yield from self._index.bucket(asked.bucket, fresh=True)
+        bucket = yield from self._index.bucket(requested.bucket, fresh=True)
         if (yield from self._index.is_empty(bucket)):
             closed_until_ns = self._sim.now + CLOSED_NS
             yield from self._index.close_bucket(bucket, closed_until_ns)
             if (yield from self._index.is_empty(bucket)):
                 if self._sim.now > closed_until_ns - CLOSED_NS // 2:
-                    raise OssError(OPERATION_ABORTED, f"bucket {asked.bucket} could not be deleted in time")
+                    raise OssError(OPERATION_ABORTED, f"bucket {requested.bucket} could not be deleted in time")
                 closed = Condition(equals=(("id", bucket.id), ("closed_until", closed_until_ns)))
-                yield from self._index.tables.delete(BUCKETS, (asked.bucket,), closed)
+                yield from self._index.tables.delete(BUCKETS, (requested.bucket,), closed)
                 return m.Done()
             yield from self._index.change_bucket(bucket, {"closed_until": 0})
-        raise OssError(BUCKET_NOT_EMPTY, f"bucket {asked.bucket} has objects or uploads")
+        raise OssError(BUCKET_NOT_EMPTY, f"bucket {requested.bucket} has objects or uploads")
 
-    def set_versioning(self, asked: m.SetVersioning) -> Generator[Any, Any, m.Done]:
+    def set_versioning(self, requested: m.SetVersioning) -> Generator[Any, Any, m.Done]:
         """Set whether a bucket keeps versions from now on."""
-        if not asked.versioning:
+        if not requested.versioning:
             raise OssError(INVALID_ARGUMENT, "versioning is Enabled or Suspended: versions that were kept stay")
-        bucket = yield from self._index.bucket(asked.bucket, fresh=True)
-        yield from self._index.change_bucket(bucket, {"versioning": asked.versioning})
+        bucket = yield from self._index.bucket(requested.bucket, fresh=True)
+        yield from self._index.change_bucket(bucket, {"versioning": requested.versioning})
         return m.Done()
 
     def list(self, _: m.ListBuckets) -> Generator[Any, Any, m.BucketsListed]:

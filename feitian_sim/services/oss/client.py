@@ -110,7 +110,7 @@ class ObjectClient:
         left_ns = until_ns - self._sim.now
         self._caller.call(f"nuwa://cell/{SERVICE}", message, left_ns, answered, failed, repeatable=repeatable)
 
-    def ask(self, message: object) -> Steps:
+    def query(self, message: object) -> Steps:
         """Send a request; returns its answer. Raises :class:`OssError`."""
         ended = CallEvent(self._sim)
         self.request(message, ended.arrived)
@@ -122,7 +122,7 @@ class ObjectClient:
     def _operation(self, op: str, bucket: str, steps: Steps, size_bytes: int = 0) -> Steps:
         """Execute an operation and emit its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
-        number = unfinished.begin(start_ns, Operation.kind, op, self.load)
+        number = unfinished.start(start_ns, Operation.kind, op, self.load)
         try:
             answer = yield from steps
         except OssError as error:
@@ -140,19 +140,19 @@ class ObjectClient:
 
     def create_bucket(self, bucket: str, versioning: Versioning = "") -> Steps:
         """Create a bucket. ``versioning="Enabled"``: it keeps the versions of its objects."""
-        yield from self._operation("create-bucket", bucket, self.ask(m.CreateBucket(bucket, versioning)))
+        yield from self._operation("create-bucket", bucket, self.query(m.CreateBucket(bucket, versioning)))
 
     def delete_bucket(self, bucket: str) -> Steps:
         """Delete an empty bucket."""
-        yield from self._operation("delete-bucket", bucket, self.ask(m.DeleteBucket(bucket)))
+        yield from self._operation("delete-bucket", bucket, self.query(m.DeleteBucket(bucket)))
 
     def set_versioning(self, bucket: str, versioning: Versioning) -> Steps:
         """Keep the versions of a bucket's objects from now on (``Enabled``), or keep no more (``Suspended``)."""
-        yield from self._operation("set-versioning", bucket, self.ask(m.SetVersioning(bucket, versioning)))
+        yield from self._operation("set-versioning", bucket, self.query(m.SetVersioning(bucket, versioning)))
 
     def list_buckets(self) -> Generator[Any, Any, tuple[m.BucketInfo, ...]]:
         """The buckets by name."""
-        listed: m.BucketsListed = yield from self._operation("list-buckets", "", self.ask(m.ListBuckets()))
+        listed: m.BucketsListed = yield from self._operation("list-buckets", "", self.query(m.ListBuckets()))
         return listed.buckets
 
     # Objects
@@ -168,7 +168,7 @@ class ObjectClient:
         """Write an object; in parts if it is large."""
         size_bytes = size_of(content)
         steps = (
-            self.ask(m.PutObject(bucket, key, content, conditions))
+            self.query(m.PutObject(bucket, key, content, conditions))
             if size_bytes <= self._config.part
             else self._put_parts(bucket, key, content, conditions)
         )
@@ -178,18 +178,18 @@ class ObjectClient:
     def _put_parts(
         self, bucket: str, key: str, content: Content, conditions: m.Conditions | None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        initiated: m.UploadInitiated = yield from self.ask(m.InitiateUpload(bucket, key))
+        initiated: m.UploadInitiated = yield from self.query(m.InitiateUpload(bucket, key))
         upload, part_bytes = initiated.upload, self._config.part
-        begins = range(0, size_of(content), part_bytes)
+        starts = range(0, size_of(content), part_bytes)
         try:
             parts = yield from self._in_parallel(
                 [
-                    m.UploadPart(bucket, key, upload, number, part_of(content, begin, begin + part_bytes))
-                    for number, begin in enumerate(begins, start=1)
+                    m.UploadPart(bucket, key, upload, number, part_of(content, start, start + part_bytes))
+                    for number, start in enumerate(starts, start=1)
                 ]
             )
             named = [(part.number, part.etag) for part in parts]
-            info: m.ObjectInfo = yield from self.ask(m.CompleteUpload(bucket, key, upload, tuple(named), conditions))
+            info: m.ObjectInfo = yield from self.query(m.CompleteUpload(bucket, key, upload, tuple(named), conditions))
             return info
         except OssError:
             # If this abort fails, the service eventually aborts the upload itself.
@@ -226,29 +226,29 @@ class ObjectClient:
         self,
         bucket: str,
         key: str,
-        begin_bytes: int = 0,
+        start_bytes: int = 0,
         end_bytes: int | None = None,
         version: str = "",
         conditions: m.Conditions | None = None,
     ) -> Generator[Any, Any, m.ObjectGot]:
-        """Read an object, or its bytes from ``begin_bytes`` up to ``end_bytes``. A negative start counts from the end."""
-        asked = m.GetObject(bucket, key, begin_bytes, end_bytes, version, conditions)
-        got: m.ObjectGot = yield from self._operation("get", bucket, self._get(asked))
+        """Read an object, or its bytes from ``start_bytes`` up to ``end_bytes``. A negative start counts from the end."""
+        requested = m.GetObject(bucket, key, start_bytes, end_bytes, version, conditions)
+        got: m.ObjectGot = yield from self._operation("get", bucket, self._get(requested))
         return got
 
-    def _get(self, asked: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
-        part_bytes, begin = self._config.part, asked.begin_bytes
-        if begin < 0:
-            tail: m.ObjectGot = yield from self.ask(asked)
+    def _get(self, requested: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
+        part_bytes, start = self._config.part, requested.begin_bytes
+        if start < 0:
+            tail: m.ObjectGot = yield from self.query(requested)
             return tail
         while True:
-            end = begin + part_bytes if asked.end_bytes is None else min(asked.end_bytes, begin + part_bytes)
-            first: m.ObjectGot = yield from self.ask(replace(asked, end_bytes=end))
+            end = start + part_bytes if requested.end_bytes is None else min(requested.end_bytes, start + part_bytes)
+            first: m.ObjectGot = yield from self.query(replace(requested, end_bytes=end))
             info = first.info
-            last = info.size_bytes if asked.end_bytes is None else min(asked.end_bytes, info.size_bytes)
+            last = info.size_bytes if requested.end_bytes is None else min(requested.end_bytes, info.size_bytes)
             same = m.Conditions(if_match=info.etag)
             parts = [
-                replace(asked, begin_bytes=at, end_bytes=min(at + part_bytes, last), conditions=same)
+                replace(requested, begin_bytes=at, end_bytes=min(at + part_bytes, last), conditions=same)
                 for at in range(end, last, part_bytes)
             ]
             if not parts:
@@ -266,26 +266,26 @@ class ObjectClient:
         self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """The metadata of an object, without its content."""
-        asked = m.HeadObject(bucket, key, version, conditions)
-        info: m.ObjectInfo = yield from self._operation("head", bucket, self.ask(asked))
+        requested = m.HeadObject(bucket, key, version, conditions)
+        info: m.ObjectInfo = yield from self._operation("head", bucket, self.query(requested))
         return info
 
     def copy(
         self, source: tuple[str, str], bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object with the content of another, ``source``, given by its bucket and name."""
-        asked = m.CopyObject(bucket, key, *source, version, conditions)
-        info: m.ObjectInfo = yield from self._operation("copy", bucket, self.ask(asked))
+        requested = m.CopyObject(bucket, key, *source, version, conditions)
+        info: m.ObjectInfo = yield from self._operation("copy", bucket, self.query(requested))
         return info
 
     def delete(self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None) -> Steps:
         """Delete an object, or one of its versions. A missing object is not an error."""
-        yield from self._operation("delete", bucket, self.ask(m.DeleteObject(bucket, key, version, conditions)))
+        yield from self._operation("delete", bucket, self.query(m.DeleteObject(bucket, key, version, conditions)))
 
     def delete_many(self, bucket: str, keys: Iterable[str]) -> Generator[Any, Any, tuple[str, ...]]:
         """Delete up to 1,000 objects; for each an error code, empty if it is deleted."""
-        asked = m.DeleteObjects(bucket, tuple(keys))
-        deleted: m.ObjectsDeleted = yield from self._operation("delete-many", bucket, self.ask(asked))
+        requested = m.DeleteObjects(bucket, tuple(keys))
+        deleted: m.ObjectsDeleted = yield from self._operation("delete-many", bucket, self.query(requested))
         return deleted.errors
 
     def list(
@@ -296,31 +296,31 @@ class ObjectClient:
         Names with the ``delimiter`` after the prefix are shown as one common prefix. ``after``: the ``next`` of the
         previous page.
         """
-        asked = m.ListObjects(bucket, prefix, delimiter, after, most)
-        listed: m.ObjectsListed = yield from self._operation("list", bucket, self.ask(asked))
+        requested = m.ListObjects(bucket, prefix, delimiter, after, most)
+        listed: m.ObjectsListed = yield from self._operation("list", bucket, self.query(requested))
         return listed
 
     def list_versions(
-        self, bucket: str, prefix: str = "", after: str = "", most: int = 1000
+        self, bucket: str, prefix: str = "", after: str = "", maximum: int = 1000
     ) -> Generator[Any, Any, m.ObjectsListed]:
         """As :meth:`list`, with all versions of each object, the newest first."""
-        asked = m.ListVersions(bucket, prefix, after, most)
-        listed: m.ObjectsListed = yield from self._operation("list-versions", bucket, self.ask(asked))
+        requested = m.ListVersions(bucket, prefix, after, maximum)
+        listed: m.ObjectsListed = yield from self._operation("list-versions", bucket, self.query(requested))
         return listed
 
     # Multipart uploads
 
     def initiate_upload(self, bucket: str, key: str) -> Generator[Any, Any, str]:
         """Start a multipart upload; returns its id."""
-        asked = m.InitiateUpload(bucket, key)
-        initiated: m.UploadInitiated = yield from self._operation("initiate-upload", bucket, self.ask(asked))
+        requested = m.InitiateUpload(bucket, key)
+        initiated: m.UploadInitiated = yield from self._operation("initiate-upload", bucket, self.query(requested))
         return initiated.upload
 
     def upload_part(
         self, bucket: str, key: str, upload: str, number: int, content: Content
     ) -> Generator[Any, Any, m.PartInfo]:
         """Upload a part, in place of one with the same number."""
-        steps = self.ask(m.UploadPart(bucket, key, upload, number, content))
+        steps = self.query(m.UploadPart(bucket, key, upload, number, content))
         part: m.PartInfo = yield from self._operation("upload-part", bucket, steps, size_of(content))
         return part
 
@@ -334,24 +334,24 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """Make the object of these parts."""
         named = tuple([(part.number, part.etag) for part in parts])
-        steps = self.ask(m.CompleteUpload(bucket, key, upload, named, conditions))
+        steps = self.query(m.CompleteUpload(bucket, key, upload, named, conditions))
         info: m.ObjectInfo = yield from self._operation("complete-upload", bucket, steps)
         return info
 
     def abort_upload(self, bucket: str, key: str, upload: str) -> Steps:
         """Drop an upload and its parts."""
-        yield from self._operation("abort-upload", bucket, self.ask(m.AbortUpload(bucket, key, upload)))
+        yield from self._operation("abort-upload", bucket, self.query(m.AbortUpload(bucket, key, upload)))
 
     def list_parts(self, bucket: str, key: str, upload: str) -> Generator[Any, Any, tuple[m.PartInfo, ...]]:
         """The parts of an upload by number."""
         listed: m.PartsListed = yield from self._operation(
-            "list-parts", bucket, self.ask(m.ListParts(bucket, key, upload))
+            "list-parts", bucket, self.query(m.ListParts(bucket, key, upload))
         )
         return listed.parts
 
     def list_uploads(self, bucket: str, prefix: str = "") -> Generator[Any, Any, tuple[m.UploadInfo, ...]]:
         """The uploads in progress."""
         listed: m.UploadsListed = yield from self._operation(
-            "list-uploads", bucket, self.ask(m.ListUploads(bucket, prefix))
+            "list-uploads", bucket, self.query(m.ListUploads(bucket, prefix))
         )
         return listed.uploads

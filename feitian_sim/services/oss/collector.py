@@ -21,8 +21,8 @@ from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.oss.deleted_bytes import file_in
 from feitian_sim.services.oss.facts import FileRewritten, LeftoverCollected
 from feitian_sim.services.oss.index import FILES, OBJECTS, UNFINISHED, Index
+from feitian_sim.services.oss.intent_log import NOBODY, IntentLog
 from feitian_sim.services.oss.names import RowKey
-from feitian_sim.services.oss.notes import NOBODY, Notes
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, row_of
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.oss.uploads import Uploads
@@ -40,7 +40,7 @@ class Collector:
         self,
         sim: Simulation,
         index: Index,
-        notes: Notes,
+        intents: IntentLog,
         files: DataFiles,
         space: Space,
         uploads: Uploads,
@@ -49,7 +49,7 @@ class Collector:
     ) -> None:
         self._sim = sim
         self._index = index
-        self._notes = notes
+        self._intents = intents
         self._files = files
         self._space = space
         self._uploads = uploads
@@ -64,10 +64,10 @@ class Collector:
         while True:
             # Work that fails is retried in the next pass.
             with suppress(SimulatedError):
-                yield from self._look()
+                yield from self._check()
             yield self._sim.timeout(self._config.collect_every)
 
-    def _look(self) -> Steps:
+    def _check(self) -> Steps:
         rows: Any = yield from self._index.tables.scan(UNFINISHED, (), ())
         for (what,), row in rows:
             if row["due"] <= self._sim.now and (yield from self._finish(what, (row["path"], row["rest"]), row["upload"])):
@@ -82,7 +82,7 @@ class Collector:
         if key == NOBODY:
             yield from self._finish_shared(what)
         elif (yield from self._is_named(what, key, upload)):
-            yield from self._notes.remove(what)
+            yield from self._intents.remove(what)
         else:
             yield from self._space.delete_file(what)
         return True
@@ -102,17 +102,17 @@ class Collector:
         """Recount a shared file: a server died before it had persisted its count of deleted bytes."""
         path = file_in(note)
         row: Any = yield from self._index.tables.get(FILES, (path,))
-        if row is not None and not (row["size"] and (yield from self._notes.claim(path))):
+        if row is not None and not (row["size"] and (yield from self._intents.claim(path))):
             # It is not full yet, or is just being rewritten.
             return False
         if row is not None:
             yield from self._rewrite(path)
-        yield from self._notes.remove(note)
+        yield from self._intents.remove(note)
         return True
 
     def _finish_shared(self, path: str) -> Steps:
         """Recover a shared file: a server died before closing it, or while rewriting it."""
-        yield from self._notes.write(path, NOBODY)
+        yield from self._intents.write(path, NOBODY)
         try:
             if self._preloaded.file_size_bytes(path):
                 # It never had a writer, but it may have been deleted.
@@ -121,17 +121,17 @@ class Collector:
                 # From now on no other writer appends to it.
                 writer = yield from self._pangu.recover_log(path)
                 yield from writer.close()
-        except PanguRefused as refused:
-            if refused.code == "no-node":
+        except PanguRefused as rejected:
+            if rejected.code == "no-node":
                 yield from self._space.forget_shared(path)
                 return
-            if refused.code != "sealed":
+            if rejected.code != "sealed":
                 raise
         yield from self._rewrite(path)
 
     def rewrite(self, path: str) -> Steps:
         """Compact a full shared file: move its live data and delete it, unless another server is doing that."""
-        if (yield from self._notes.claim(path)):
+        if (yield from self._intents.claim(path)):
             yield from self._rewrite(path)
 
     def _rewrite(self, path: str) -> Steps:
@@ -142,10 +142,12 @@ class Collector:
         if row is not None and living_bytes >= self._config.rewrite_threshold * size_bytes > 0:
             # Less was deleted than was counted, or the count was lost with its server.
             yield from self._space.correct(path, size_bytes, size_bytes - living_bytes - row["deleted"])
-            yield from self._notes.remove(path)
+            yield from self._intents.remove(path)
             return
         for first in range(0, len(living), _AT_ONCE):
-            yield self._sim.all_of([self._notes.run(self._move(*record)) for record in living[first : first + _AT_ONCE]])
+            yield self._sim.all_of(
+                [self._intents.run(self._move(*record)) for record in living[first : first + _AT_ONCE]]
+            )
         if (yield from self._living(path, records)):
             # Some could not be moved. The note is still there: another server tries again.
             return
@@ -162,20 +164,20 @@ class Collector:
 
     def _living(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[Living]]:
         """The records of a shared file that belong to objects."""
-        said: dict[int, tuple[Content, RowKey]] = {}
+        reported: dict[int, tuple[Content, RowKey]] = {}
         offset_bytes = 0
         for record in records:
             content, (first, rest) = from_record(record.value)
-            said[offset_bytes] = content, (first, rest)
+            reported[offset_bytes] = content, (first, rest)
             offset_bytes += record.length_bytes
         found: list[Living] = []
-        keys = list(dict.fromkeys(key for _, key in said.values()))
+        keys = list(dict.fromkeys(key for _, key in reported.values()))
         for at in range(0, len(keys), _AT_ONCE):
             batch = keys[at : at + _AT_ONCE]
             rows = yield from self._index.tables.get_batch(OBJECTS, batch)
             for key, row in zip(batch, rows, strict=True):
                 pieces = [piece for piece in row_of(row).pieces if piece.file == path]
-                found += [(key, piece, said[piece.offset_bytes][0]) for piece in pieces]
+                found += [(key, piece, reported[piece.offset_bytes][0]) for piece in pieces]
         return found
 
     def _move(self, key: RowKey, piece: Piece, content: Content) -> Steps:

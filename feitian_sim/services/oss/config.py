@@ -27,8 +27,8 @@ class SpaceConfig(StrictModel):
     collect_every: Duration = Field(
         default=written("1m"),
         gt=0,
-        description="Interval at which a server checks for what failed uploads and dead servers have left, in time units; "
-        "default 1m. Source: own assumption.",
+        description="Interval at which a server checks for what failed uploads and dead servers have left, in time "
+        "units; default 1m. Source: own assumption.",
     )
     collect_after: Duration = Field(
         default=written("15m"),

@@ -53,13 +53,13 @@ def joined(contents: Iterable[Content]) -> Content:
     return tuple(runs)
 
 
-def part_of(content: Content, begin_bytes: int, end_bytes: int) -> Content:
-    """Slice of a content, from ``begin_bytes`` up to ``end_bytes``."""
+def part_of(content: Content, start_bytes: int, end_bytes: int) -> Content:
+    """Slice of a content, from ``start_bytes`` up to ``end_bytes``."""
     found, at = [], 0
     for run in content:
-        begin, end = max(begin_bytes, at), min(end_bytes, at + run.size_bytes)
-        if begin < end:
-            found.append(Run(run.source, run.begin_bytes + begin - at, end - begin))
+        start, end = max(start_bytes, at), min(end_bytes, at + run.size_bytes)
+        if start < end:
+            found.append(Run(run.source, run.begin_bytes + start - at, end - start))
         at += run.size_bytes
     return tuple(found)
 
@@ -82,8 +82,8 @@ def to_records(content: Content, block_bytes: int, note: Sequence[object] = ()) 
     """The records of a content: the size and value of each. ``note``: extra fields stored in each record."""
     size_bytes = size_of(content)
     records = []
-    for begin in range(0, size_bytes, block_bytes):
-        block = part_of(content, begin, min(size_bytes, begin + block_bytes))
+    for start in range(0, size_bytes, block_bytes):
+        block = part_of(content, start, min(size_bytes, start + block_bytes))
         runs = [(run.source, run.begin_bytes, run.size_bytes) for run in block]
         records.append((size_of(block), msgpack.packb([runs, *note])))
     return records

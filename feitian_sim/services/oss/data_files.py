@@ -21,8 +21,8 @@ from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.content import Content, Run, from_record, joined, part_of, size_of, to_records
 from feitian_sim.services.oss.errors import INTERNAL_ERROR, OssError
+from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.names import RowKey
-from feitian_sim.services.oss.notes import Notes
 from feitian_sim.services.oss.object_rows import Piece
 from feitian_sim.services.oss.space import Space
 
@@ -32,10 +32,10 @@ class SharedFile:
 
     __slots__ = ("began_ns", "path", "size_bytes", "unsettled", "unused_bytes", "waiting", "writer")
 
-    def __init__(self, path: str, writer: LogWriter, began_ns: int) -> None:
+    def __init__(self, path: str, writer: LogWriter, started_ns: int) -> None:
         self.path = path
         self.writer = writer
-        self.began_ns = began_ns
+        self.began_ns = started_ns
         self.size_bytes = 0
         #: Bytes of records that the index will never reference.
         self.unused_bytes = 0
@@ -64,7 +64,7 @@ class DataFiles:
         self,
         sim: Simulation,
         pangu: PanguClient,
-        notes: Notes,
+        intents: IntentLog,
         space: Space,
         config: OssConfig,
         name: str,
@@ -72,11 +72,11 @@ class DataFiles:
     ) -> None:
         self._sim = sim
         self._pangu = pangu
-        self._notes = notes
+        self._intents = intents
         self._space = space
         # A shared file is closed after this time. Writes that started twice as long ago are no longer sent to the index.
         # So the last write has ended when the file's note is due.
-        self._patience_ns = (config.space.collect_after - index_timeout_ns) // 2
+        self._timeout_ns = (config.space.collect_after - index_timeout_ns) // 2
         self._config = config
         self._name = name
         self._made = 0
@@ -94,11 +94,11 @@ class DataFiles:
         """Write the bytes of the object with this key, or of a part of an upload, which always has its own file."""
         size_bytes = size_of(content)
         if not size_bytes:
-            return Written((), self._sim.now + 2 * self._patience_ns)
+            return Written((), self._sim.now + 2 * self._timeout_ns)
         if size_bytes <= self._config.small and not upload:
             return (yield from self._append(content, key))
-        path, until_ns = self._new_path("objects"), self._sim.now + 2 * self._patience_ns
-        yield from self._notes.write(path, key, upload)
+        path, until_ns = self._new_path("objects"), self._sim.now + 2 * self._timeout_ns
+        yield from self._intents.write(path, key, upload)
         block_bytes = self._config.block
         yield from self._pangu.write_records(path, to_records(content, block_bytes))
         return self._written((Piece(path, 0, size_bytes, block_bytes, False),), until_ns)
@@ -109,10 +109,10 @@ class DataFiles:
 
     def copy(self, pieces: Sequence[Piece], key: RowKey) -> Generator[Any, Any, Written]:
         """Make files with the bytes of these, for the object with this key. Nothing is copied but the names of chunks."""
-        copied, until_ns = [], self._sim.now + 2 * self._patience_ns
+        copied, until_ns = [], self._sim.now + 2 * self._timeout_ns
         for piece in pieces:
             path = self._new_path("objects")
-            yield from self._notes.write(path, key)
+            yield from self._intents.write(path, key)
             yield from self._pangu.snapshot(piece.file, path)
             copied.append(replace(piece, file=path))
         return self._written(tuple(copied), until_ns)
@@ -132,7 +132,7 @@ class DataFiles:
             self._close(shared)
             raise
         piece = Piece(shared.path, offset_bytes, size_bytes, size_bytes, True)
-        return self._written((piece,), shared.began_ns + 2 * self._patience_ns, shared)
+        return self._written((piece,), shared.began_ns + 2 * self._timeout_ns, shared)
 
     def name(
         self, written: Written, naming: Callable[[], Generator[Any, Any, bool | None]]
@@ -162,7 +162,7 @@ class DataFiles:
         elif is_named is False:
             self._space.release(written.pieces)
         elif is_named:
-            self._notes.finished([piece.file for piece in written.pieces])
+            self._intents.finished([piece.file for piece in written.pieces])
 
     # Shared files
 
@@ -172,16 +172,16 @@ class DataFiles:
                 yield self._opening
                 continue
             self._opening = CallEvent(self._sim)
-            path, began_ns = self._new_path("shared"), self._sim.now
+            path, started_ns = self._new_path("shared"), self._sim.now
             try:
-                yield from self._space.begin_shared(path)
+                yield from self._space.start_shared(path)
                 writer = yield from self._pangu.create_log(path)
             except SimulatedError:
                 # No finally: the end of the run may cut it off, and then no process waits any more.
                 self._opened()
                 raise
-            shared = self._shared = SharedFile(path, writer, began_ns)
-            self._notes.later(self._patience_ns, self._close, shared)
+            shared = self._shared = SharedFile(path, writer, started_ns)
+            self._intents.later(self._timeout_ns, self._close, shared)
             self._opened()
         return self._shared
 
@@ -201,7 +201,7 @@ class DataFiles:
         """Stop appending to a shared file; it is closed once all its records are settled."""
         if self._shared is shared:
             self._shared = None
-            self._notes.run(self._seal(shared))
+            self._intents.run(self._seal(shared))
 
     def _seal(self, shared: SharedFile) -> Steps:
         if shared.unsettled:
@@ -216,28 +216,28 @@ class DataFiles:
 
     # Reading
 
-    def read(self, pieces: Sequence[Piece], begin_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
-        """Read an object from ``begin_bytes`` up to ``end_bytes``, as the replicas have it."""
+    def read(self, pieces: Sequence[Piece], start_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
+        """Read an object from ``start_bytes`` up to ``end_bytes``, as the replicas have it."""
         found: list[Content] = []
         at = 0
         for piece in pieces:
-            begin, end = max(begin_bytes - at, 0), min(end_bytes - at, piece.size_bytes)
+            start, end = max(start_bytes - at, 0), min(end_bytes - at, piece.size_bytes)
             at += piece.size_bytes
-            if begin >= end:
+            if start >= end:
                 continue
-            first = begin - begin % piece.block_bytes
-            content = part_of((yield from self._read_blocks(piece, first, end)), begin - first, end - first)
-            if size_of(content) != end - begin:
+            first = start - start % piece.block_bytes
+            content = part_of((yield from self._read_blocks(piece, first, end)), start - first, end - first)
+            if size_of(content) != end - start:
                 raise OssError(INTERNAL_ERROR, f"{piece.file} lacks bytes of an object")
             found.append(content)
         return joined(found)
 
-    def _read_blocks(self, piece: Piece, begin_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
-        """Read the whole blocks of a piece that start in this range. The first starts at ``begin_bytes``."""
-        offset_bytes = piece.offset_bytes + begin_bytes
+    def _read_blocks(self, piece: Piece, start_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
+        """Read the whole blocks of a piece that start in this range. The first starts at ``start_bytes``."""
+        offset_bytes = piece.offset_bytes + start_bytes
         if not piece.source:
-            records = yield from self._pangu.read_records(piece.file, offset_bytes, end_bytes - begin_bytes)
+            records = yield from self._pangu.read_records(piece.file, offset_bytes, end_bytes - start_bytes)
             return joined([from_record(record.value)[0] for record in records])
-        length_bytes = min(end_bytes + -end_bytes % piece.block_bytes, piece.size_bytes) - begin_bytes
+        length_bytes = min(end_bytes + -end_bytes % piece.block_bytes, piece.size_bytes) - start_bytes
         read_bytes = yield from self._pangu.read_file(piece.file, offset_bytes, length_bytes)
         return (Run(piece.source, offset_bytes, min(read_bytes, length_bytes)),)

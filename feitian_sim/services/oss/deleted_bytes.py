@@ -14,7 +14,7 @@ from typing import Any
 from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.index import FILES, Index
-from feitian_sim.services.oss.notes import NOBODY, Notes
+from feitian_sim.services.oss.intent_log import NOBODY, IntentLog
 from feitian_sim.services.oss.object_rows import Piece
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
@@ -51,11 +51,11 @@ class DeletedBytes:
     """Counts of deleted bytes in one incarnation of a server. ``on_change(file)``: done when its row has changed."""
 
     def __init__(
-        self, sim: Simulation, index: Index, notes: Notes, every_ns: int, on_change: Callable[[str], Steps]
+        self, sim: Simulation, index: Index, intents: IntentLog, every_ns: int, on_change: Callable[[str], Steps]
     ) -> None:
         self._sim = sim
         self._index = index
-        self._notes = notes
+        self._intents = intents
         self._every_ns = every_ns
         self._on_change = on_change
         self._counts: dict[str, Count] = {}
@@ -68,7 +68,7 @@ class DeletedBytes:
             count = self._counts.get(file)
             if count is None:
                 count = self._counts[file] = Count(note_of(file, self._index.new_stamp()), CallEvent(self._sim))
-                self._notes.run(self._note(file, count))
+                self._intents.run(self._note(file, count))
             count.users += 1
             expected.append(count)
         try:
@@ -82,7 +82,7 @@ class DeletedBytes:
 
     def _note(self, file: str, count: Count) -> Steps:
         try:
-            yield from self._notes.write(count.note, NOBODY)
+            yield from self._intents.write(count.note, NOBODY)
         except OtsError as error:
             # Those that wait for it fail too.
             del self._counts[file]
@@ -95,7 +95,7 @@ class DeletedBytes:
     def _wait(self) -> None:
         if not self._is_waiting:
             self._is_waiting = True
-            self._notes.later(self._every_ns, self._write_down)
+            self._intents.later(self._every_ns, self._write_down)
 
     def add(self, pieces: Iterable[Piece]) -> None:
         """Count these pieces as deleted."""
@@ -114,7 +114,7 @@ class DeletedBytes:
         for file, count in list(self._counts.items()):
             if count.noted.triggered and not count.users:
                 del self._counts[file]
-                self._notes.run(self._write(file, count))
+                self._intents.run(self._write(file, count))
         if self._counts:
             self._wait()
 
@@ -123,7 +123,7 @@ class DeletedBytes:
         if count.is_certain:
             # A removal that fails may have happened nevertheless.
             with suppress(OtsError):
-                yield from self._notes.remove(count.note)
+                yield from self._intents.remove(count.note)
         yield from self._on_change(file)
 
     def write(self, file: str, deleted_bytes: int, size_bytes: int = 0) -> Steps:

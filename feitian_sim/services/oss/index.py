@@ -25,7 +25,7 @@ from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.keys import KeyType
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
-from feitian_sim.services.ots.row_requests import REFUSED_BEFORE, RowWrite
+from feitian_sim.services.ots.row_requests import REJECTED_BEFORE, RowWrite
 from feitian_sim.services.ots.rows import Row
 
 BUCKETS, OBJECTS, UPLOADS = "oss_buckets", "oss_objects", "oss_uploads"
@@ -185,17 +185,17 @@ class Index:
         """
         while True:
             before = yield from self.object(key)
-            refusal: OssError | None = None
+            rejection: OssError | None = None
             try:
                 after = decide(before)
             except OssError as error:
-                after, refusal = before, error
+                after, rejection = before, error
             if after is before:
                 is_done = bool(request) and (yield from self._was_done(key, request))
-                if refusal is None:
+                if rejection is None:
                     return None
                 if not is_done:
-                    raise refusal
+                    raise rejection
                 # Another server has done it, when the conditions still held.
                 return Change(before, before, is_own=False)
             after = replace(after, stamp=self.new_stamp())
@@ -203,7 +203,7 @@ class Index:
             try:
                 is_done = yield from self._write(key, before, after, request)
             except OtsError as error:
-                if error.code == REFUSED_BEFORE:
+                if error.code == REJECTED_BEFORE:
                     raise OssError(OPERATION_ABORTED, "another server has refused this request") from None
                 if error.code != CONDITION_FAILED:
                     raise
@@ -217,7 +217,7 @@ class Index:
         try:
             yield from self.tables.write_once(OBJECTS, never, request, final=True)
         except OtsError as error:
-            if error.code not in (CONDITION_FAILED, REFUSED_BEFORE):
+            if error.code not in (CONDITION_FAILED, REJECTED_BEFORE):
                 raise
             return False
         return True

@@ -12,7 +12,7 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.history import Operation
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import AnsweredAgain
-from feitian_sim.checking.models import Refusal
+from feitian_sim.checking.models import Rejection
 from feitian_sim.services.ots.invariants import RowGroup
 
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ class ObjectsKeepTheirFiles(Invariant):
     def _read(self, now_ns: int, fact: facts.ObjectRead) -> None:
         self.evaluated += 1
         if not fact.is_whole:
-            self.broken(now_ns, f"{fact.key} of {fact.bucket} is in the index, and one of its files is gone")
+            self.violate(now_ns, f"{fact.key} of {fact.bucket} is in the index, and one of its files is gone")
 
 
 class DeletedSpaceComesBack(Invariant):
@@ -92,7 +92,7 @@ class DeletedSpaceComesBack(Invariant):
             return
         self.evaluated += 1
         if self._files:
-            self.broken(now_ns, f"all buckets are deleted, and {', '.join([*self._files][:3])} is still there")
+            self.violate(now_ns, f"all buckets are deleted, and {', '.join([*self._files][:3])} is still there")
 
 
 class LinearizableObjects(Linearizable):
@@ -137,14 +137,14 @@ class LinearizableObjects(Linearizable):
             else:
                 self.history.fail(operation, now_ns)
 
-    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Each object is checked separately."""
         argument: Any = fact.key if op in ("get", "delete") else (fact.key, fact.argument)
         return f"{fact.load}/{fact.key}", argument
 
     def answered(self, op: str, text: str) -> Any:
         """The operation's result."""
-        return Refusal(text[1:]) if text.startswith("!") else text or None
+        return Rejection(text[1:]) if text.startswith("!") else text or None
 
 
 class ObjectsAreServedAgain(AnsweredAgain):

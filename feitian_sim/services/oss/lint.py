@@ -14,7 +14,7 @@ from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors,
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.loads.config import ObjectHistoryLoad, ObjectsLoad, ObjectTraceLoad
-from feitian_sim.services.oss.messages import MOST_PARTS, PutObject
+from feitian_sim.services.oss.messages import MAX_PARTS, PutObject
 from feitian_sim.services.oss.names import check_bucket_name
 
 #: Each preloaded object or part takes up to 100 bytes of memory.
@@ -26,7 +26,7 @@ _OSS_HEADER_BYTES = PutObject("", "", (), None).wire_bytes
 def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
     """The objects that are preloaded for loads are possible."""
     pangu, cluster = draft.config(PanguConfig), draft.cluster
-    if pangu is None or not draft.sound(("pangu", "replicas"), ("cluster",)):
+    if pangu is None or not draft.is_valid(("pangu", "replicas"), ("cluster",)):
         return
     for path, load in draft.items("load"):
         if not isinstance(load, ObjectsLoad | ObjectTraceLoad):
@@ -45,7 +45,7 @@ def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
                     f"the load's objects are larger than the cluster: {rounded_size(whole_bytes)} in {pangu.replicas} "
                     f"replicas need {rounded_size(needed)}, the disks hold {rounded_size(there)}",
                 )
-            elif (oss := draft.config(OssConfig)) is not None and draft.sound(("oss",)):
+            elif (oss := draft.config(OssConfig)) is not None and draft.is_valid(("oss",)):
                 parts = max(load.buckets * load.objects, whole_bytes // oss.client.part)
                 if parts > _MAX_PARTS:
                     yield draft.problem(
@@ -58,7 +58,7 @@ def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
 def initial_data_fits(draft: LintContext) -> Iterator[Problem]:
     """The disks hold the dataset, the objects of loads and the images together; other checks take each alone."""
     pangu = draft.config(PanguConfig)
-    if pangu is None or not draft.sound(("pangu",), ("cluster",), ("ecs",)):
+    if pangu is None or not draft.is_valid(("pangu",), ("cluster",), ("ecs",)):
         return
     capacity_bytes = draft.cluster.capacity_bytes
     sizes: list[tuple[KeyPath, int]] = [
@@ -113,8 +113,8 @@ def upload_limits(draft: LintContext, path: KeyPath, what: str, size: int | Dist
     if part_bytes > message.max_bytes:
         yield message
     elif size is not None:
-        reason = f"an upload has up to {MOST_PARTS:,} parts, and oss.client.part is {rounded_size(part_bytes)}"
-        yield SizeLimit(path, what, size, MOST_PARTS * part_bytes, reason)
+        reason = f"an upload has up to {MAX_PARTS:,} parts, and oss.client.part is {rounded_size(part_bytes)}"
+        yield SizeLimit(path, what, size, MAX_PARTS * part_bytes, reason)
 
 
 ERRORS: tuple[LintRule, ...] = (

@@ -17,19 +17,19 @@ _FEWEST_ROWS = 16
 
 
 class Page:
-    """Page of a list. ``path_of``: the path of a name in the bucket; ``most``: entries of the page."""
+    """Page of a list. ``path_of``: the path of a name in the bucket; ``maximum``: entries of the page."""
 
-    def __init__(self, path_of: Callable[[str], bytes], prefix: str, delimiter: str, after: str, most: int) -> None:
+    def __init__(self, path_of: Callable[[str], bytes], prefix: str, delimiter: str, after: str, maximum: int) -> None:
         self._path_of = path_of
         self._prefix = prefix
         self._delimiter = delimiter
-        self._most = most
+        self._maximum = maximum
         self._objects: list[ObjectInfo] = []
         self._prefixes: list[str] = []
         self._entries = 0
         self._last = ""
         self._is_cut = False
-        self._at_once = _FEWEST_ROWS if delimiter else most + 1
+        self._at_once = _FEWEST_ROWS if delimiter else maximum + 1
         first = path_of(prefix)
         #: Where the scan continues.
         self.low: bytes = first
@@ -38,7 +38,7 @@ class Page:
         if after:
             # The last entry of the page before may have been a folder.
             folder = self._folder_of(after)
-            self._go_on(path_of(after), is_folder=folder == after)
+            self._advance(path_of(after), is_folder=folder == after)
 
     @property
     def is_full(self) -> bool:
@@ -48,7 +48,7 @@ class Page:
     @property
     def wanted(self) -> int:
         """Rows to read next: one more than there is room for shows whether there is another page."""
-        return min(self._most - self._entries + 1, self._at_once)
+        return min(self._maximum - self._entries + 1, self._at_once)
 
     def add(self, rows: Iterable[tuple[RowKey, Iterable[Version]]], *, is_last: bool) -> None:
         """Add the rows of a scan, each with the versions to show. ``is_last``: there are none behind them."""
@@ -63,7 +63,7 @@ class Page:
             if not shown:
                 self.low = path + b"\0"
                 continue
-            if self._entries == self._most:
+            if self._entries == self._maximum:
                 self._is_cut = True
                 return
             name = name_in(key)
@@ -74,7 +74,7 @@ class Page:
                 self._objects += [info_of(name, version, is_latest=place == 0) for place, version in enumerate(shown)]
             self._entries += 1
             self._last = folder or name
-            self._go_on(self._path_of(self._last), is_folder=bool(folder))
+            self._advance(self._path_of(self._last), is_folder=bool(folder))
         if is_last:
             self.low = self.high
 
@@ -85,7 +85,7 @@ class Page:
         place = name.find(self._delimiter, len(self._prefix))
         return name[: place + len(self._delimiter)] if place >= 0 else ""
 
-    def _go_on(self, path: bytes, *, is_folder: bool) -> None:
+    def _advance(self, path: bytes, *, is_folder: bool) -> None:
         self.low = max(self.low, behind(path) if is_folder else path + b"\0")
 
     def listed(self) -> ObjectsListed:

@@ -10,7 +10,7 @@ from feitian_sim.services.oss.object_rows import Versioning
 _HEAD_BYTES = 512
 _ENTRY_BYTES = 200
 #: Parts of one upload.
-MOST_PARTS = 10_000
+MAX_PARTS = 10_000
 
 
 @record
@@ -380,7 +380,7 @@ class Refused:
     text: str
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of OSS; none for any other answer."""
     if isinstance(answer, ObjectsDeleted):
         return tuple(filter(None, answer.errors))

@@ -30,38 +30,38 @@ from feitian_sim.services.oss.errors import (
 )
 from feitian_sim.services.oss.facts import ObjectRead
 from feitian_sim.services.oss.index import OBJECTS, Bucket, Index, key_in
+from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.listing import Page, info_of, scan_key
 from feitian_sim.services.oss.names import RowKey, check_object_name, path_of
-from feitian_sim.services.oss.notes import Notes
 from feitian_sim.services.oss.object_rows import CURRENT, NULL, ObjectRow, Piece, Version, row_of, version_in
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.ots.rows import Row
 
-MOST_LISTED = 1000
-MOST_DELETED = 1000
+MAX_LISTED = 1000
+MAX_DELETED = 1000
 
 
 class Objects:
     """Handlers of the requests about objects, in one incarnation of a server."""
 
-    def __init__(self, sim: Simulation, index: Index, notes: Notes, files: DataFiles, space: Space) -> None:
+    def __init__(self, sim: Simulation, index: Index, intents: IntentLog, files: DataFiles, space: Space) -> None:
         self._sim = sim
         self._index = index
-        self._notes = notes
+        self._intents = intents
         self._files = files
         self._space = space
 
     # Writes
 
-    def put(self, asked: m.PutObject) -> Generator[Any, Any, m.ObjectInfo]:
+    def put(self, requested: m.PutObject) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object."""
-        check_object_name(asked.key)
-        bucket = yield from self._index.bucket_to_write(asked.bucket)
-        key = key_in(bucket, asked.key)
-        written = yield from self._files.write(asked.content, key)
-        etag, size_bytes = etag_of(asked.content), size_of(asked.content)
-        new = self.new_version(bucket, asked.request, etag, size_bytes, written.pieces)
-        return info_of(asked.key, (yield from self.publish(bucket, key, written, new, asked.conditions)))
+        check_object_name(requested.key)
+        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        key = key_in(bucket, requested.key)
+        written = yield from self._files.write(requested.content, key)
+        etag, size_bytes = etag_of(requested.content), size_of(requested.content)
+        new = self.new_version(bucket, requested.request, etag, size_bytes, written.pieces)
+        return info_of(requested.key, (yield from self.publish(bucket, key, written, new, requested.conditions)))
 
     def new_version(self, bucket: Bucket, origin: str, etag: str, size_bytes: int, pieces: tuple[Piece, ...]) -> Version:
         """A version of an object that is written now. ``origin``: the request or the upload that makes it."""
@@ -97,11 +97,11 @@ class Objects:
             yield from self._space.change(key, lambda found: found.without(new.origin))
             raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
 
-    def copy(self, asked: m.CopyObject) -> Generator[Any, Any, m.ObjectInfo]:
+    def copy(self, requested: m.CopyObject) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object with the content of another one."""
-        check_object_name(asked.key)
-        bucket = yield from self._index.bucket_to_write(asked.bucket)
-        key = key_in(bucket, asked.key)
+        check_object_name(requested.key)
+        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        key = key_in(bucket, requested.key)
 
         def copied(found: Version) -> Generator[Any, Any, tuple[Written, Version]]:
             if any(piece.shared for piece in found.pieces):
@@ -110,24 +110,27 @@ class Objects:
             return (yield from self._files.copy(found.pieces, key)), found
 
         source = m.GetObject(
-            asked.source_bucket, asked.source_key, version=asked.source_version, conditions=asked.conditions
+            requested.source_bucket,
+            requested.source_key,
+            version=requested.source_version,
+            conditions=requested.conditions,
         )
         written, found = yield from self._use(source, copied)
-        new = self.new_version(bucket, asked.request, found.etag, found.size_bytes, written.pieces)
-        return info_of(asked.key, (yield from self.publish(bucket, key, written, new)))
+        new = self.new_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
+        return info_of(requested.key, (yield from self.publish(bucket, key, written, new)))
 
-    def delete(self, asked: m.DeleteObject) -> Generator[Any, Any, m.Done]:
+    def delete(self, requested: m.DeleteObject) -> Generator[Any, Any, m.Done]:
         """Delete an object, or one version of it. A missing object is not an error."""
-        bucket = yield from self._index.bucket_to_write(asked.bucket)
-        key = key_in(bucket, asked.key)
-        marker = replace(self.new_version(bucket, asked.request, "", 0, ()), is_marker=True)
+        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        key = key_in(bucket, requested.key)
+        marker = replace(self.new_version(bucket, requested.request, "", 0, ()), is_marker=True)
 
         def decide(found: ObjectRow) -> ObjectRow:
             if found.made_by(marker.origin) is not None:
                 return found
-            check_to_write(asked.conditions, found.current)
-            if asked.version:
-                version = found.version(asked.version)
+            check_to_write(requested.conditions, found.current)
+            if requested.version:
+                version = found.version(requested.version)
                 return found if version is None else found.without(version.origin)
             if bucket.versioning:
                 return found.added(marker)
@@ -136,59 +139,59 @@ class Objects:
         yield from self._space.change(key, decide, marker.origin)
         return m.Done()
 
-    def delete_many(self, asked: m.DeleteObjects) -> Generator[Any, Any, m.ObjectsDeleted]:
+    def delete_many(self, requested: m.DeleteObjects) -> Generator[Any, Any, m.ObjectsDeleted]:
         """Delete objects, each by itself."""
-        if not 1 <= len(asked.keys) <= MOST_DELETED:
-            raise OssError(INVALID_ARGUMENT, f"1 to {MOST_DELETED} objects are deleted at once, not {len(asked.keys)}")
-        errors = [INTERNAL_ERROR] * len(asked.keys)
+        if not 1 <= len(requested.keys) <= MAX_DELETED:
+            raise OssError(INVALID_ARGUMENT, f"1 to {MAX_DELETED} objects are deleted at once, not {len(requested.keys)}")
+        errors = [INTERNAL_ERROR] * len(requested.keys)
 
         def delete(place: int, key: str) -> Steps:
             try:
-                yield from self.delete(m.DeleteObject(asked.bucket, key, request=asked.request))
+                yield from self.delete(m.DeleteObject(requested.bucket, key, request=requested.request))
                 errors[place] = ""
             except OssError as error:
                 errors[place] = error.code
 
-        yield self._sim.all_of([self._notes.run(delete(place, key)) for place, key in enumerate(asked.keys)])
+        yield self._sim.all_of([self._intents.run(delete(place, key)) for place, key in enumerate(requested.keys)])
         return m.ObjectsDeleted(tuple(errors))
 
     # Reads
 
-    def head(self, asked: m.HeadObject) -> Generator[Any, Any, m.ObjectInfo]:
+    def head(self, requested: m.HeadObject) -> Generator[Any, Any, m.ObjectInfo]:
         """Read the metadata of an object."""
-        bucket = yield from self._index.bucket(asked.bucket)
-        found = yield from self._index.object(key_in(bucket, asked.key))
-        return info_of(asked.key, _chosen(found, asked))
+        bucket = yield from self._index.bucket(requested.bucket)
+        found = yield from self._index.object(key_in(bucket, requested.key))
+        return info_of(requested.key, _chosen(found, requested))
 
-    def get(self, asked: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
+    def get(self, requested: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
         """Read an object, or a part of it."""
 
         def read(found: Version) -> Generator[Any, Any, m.ObjectGot]:
-            content = yield from self._files.read(found.pieces, *_range(asked, found.size_bytes))
-            return m.ObjectGot(info_of(asked.key, found), content)
+            content = yield from self._files.read(found.pieces, *_range(requested, found.size_bytes))
+            return m.ObjectGot(info_of(requested.key, found), content)
 
-        got: m.ObjectGot = yield from self._use(asked, read)
+        got: m.ObjectGot = yield from self._use(requested, read)
         return got
 
-    def _use(self, asked: m.GetObject, use: Callable[[Version], Steps]) -> Steps:
+    def _use(self, requested: m.GetObject, use: Callable[[Version], Steps]) -> Steps:
         """Use the bytes of an object; retry if they were deleted or moved meanwhile."""
-        bucket = yield from self._index.bucket(asked.bucket)
-        key = key_in(bucket, asked.key)
+        bucket = yield from self._index.bucket(requested.bucket)
+        key = key_in(bucket, requested.key)
         found = yield from self._index.object(key)
         while True:
-            version = _chosen(found, asked)
+            version = _chosen(found, requested)
             try:
                 used = yield from use(version)
-            except PanguRefused as refused:
-                if refused.code != "no-node":
+            except PanguRefused as rejected:
+                if rejected.code != "no-node":
                     raise
             else:
-                self._sim.trace(ObjectRead, asked.bucket, asked.key, True)
+                self._sim.trace(ObjectRead, requested.bucket, requested.key, True)
                 return used
             before, found = found, (yield from self._index.object(key))
             if found.stamp == before.stamp:
-                self._sim.trace(ObjectRead, asked.bucket, asked.key, False)
-                raise OssError(INTERNAL_ERROR, f"a file of {asked.key} is gone")
+                self._sim.trace(ObjectRead, requested.bucket, requested.key, False)
+                raise OssError(INTERNAL_ERROR, f"a file of {requested.key} is gone")
 
     # Lists
 
@@ -202,20 +205,20 @@ class Objects:
         page = yield from self._page(asked, asked.delimiter, (CURRENT,), shown)
         return page
 
-    def list_versions(self, asked: m.ListVersions) -> Generator[Any, Any, m.ObjectsListed]:
+    def list_versions(self, requested: m.ListVersions) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects with all their versions."""
-        return (yield from self._page(asked, "", (), lambda row: row_of(row).versions))
+        return (yield from self._page(requested, "", (), lambda row: row_of(row).versions))
 
     def _page(
         self,
-        asked: m.ListObjects | m.ListVersions,
+        requested: m.ListObjects | m.ListVersions,
         delimiter: str,
         columns: tuple[str, ...],
         shown: Callable[[Row], Iterable[Version]],
     ) -> Generator[Any, Any, m.ObjectsListed]:
-        check_page_size(asked.most)
-        bucket = yield from self._index.bucket(asked.bucket)
-        page = Page(partial(path_of, bucket.id), asked.prefix, delimiter, asked.after, asked.most)
+        check_page_size(requested.most)
+        bucket = yield from self._index.bucket(requested.bucket)
+        page = Page(partial(path_of, bucket.id), requested.prefix, delimiter, requested.after, requested.most)
         while not page.is_full:
             wanted = page.wanted
             rows: Any = yield from self._index.tables.scan(
@@ -225,32 +228,32 @@ class Objects:
         return page.listed()
 
 
-def check_page_size(most: int) -> None:
+def check_page_size(maximum: int) -> None:
     """Raises :class:`OssError` for a number of entries that no page of a list can have."""
-    if not 1 <= most <= MOST_LISTED:
-        raise OssError(INVALID_ARGUMENT, f"a page has 1 to {MOST_LISTED} entries, not {most}")
+    if not 1 <= maximum <= MAX_LISTED:
+        raise OssError(INVALID_ARGUMENT, f"a page has 1 to {MAX_LISTED} entries, not {maximum}")
 
 
-def _chosen(found: ObjectRow, asked: m.GetObject | m.HeadObject) -> Version:
+def _chosen(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> Version:
     """The version that a request is about. Raises :class:`OssError` if there is none, or if a condition does not hold."""
-    if asked.version:
-        version = found.version(asked.version)
+    if requested.version:
+        version = found.version(requested.version)
         if version is None:
-            raise OssError(NO_SUCH_VERSION, f"{asked.key} has no version {asked.version}")
+            raise OssError(NO_SUCH_VERSION, f"{requested.key} has no version {requested.version}")
         if version.is_marker:
             raise OssError(METHOD_NOT_ALLOWED, "this version is only the mark of a deletion")
     else:
         version = found.current
         if version is None:
-            raise OssError(NO_SUCH_KEY, f"there is no object {asked.key}")
-    check_to_read(asked.conditions, version)
+            raise OssError(NO_SUCH_KEY, f"there is no object {requested.key}")
+    check_to_read(requested.conditions, version)
     return version
 
 
-def _range(asked: m.GetObject, size_bytes: int) -> tuple[int, int]:
+def _range(requested: m.GetObject, size_bytes: int) -> tuple[int, int]:
     """Start and end of the requested range."""
-    begin_bytes = asked.begin_bytes if asked.begin_bytes >= 0 else max(0, size_bytes + asked.begin_bytes)
-    end_bytes = size_bytes if asked.end_bytes is None else min(asked.end_bytes, size_bytes)
-    if begin_bytes >= end_bytes and (begin_bytes or size_bytes):
+    start_bytes = requested.begin_bytes if requested.begin_bytes >= 0 else max(0, size_bytes + requested.begin_bytes)
+    end_bytes = size_bytes if requested.end_bytes is None else min(requested.end_bytes, size_bytes)
+    if start_bytes >= end_bytes and (start_bytes or size_bytes):
         raise OssError(INVALID_RANGE, f"the object has {size_bytes} bytes")
-    return begin_bytes, end_bytes
+    return start_bytes, end_bytes

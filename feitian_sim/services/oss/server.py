@@ -22,7 +22,7 @@ from feitian_sim.services.oss.content import size_of
 from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.oss.errors import INTERNAL_ERROR, OssError
 from feitian_sim.services.oss.index import Index
-from feitian_sim.services.oss.notes import Notes
+from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.objects import Objects
 from feitian_sim.services.oss.permissions import NEEDS
 from feitian_sim.services.oss.space import Space
@@ -86,12 +86,12 @@ class OssServer:
         pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
         background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
         index = Index(sim, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)
-        notes = Notes(sim, owner, index, config.space)
-        space = Space(sim, index, notes, pangu, config.space, self._use)
-        files = DataFiles(sim, pangu, notes, space, config, name, self._stores.table_timeout_ns)
-        buckets, objects = Buckets(sim, index), Objects(sim, index, notes, files, space)
-        uploads = Uploads(sim, index, notes, files, space, objects, config)
-        collector = Collector(sim, index, notes, files, space, uploads, background, config.space)
+        intents = IntentLog(sim, owner, index, config.space)
+        space = Space(sim, index, intents, pangu, config.space, self._use)
+        files = DataFiles(sim, pangu, intents, space, config, name, self._stores.table_timeout_ns)
+        buckets, objects = Buckets(sim, index), Objects(sim, index, intents, files, space)
+        uploads = Uploads(sim, index, intents, files, space, objects, config)
+        collector = Collector(sim, index, intents, files, space, uploads, background, config.space)
         self._handlers: dict[type, Callable[[Any], Steps]] = {
             m.CreateBucket: buckets.create,
             m.DeleteBucket: buckets.delete,
@@ -119,9 +119,9 @@ class OssServer:
     def _serve(self, call: IncomingCall) -> None:
         content = getattr(call.message, "content", ())
         digest_ns = size_of(content) * 8 * SECOND // self._config.digest_rate
-        self._machine.cpu.submit(self._config.request_cpu + digest_ns, self.process.owner, self._begin, call)
+        self._machine.cpu.submit(self._config.request_cpu + digest_ns, self.process.owner, self._start_request, call)
 
-    def _begin(self, call: IncomingCall) -> None:
+    def _start_request(self, call: IncomingCall) -> None:
         self.process.owner.process(self._answer(call))
 
     def _answer(self, call: IncomingCall) -> Steps:

@@ -18,8 +18,8 @@ from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.deleted_bytes import Count, DeletedBytes
 from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.index import FILES, Index
+from feitian_sim.services.oss.intent_log import NOBODY, IntentLog
 from feitian_sim.services.oss.names import RowKey
-from feitian_sim.services.oss.notes import NOBODY, Notes
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, given_up
 from feitian_sim.services.oss.space_use import SpaceUse
 
@@ -31,18 +31,18 @@ class Space:
         self,
         sim: Simulation,
         index: Index,
-        notes: Notes,
+        intents: IntentLog,
         pangu: PanguClient,
         config: SpaceConfig,
         use: SpaceUse,
     ) -> None:
         self._index = index
-        self._notes = notes
+        self._intents = intents
         self._pangu = pangu
         self._config = config
         #: What the simulation itself sees of the space.
         self.use = use
-        self._deleted = DeletedBytes(sim, index, notes, config.count_every, self.look_at)
+        self._deleted = DeletedBytes(sim, index, intents, config.count_every, self.check_one)
         #: Rewrites a full shared file with little live data.
         self.rewrite: Callable[[str], Steps]
         #: Ends the upload from which a version was made, before the object drops that version.
@@ -95,29 +95,29 @@ class Space:
 
     def expect(self, key: RowKey, pieces: Iterable[Piece]) -> Steps:
         """Note the files that will be deleted when the index no longer references them."""
-        yield from self._notes.write_many([piece.file for piece in pieces if not piece.shared], key)
+        yield from self._intents.write_many([piece.file for piece in pieces if not piece.shared], key)
 
     def release(self, pieces: Iterable[Piece]) -> None:
         """Delete the files of these pieces, which the index no longer references; shared files stay."""
         for piece in pieces:
             if not piece.shared:
-                self._notes.run(self.delete_file(piece.file))
+                self._intents.run(self.delete_file(piece.file))
 
     def delete_file(self, path: str) -> Steps:
         """Delete a file that no object has, and its note."""
         try:
             yield from self._pangu.delete(path)
-        except PanguRefused as refused:
-            if refused.code != "no-node":
+        except PanguRefused as rejected:
+            if rejected.code != "no-node":
                 raise
         self.use.deleted(path)
-        yield from self._notes.remove(path)
+        yield from self._intents.remove(path)
 
     # Shared files
 
-    def begin_shared(self, path: str) -> Steps:
+    def start_shared(self, path: str) -> Steps:
         """Note a shared file before it is made."""
-        yield from self._notes.write(path, NOBODY)
+        yield from self._intents.write(path, NOBODY)
         yield from self._index.tables.put(FILES, (path,), {"size": 0, "deleted": 0})
 
     def is_full(self, path: str, size_bytes: int, unused_bytes: int) -> Steps:
@@ -125,21 +125,21 @@ class Space:
         yield from self._deleted.write(path, unused_bytes, size_bytes)
         # A removal that fails may have happened nevertheless.
         with suppress(SimulatedError):
-            yield from self._notes.remove(path)
-        yield from self.look_at(path)
+            yield from self._intents.remove(path)
+        yield from self.check_one(path)
 
     def correct(self, path: str, size_bytes: int, deleted_bytes: int) -> Steps:
         """Correct the count of deleted bytes by ``deleted_bytes``, which may be negative, after a scan."""
         yield from self._deleted.write(path, deleted_bytes, size_bytes)
 
-    def look_at(self, path: str) -> Steps:
+    def check_one(self, path: str) -> Steps:
         """Rewrite a shared file if little of it is live. A failed check is retried, since it may have no note."""
         try:
             row: Any = yield from self._index.tables.get(FILES, (path,))
             if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.rewrite_threshold:
                 yield from self.rewrite(path)
         except SimulatedError:
-            self._notes.later(self._config.collect_every, self._notes.run, self.look_at(path))
+            self._intents.later(self._config.collect_every, self._intents.run, self.check_one(path))
 
     def forget_shared(self, path: str) -> Steps:
         """Delete a shared file without live data."""

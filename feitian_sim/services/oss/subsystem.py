@@ -25,7 +25,7 @@ OSS = Subsystem(
     invalid_requests="feitian_sim.services.oss.loads.invalid_requests:OssTenant",
     preload="feitian_sim.services.oss.loads.preload:preload_options",
     refusals=SERVER_ERRORS,
-    refusals_in="feitian_sim.services.oss.messages:refusals_in",
+    error_codes_in="feitian_sim.services.oss.messages:error_codes_in",
     build="feitian_sim.services.oss.wiring:OssCell",
     invariants="feitian_sim.services.oss.invariants:invariants",
 )

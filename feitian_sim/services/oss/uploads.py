@@ -29,9 +29,9 @@ from feitian_sim.services.oss.errors import (
     OssError,
 )
 from feitian_sim.services.oss.index import UPLOADS, Bucket, Index, key_in
+from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.listing import info_of, scan_key
 from feitian_sim.services.oss.names import RowKey, behind, check_object_name, name_in, path_of
-from feitian_sim.services.oss.notes import Notes
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, encoded, version_in
 from feitian_sim.services.oss.objects import Objects, check_page_size
 from feitian_sim.services.oss.space import Space
@@ -73,7 +73,7 @@ class Uploads:
         self,
         sim: Simulation,
         index: Index,
-        notes: Notes,
+        intents: IntentLog,
         files: DataFiles,
         space: Space,
         objects: Objects,
@@ -81,41 +81,41 @@ class Uploads:
     ) -> None:
         self._sim = sim
         self._index = index
-        self._notes = notes
+        self._intents = intents
         self._objects = objects
         self._files = files
         self._space = space
         self._config = config
         space.end_upload = self.end
 
-    def initiate(self, asked: m.InitiateUpload) -> Generator[Any, Any, m.UploadInitiated]:
+    def initiate(self, requested: m.InitiateUpload) -> Generator[Any, Any, m.UploadInitiated]:
         """Start an upload."""
-        check_object_name(asked.key)
-        bucket = yield from self._index.bucket_to_write(asked.bucket)
-        key, upload = key_in(bucket, asked.key), asked.request or self._index.new_stamp()
-        yield from self._notes.write(upload, key, upload, within_ns=self._config.space.abort_uploads_after)
+        check_object_name(requested.key)
+        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        key, upload = key_in(bucket, requested.key), requested.request or self._index.new_stamp()
+        yield from self._intents.write(upload, key, upload, within_ns=self._config.space.abort_uploads_after)
         row: Row = {_INITIATED: self._sim.now, _STATE: ""}
         # An earlier try may have made it, and the client may have uploaded parts since.
         new = Upload(key, upload, "", 0, None, {})
         yield from self._write(new, row, Condition(exists=False))
         if not (yield from self._index.still_there(bucket)):
             yield from self._remove(new, ())
-            raise OssError(NO_SUCH_BUCKET, f"bucket {asked.bucket} was deleted")
+            raise OssError(NO_SUCH_BUCKET, f"bucket {requested.bucket} was deleted")
         return m.UploadInitiated(upload)
 
-    def put_part(self, asked: m.UploadPart) -> Generator[Any, Any, m.PartInfo]:
+    def put_part(self, requested: m.UploadPart) -> Generator[Any, Any, m.PartInfo]:
         """Upload a part, in place of one with the same number."""
-        if not 1 <= asked.number <= m.MOST_PARTS:
-            raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {m.MOST_PARTS}, not {asked.number}")
-        bucket = yield from self._index.bucket(asked.bucket)
-        key = key_in(bucket, asked.key)
+        if not 1 <= requested.number <= m.MAX_PARTS:
+            raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {m.MAX_PARTS}, not {requested.number}")
+        bucket = yield from self._index.bucket(requested.bucket)
+        key = key_in(bucket, requested.key)
         # Check the upload before the bytes are written.
-        yield from self._open(key, asked.upload)
-        written = yield from self._files.write(asked.content, key, upload=asked.upload)
-        etag, size_bytes = etag_of(asked.content), size_of(asked.content)
+        yield from self._open(key, requested.upload)
+        written = yield from self._files.write(requested.content, key, upload=requested.upload)
+        etag, size_bytes = etag_of(requested.content), size_of(requested.content)
         part = Version("", self._sim.now, etag, size_bytes, written.pieces)
-        yield from self._files.name(written, lambda: self._add(key, asked.upload, asked.number, part))
-        return m.PartInfo(asked.number, etag, size_bytes)
+        yield from self._files.name(written, lambda: self._add(key, requested.upload, requested.number, part))
+        return m.PartInfo(requested.number, etag, size_bytes)
 
     def _add(self, key: RowKey, upload: str, number: int, part: Version) -> Generator[Any, Any, bool]:
         """Add a part to the upload's row, and release the part that it replaces."""
@@ -130,64 +130,64 @@ class Uploads:
                 self._space.release(replaced)
                 return True
 
-    def complete(self, asked: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
+    def complete(self, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
         """Make the object of its parts."""
-        numbers = [number for number, _ in asked.parts]
+        numbers = [number for number, _ in requested.parts]
         if not numbers:
             raise OssError(INVALID_ARGUMENT, "an object has one part at least")
         if any(later <= earlier for earlier, later in pairwise(numbers)):
             raise OssError(INVALID_PART_ORDER, "parts are named in the order of their numbers")
-        bucket = yield from self._index.bucket_to_write(asked.bucket)
-        key = key_in(bucket, asked.key)
+        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        key = key_in(bucket, requested.key)
         state = _COMPLETING + self._index.new_stamp()
         while True:
-            upload = yield from self._find(key, asked.upload)
+            upload = yield from self._find(key, requested.upload)
             if upload is None:
                 # It may have been completed by a request whose answer was lost.
-                return (yield from self._completed(key, asked))
+                return (yield from self._completed(key, requested))
             if upload.state == _ABORTING:
-                raise _no_upload(asked.upload)
-            new = self._made_of(self._chosen(upload, asked), bucket, asked.upload)
+                raise _no_upload(requested.upload)
+            new = self._made_of(self._chosen(upload, requested), bucket, requested.upload)
             if (yield from self._write(upload, {_STATE: state, _SINCE: self._sim.now}, _as_read(upload))):
                 break
 
         def decide(found: ObjectRow) -> ObjectRow:
-            if found.made_by(asked.upload) is not None:
+            if found.made_by(requested.upload) is not None:
                 return found
-            check_to_write(asked.conditions, found.current)
+            check_to_write(requested.conditions, found.current)
             return found.added(new)
 
         def check() -> Steps:
             # An object that was completed and replaced meanwhile has ended the upload, and its parts are gone.
-            if (yield from self._find(key, asked.upload)) is None:
-                raise _no_upload(asked.upload)
+            if (yield from self._find(key, requested.upload)) is None:
+                raise _no_upload(requested.upload)
 
         try:
-            is_new = yield from self._space.change(key, decide, asked.request, check)
+            is_new = yield from self._space.change(key, decide, requested.request, check)
         except OssError:
             if not upload.state:
                 # Nothing was done. Unless another request completes the upload, its parts can change again.
                 yield from self._write(upload, {_STATE: ""}, Condition(equals=((_STATE, state),)))
             raise
         if not is_new:
-            return (yield from self._completed(key, asked))
-        self._notes.run(self.end(key, new))
+            return (yield from self._completed(key, requested))
+        self._intents.run(self.end(key, new))
         yield from self._objects.confirm(bucket, key, new)
-        return info_of(asked.key, new)
+        return info_of(requested.key, new)
 
-    def _completed(self, key: RowKey, asked: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
+    def _completed(self, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
         """The answer to a request for an upload that another request has completed."""
         found = yield from self._index.object(key)
-        version = found.made_by(asked.upload)
+        version = found.made_by(requested.upload)
         if version is None:
-            raise _no_upload(asked.upload)
-        self._notes.run(self.end(key, version))
-        return info_of(asked.key, version)
+            raise _no_upload(requested.upload)
+        self._intents.run(self.end(key, version))
+        return info_of(requested.key, version)
 
-    def _chosen(self, upload: Upload, asked: m.CompleteUpload) -> list[Version]:
+    def _chosen(self, upload: Upload, requested: m.CompleteUpload) -> list[Version]:
         """The parts that the object will have."""
         chosen = []
-        for number, etag in asked.parts:
+        for number, etag in requested.parts:
             part = upload.parts.get(number)
             if part is None or part.etag != etag:
                 raise OssError(INVALID_PART, f"there is no part {number} with the entity tag {etag}")
@@ -209,10 +209,10 @@ class Uploads:
             kept = dict.fromkeys(version.pieces)
             yield from self._remove(upload, [piece for piece in upload.pieces if piece not in kept])
 
-    def abort(self, asked: m.AbortUpload) -> Generator[Any, Any, m.Done]:
+    def abort(self, requested: m.AbortUpload) -> Generator[Any, Any, m.Done]:
         """Drop an upload and its parts."""
-        bucket = yield from self._index.bucket(asked.bucket)
-        yield from self._drop(key_in(bucket, asked.key), asked.upload)
+        bucket = yield from self._index.bucket(requested.bucket)
+        yield from self._drop(key_in(bucket, requested.key), requested.upload)
         return m.Done()
 
     def _drop(self, key: RowKey, upload_id: str) -> Steps:
@@ -230,7 +230,7 @@ class Uploads:
         """End an upload that has expired, or whose completion stopped half-way; False if it is too early."""
         upload = yield from self._find(key, upload_id)
         if upload is None:
-            yield from self._notes.remove(upload_id)
+            yield from self._intents.remove(upload_id)
             return True
         if upload.state.startswith(_COMPLETING):
             if self._sim.now < upload.since_ns + self._config.space.collect_after:
@@ -249,14 +249,14 @@ class Uploads:
         yield from self._space.expect(upload.key, pieces)
         yield from self._index.tables.delete(UPLOADS, (*upload.key, upload.id))
         self._space.release(pieces)
-        yield from self._notes.remove(upload.id)
+        yield from self._intents.remove(upload.id)
 
     # Reads
 
-    def list_parts(self, asked: m.ListParts) -> Generator[Any, Any, m.PartsListed]:
+    def list_parts(self, requested: m.ListParts) -> Generator[Any, Any, m.PartsListed]:
         """List the parts of an upload."""
-        bucket = yield from self._index.bucket(asked.bucket)
-        upload = yield from self._open(key_in(bucket, asked.key), asked.upload)
+        bucket = yield from self._index.bucket(requested.bucket)
+        upload = yield from self._open(key_in(bucket, requested.key), requested.upload)
         parts = sorted(upload.parts.items())
         return m.PartsListed(tuple([m.PartInfo(number, part.etag, part.size_bytes) for number, part in parts]))
 

@@ -53,7 +53,7 @@ class OssCell:
         self._clients = 0
         self._errors: Counter[tuple[str, str]] = Counter()
         sim.facts.subscribe(Operation, self._count_error)
-        sim.final_probes.append(self._tell_errors)
+        sim.final_probes.append(self._emit_errors)
         #: Callbacks that wait for the store to serve; None once it does.
         self._waiting: list[Callable[[], object]] | None = []
         self._ots.when_ready(lambda: sim.process(self._create_tables()))
@@ -112,6 +112,6 @@ class OssCell:
         if operation.error:
             self._errors[operation.op, operation.error] += 1
 
-    def _tell_errors(self) -> None:
+    def _emit_errors(self) -> None:
         for (op, error), operations in sorted(self._errors.items()):
             self._sim.emit(ErrorsCounted(op, error, operations))

@@ -35,7 +35,7 @@ from feitian_sim.services.ots.keys import Key, KeyType
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import DONE_BEFORE, PartitionedService, RowRequests, RowWrite
 from feitian_sim.services.ots.rows import Row
-from feitian_sim.services.ots.schema import MOST_ROWS_WRITTEN, MOST_TABLES, TableSchema
+from feitian_sim.services.ots.schema import MAX_ROWS_WRITTEN, MAX_TABLES, TableSchema
 
 #: No column has this name: rows are read without their cells.
 _NO_COLUMNS = ("",)
@@ -132,8 +132,8 @@ class TableClient:
             raise self._failed("create", name, ALREADY_EXIST, f"table {name} exists already")
         if schema_in(name, entry, deleted=True) is not None:
             raise self._failed("create", name, TABLE_NOT_READY, f"the old table {name} is still being deleted")
-        if len(names_in(entries.items())) >= MOST_TABLES:
-            raise self._failed("create", name, QUOTA_EXHAUSTED, f"an instance has at most {MOST_TABLES} tables")
+        if len(names_in(entries.items())) >= MAX_TABLES:
+            raise self._failed("create", name, QUOTA_EXHAUSTED, f"an instance has at most {MAX_TABLES} tables")
         schema = TableSchema(name, wanted.key, next_number(entry))
         code = yield from self._write(CATALOGUE, RowWrite("put", (name,), entry_of(schema), condition=unchanged(entry)))
         if code == CONDITION_FAILED:
@@ -184,7 +184,7 @@ class TableClient:
         count = 0
         low: Key = ()
         while True:
-            rows = yield from self._wait(self.rows.scan, schema, low, (), limit=MOST_ROWS_WRITTEN, columns=_NO_COLUMNS)
+            rows = yield from self._wait(self.rows.scan, schema, low, (), limit=MAX_ROWS_WRITTEN, columns=_NO_COLUMNS)
             if not rows:
                 return count
             for code in (yield from self._wait(self.rows.write, schema, [RowWrite("delete", key) for key, _ in rows])):
@@ -216,5 +216,5 @@ class TableClient:
             raise OtsError(code, f"a write to table {table}")
 
     def _failed(self, op: str, table: str, code: str, text: str) -> OtsError:
-        self.rows.tell_error(op, table, code)
+        self.rows.count_error(op, table, code)
         return OtsError(code, text)

@@ -7,13 +7,13 @@ from collections.abc import Mapping
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
-from feitian_sim.fuxi.service.description import MOST_PARTITIONS, HotspotConfig
+from feitian_sim.fuxi.service.description import MAX_PARTITIONS, HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.keys import KeyType
-from feitian_sim.services.ots.schema import MOST_TABLES, TableSchema
+from feitian_sim.services.ots.schema import MAX_TABLES, TableSchema
 from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
 
 
@@ -105,12 +105,12 @@ class OtsConfig(StrictModel):
         description="Resources of one worker; default {cpu: 2, memory: 4GiB}. Source: as threads.",
     )
     tables: tuple[TableConfig, ...] = Field(
-        default=(), max_length=MOST_TABLES, description="Tables that exist from the start; default none."
+        default=(), max_length=MAX_TABLES, description="Tables that exist from the start; default none."
     )
     max_partitions: int = Field(
         default=1000,
         ge=1,
-        le=MOST_PARTITIONS,
+        le=MAX_PARTITIONS,
         description="Maximum partitions to which splitting may lead (count); default 1000. Source: own assumption.",
     )
     split_bytes: Size = Field(
@@ -137,8 +137,8 @@ class OtsConfig(StrictModel):
         if twice is not None:
             raise ValueError(f"two tables are called {twice}")
         partitions = 1 + sum([table.partitions for table in tables])
-        if partitions > MOST_PARTITIONS:
-            raise ValueError(f"with the catalogue's there are {partitions} partitions; at most {MOST_PARTITIONS} may be")
+        if partitions > MAX_PARTITIONS:
+            raise ValueError(f"with the catalogue's there are {partitions} partitions; at most {MAX_PARTITIONS} may be")
         return tables
 
     @model_validator(mode="after")

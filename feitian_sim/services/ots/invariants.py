@@ -10,7 +10,7 @@ from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.liveness import AnsweredAgain
-from feitian_sim.checking.models import Deterministic, Refusal, State
+from feitian_sim.checking.models import Deterministic, Rejection, State
 
 
 class RowGroup(Deterministic):
@@ -39,12 +39,12 @@ class RowGroup(Deterministic):
             case "insert":
                 row, value = argument
                 if row in rows:
-                    return Refusal.EXISTS, state
+                    return Rejection.EXISTS, state
                 rows[row] = value
             case "swap":
                 row, old, new = argument
                 if rows.get(row) != old:
-                    return Refusal.BAD_VERSION, state
+                    return Rejection.BAD_VERSION, state
                 rows[row] = new
             case "delete":
                 rows.pop(argument, None)
@@ -71,7 +71,7 @@ class LinearizableRows(Linearizable):
         "batch": "put",
     }
 
-    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """The rows of a group are one object, since a scan reads all of them."""
         group, _, row = fact.key.partition("/")
         match op:
@@ -86,7 +86,7 @@ class LinearizableRows(Linearizable):
     def answered(self, op: str, text: str) -> Any:
         """The operation's result."""
         if text.startswith("!"):
-            return Refusal(text[1:])
+            return Rejection(text[1:])
         if op == "scan":
             return tuple(tuple(row.split("=")) for row in text.split())
         return text or None

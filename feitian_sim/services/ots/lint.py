@@ -17,13 +17,13 @@ from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.loads.config import TableHistoryLoad, YcsbLoad, misfits
 from feitian_sim.services.ots.partition.initial_rows import rows_in_file
 from feitian_sim.services.ots.records import record_bytes
-from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN, MOST_CELL_BYTES
+from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN, MAX_CELL_BYTES
 
 
 def records_have_files(draft: LintContext) -> Iterator[Problem]:
     """The dataset has files for the initial records of tables. No two partitions share a file."""
     ots, pangu = draft.config(OtsConfig), draft.config(PanguConfig)
-    if ots is None or pangu is None or not draft.sound(("ots",), ("pangu", "dataset")):
+    if ots is None or pangu is None or not draft.is_valid(("ots",), ("pangu", "dataset")):
         return
     dataset, block_bytes = pangu.dataset, ots.storage.block
     file_bytes = max(block_bytes, int(dataset.file_size.expected())) if dataset is not None else block_bytes
@@ -54,7 +54,7 @@ def records_have_files(draft: LintContext) -> Iterator[Problem]:
 def workers_have_room(draft: LintContext) -> Iterator[Problem]:
     """All workers fit on the machines, if nothing else runs there."""
     ots, fuxi, cluster = draft.config(OtsConfig), draft.config(FuxiConfig), draft.cluster
-    if ots is None or fuxi is None or not draft.sound(("ots",), ("fuxi",), ("cluster",)):
+    if ots is None or fuxi is None or not draft.is_valid(("ots",), ("fuxi",), ("cluster",)):
         return
     resources = fuxi.in_cluster(cluster).resources
     try:
@@ -75,7 +75,7 @@ def workers_have_room(draft: LintContext) -> Iterator[Problem]:
 def loads_fit_tables(draft: LintContext) -> Iterator[Problem]:
     """The tables that loads of YCSB use exist, and have the records that the loads expect."""
     ots = draft.config(OtsConfig)
-    if ots is None or not draft.sound(("ots",)):
+    if ots is None or not draft.is_valid(("ots",)):
         return
     for path, load in draft.items("load"):
         if isinstance(load, YcsbLoad) and load.file is None:
@@ -104,8 +104,8 @@ def _of_table_load(draft: LintContext, path: KeyPath, load: Any) -> Iterator[Siz
     else:
         return
     row = f"a row of {rounded_size(row_bytes)}"
-    yield SizeLimit(key, "a column", cell_bytes, MOST_CELL_BYTES, "that is the limit of a column in OTS")
-    yield SizeLimit(key, row, row_bytes, MOST_BYTES_WRITTEN, "that is the limit of a write in OTS")
+    yield SizeLimit(key, "a column", cell_bytes, MAX_CELL_BYTES, "that is the limit of a column in OTS")
+    yield SizeLimit(key, row, row_bytes, MAX_BYTES_WRITTEN, "that is the limit of a write in OTS")
     yield log_record_limit(draft, key, row, row_bytes)
 
 

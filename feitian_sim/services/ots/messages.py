@@ -126,7 +126,7 @@ CONDITION_FAILED = "OTSConditionCheckFail"
 ELSEWHERE = "OTSPartitionUnavailable"
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of OTS; none for any other answer."""
     body = answer.body if isinstance(answer, Answered) else None
     if isinstance(body, RowsRead):

@@ -69,7 +69,7 @@ class Records:
     def __init__(self, prefix: bytes, count: int, fields: int, field_bytes: int) -> None:
         self.count = count
         # All keys differ in the digits of the hash alone.
-        self._begin, self._end = encoded_key(prefix, ("user|",)).split(b"|")
+        self._start, self._end = encoded_key(prefix, ("user|",)).split(b"|")
         self._fields = fields
         self._field_bytes = field_bytes
         self._hashes = _in_order(count).data
@@ -78,12 +78,12 @@ class Records:
 
     def key(self, number: int) -> bytes:
         """The key of the row at this position."""
-        return b"%s%d%s" % (self._begin, self._hashes[number], self._end)
+        return b"%s%d%s" % (self._start, self._hashes[number], self._end)
 
     def rows_before(self, key: bytes) -> int:
         """The number of rows before a key."""
-        digits = key[len(self._begin) : -len(self._end)]
-        if not digits.isdigit() or len(digits) > _DIGITS or key != self._begin + digits + self._end:
+        digits = key[len(self._start) : -len(self._end)]
+        if not digits.isdigit() or len(digits) > _DIGITS or key != self._start + digits + self._end:
             return bisect_left(range(self.count), key, key=self.key)
         place = bisect_left(_padded_in_order(self.count), int(digits.ljust(_DIGITS, b"0")))
         while place < self.count and self.key(place) < key:

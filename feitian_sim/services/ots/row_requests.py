@@ -32,12 +32,12 @@ from feitian_sim.services.ots.messages import (
 )
 from feitian_sim.services.ots.rows import Row
 from feitian_sim.services.ots.schema import (
-    MOST_BYTES_SCANNED,
-    MOST_BYTES_WRITTEN,
-    MOST_COLUMNS_READ,
-    MOST_ROWS_READ,
-    MOST_ROWS_SCANNED,
-    MOST_ROWS_WRITTEN,
+    MAX_BYTES_SCANNED,
+    MAX_BYTES_WRITTEN,
+    MAX_COLUMNS_READ,
+    MAX_ROWS_READ,
+    MAX_ROWS_SCANNED,
+    MAX_ROWS_WRITTEN,
     TableSchema,
     check_count,
     checked_bytes,
@@ -47,7 +47,7 @@ from feitian_sim.services.ots.schema import (
 Done = Callable[[Any], object]
 
 #: In place of an error: another client has executed this write of the same request, or was finally rejected.
-DONE_BEFORE, REFUSED_BEFORE = "done before", "refused before"
+DONE_BEFORE, REJECTED_BEFORE = "done before", "refused before"
 #: Size of a request, excluding its keys and rows.
 _HEAD_BYTES = 64
 
@@ -55,7 +55,7 @@ _HEAD_BYTES = 64
 class PartitionedService(Protocol):
     """Client of the service that has the partitions: :class:`~feitian_sim.fuxi.service.client.ServiceClient`."""
 
-    def ask(
+    def query(
         self,
         key: bytes,
         done: Callable[[Answered | None, int], object],
@@ -112,7 +112,7 @@ class RowRequests:
     def read(self, table: str | TableSchema, keys: Sequence[Key], done: Done, columns: Iterable[str] = ()) -> None:
         """``done(rows)``: for each key its row or None, each as it was at an instant of its own. ``columns``: only these
         cells; default all."""
-        self._with_schema("read", table, _Reading(self, keys, columns, done).begin, done)
+        self._with_schema("read", table, _Reading(self, keys, columns, done).start, done)
 
     def write(
         self,
@@ -129,10 +129,10 @@ class RowRequests:
 
         ``request``: a name under which other clients may write too. What one of them has written is not written again,
         and :data:`DONE_BEFORE` in place of an error says so. ``final``: if a condition does not hold, none of them writes
-        later; they get :data:`REFUSED_BEFORE`.
+        later; they get :data:`REJECTED_BEFORE`.
         """
         writing = _Writing(self, writes, together, request, final, done)
-        self._with_schema("write", table, writing.begin, done)
+        self._with_schema("write", table, writing.start, done)
 
     def scan(
         self,
@@ -149,7 +149,7 @@ class RowRequests:
         Both may have fewer values than the key has columns. An empty ``high`` is the end of the table.
         """
 
-        def begin(schema: TableSchema) -> None:
+        def start(schema: TableSchema) -> None:
             first = schema.encoded_key(low, is_whole=False)
             end = schema.encoded_key(high, is_whole=False) if high else schema.end
             if first > end:
@@ -160,9 +160,9 @@ class RowRequests:
                 raise OtsError(PARAMETER_INVALID, f"a scan has a limit of 1 row at least; found {limit}")
             wanted = tuple(columns)
             _check_columns(wanted)
-            _Scan(self, schema, end, limit, wanted, done).ask(first)
+            _Scan(self, schema, end, limit, wanted, done).query(first)
 
-        self._with_schema("scan", table, begin, done)
+        self._with_schema("scan", table, start, done)
 
     # Schemas
 
@@ -174,39 +174,39 @@ class RowRequests:
         """Look a table up again before it is used next."""
         self._schemas.pop(table, None)
 
-    def _with_schema(self, op: str, table: str | TableSchema, begin: Callable[[TableSchema], object], done: Done) -> None:
+    def _with_schema(self, op: str, table: str | TableSchema, start: Callable[[TableSchema], object], done: Done) -> None:
         """Start an operation as soon as the table's schema is known."""
         if isinstance(table, TableSchema):
             schema = table
         else:
             known = self._schemas.get(table)
             if known is None or self._sim.now >= known[1]:
-                self._look_up(table, op, begin, done)
+                self._lookup(table, op, start, done)
                 return
             schema = known[0]
         try:
-            begin(schema)
+            start(schema)
         except OtsError as error:
             self._fail(op, schema.name, error, done)
 
     def _fail(self, op: str, table: str, error: OtsError, done: Done) -> None:
-        self.tell_error(op, table, error.code)
+        self.count_error(op, table, error.code)
         done(error)
 
-    def _look_up(self, table: str, op: str, begin: Callable[[TableSchema], object], done: Done) -> None:
+    def _lookup(self, table: str, op: str, start: Callable[[TableSchema], object], done: Done) -> None:
         waiting = self._waiting.setdefault(table, [])
-        waiting.append((op, begin, done))
+        waiting.append((op, start, done))
         if len(waiting) == 1:
-            self.read(CATALOGUE, [(table,)], partial(self._looked_up, table, self._sim.now))
+            self.read(CATALOGUE, [(table,)], partial(self._lookup_result, table, self._sim.now))
 
-    def _looked_up(self, table: str, since_ns: int, result: Any) -> None:
+    def _lookup_result(self, table: str, since_ns: int, result: Any) -> None:
         waiting = self._waiting.pop(table)
         if not isinstance(result, OtsError):
             schema = schema_in(table, result[0])
             if schema is not None:
                 self._schemas[table] = schema, since_ns + self._config.catalogue
-                for op, begin, done in waiting:
-                    self._with_schema(op, schema, begin, done)
+                for op, start, done in waiting:
+                    self._with_schema(op, schema, start, done)
                 return
             result = OtsError(NOT_EXIST, f"there is no table {table} in {self.instance}")
         for op, _, done in waiting:
@@ -224,7 +224,7 @@ class RowRequests:
         self._requests += 1
         return f"{self._name}.{self._requests}"
 
-    def tell_error(self, op: str, table: str, code: str, rows: int = 1) -> None:
+    def count_error(self, op: str, table: str, code: str, rows: int = 1) -> None:
         """Emit an error fact."""
         self._sim.emit(RequestFailed(self.instance, table, op, code, rows, self.is_internal))
 
@@ -236,7 +236,7 @@ class _Batch(ABC):
     _requests: RowRequests
     _done: Done
 
-    def _ask_all(self, schema: TableSchema, keys: tuple[bytes, ...]) -> None:
+    def _query_all(self, schema: TableSchema, keys: tuple[bytes, ...]) -> None:
         """Request the rows with these keys."""
         self._schema = schema
         self._keys = keys
@@ -248,9 +248,9 @@ class _Batch(ABC):
             self._open = 1
             self._send((0,))
         else:
-            self._ask(range(len(keys)))
+            self._query(range(len(keys)))
 
-    def _ask(self, positions: Sequence[int]) -> None:
+    def _query(self, positions: Sequence[int]) -> None:
         groups: dict[int, list[int]] = {}
         for position in positions:
             groups.setdefault(self._requests.service.partition_of(self._keys[position]), []).append(position)
@@ -267,7 +267,7 @@ class _Batch(ABC):
         self._open -= 1
         elsewhere = self._take(positions, reply)
         if elsewhere:
-            self._ask(elsewhere)
+            self._query(elsewhere)
         elif not self._open:
             self._end()
 
@@ -292,18 +292,18 @@ class _Reading(_Batch):
         self._columns = tuple(columns)
         self._error: OtsError | None = None
 
-    def begin(self, schema: TableSchema) -> None:
+    def start(self, schema: TableSchema) -> None:
         """Validate and send the request."""
-        check_count(self._rows, MOST_ROWS_READ)
+        check_count(self._rows, MAX_ROWS_READ)
         if self._columns:
             _check_columns(self._columns)
-        self._ask_all(schema, tuple([schema.encoded_key(key) for key in self._rows]))
+        self._query_all(schema, tuple([schema.encoded_key(key) for key in self._rows]))
 
     def _send(self, positions: Sequence[int]) -> None:
         keys = self._keys
         if len(positions) < len(keys):
             keys = tuple([keys[position] for position in positions])
-        self._requests.service.ask(
+        self._requests.service.query(
             keys[0],
             partial(self._answered, positions),
             body=ReadRows(keys, self._columns),
@@ -324,7 +324,7 @@ class _Reading(_Batch):
         if self._error is None:
             self._done(self._results)
         else:
-            self._requests.tell_error("read", self._schema.name, self._error.code, len(self._keys))
+            self._requests.count_error("read", self._schema.name, self._error.code, len(self._keys))
             self._done(self._error)
 
 
@@ -343,10 +343,10 @@ class _Writing(_Batch):
         self._request = request
         self._final = final
 
-    def begin(self, schema: TableSchema) -> None:
+    def start(self, schema: TableSchema) -> None:
         """Validate and send the request."""
         rows = self._rows
-        check_count(rows, MOST_ROWS_WRITTEN)
+        check_count(rows, MAX_ROWS_WRITTEN)
         keys = tuple([schema.encoded_key(write.key) for write in rows])
         if len(keys) > 1 and len(dict.fromkeys(keys)) < len(keys):
             raise OtsError(PARAMETER_INVALID, f"a batch writes a row of {schema.name} twice")
@@ -355,19 +355,19 @@ class _Writing(_Batch):
             row = write.row or {}
             sizes.append(checked_bytes(key, row))
             writes.append(Write(write.kind, key, tuple(row.items()), write.drop, write.condition))
-        if sum(sizes) > MOST_BYTES_WRITTEN:
-            raise OtsError(PARAMETER_INVALID, f"a write has at most {MOST_BYTES_WRITTEN} bytes; found {sum(sizes)}")
+        if sum(sizes) > MAX_BYTES_WRITTEN:
+            raise OtsError(PARAMETER_INVALID, f"a write has at most {MAX_BYTES_WRITTEN} bytes; found {sum(sizes)}")
         self._writes, self._sizes = tuple(writes), sizes
         if self._together and len(dict.fromkeys(map(first_column, keys))) > 1:
             raise OtsError(PARAMETER_INVALID, "rows that are written together must have the same first key column")
-        self._ask_all(schema, keys)
+        self._query_all(schema, keys)
 
     def _send(self, positions: Sequence[int]) -> None:
         writes, sizes = self._writes, self._sizes
         if len(positions) < len(writes):
             writes = tuple([writes[position] for position in positions])
             sizes = [sizes[position] for position in positions]
-        self._requests.service.ask(
+        self._requests.service.query(
             writes[0].key,
             partial(self._answered, positions),
             write=True,
@@ -383,7 +383,7 @@ class _Writing(_Batch):
             written: RowsWritten = reply.body
             errors = written.errors
             if self._request and written.repeated:
-                errors = [REFUSED_BEFORE if error == CONDITION_FAILED else error or DONE_BEFORE for error in errors]
+                errors = [REJECTED_BEFORE if error == CONDITION_FAILED else error or DONE_BEFORE for error in errors]
         elsewhere = []
         for position, error in zip(positions, errors, strict=True):
             self._results[position] = error
@@ -394,8 +394,8 @@ class _Writing(_Batch):
     def _end(self) -> None:
         if any(self._results):
             for error in dict.fromkeys(self._results):
-                if error not in ("", DONE_BEFORE, REFUSED_BEFORE):
-                    self._requests.tell_error("write", self._schema.name, error, self._results.count(error))
+                if error not in ("", DONE_BEFORE, REJECTED_BEFORE):
+                    self._requests.count_error("write", self._schema.name, error, self._results.count(error))
         self._done(self._results)
 
 
@@ -421,13 +421,13 @@ class _Scan:
         self._done = done
         self._rows: list[tuple[Key, Row]] = []
 
-    def ask(self, low: bytes) -> None:
+    def query(self, low: bytes) -> None:
         """Continue the scan at this key."""
-        limit = MOST_ROWS_SCANNED if self._left is None else min(self._left, MOST_ROWS_SCANNED)
-        self._requests.service.ask(
+        limit = MAX_ROWS_SCANNED if self._left is None else min(self._left, MAX_ROWS_SCANNED)
+        self._requests.service.query(
             low,
             self._answered,
-            body=ScanRows(low, self._end, limit, MOST_BYTES_SCANNED, self._columns),
+            body=ScanRows(low, self._end, limit, MAX_BYTES_SCANNED, self._columns),
             size_bytes=_HEAD_BYTES + len(low) + len(self._end),
             until_ns=self._requests.until_ns,
         )
@@ -435,7 +435,7 @@ class _Scan:
     def _answered(self, reply: Answered | None, _: int) -> None:
         if reply is None or not reply.ok:
             error = _error(reply)
-            self._requests.tell_error("scan", self._schema.name, error.code)
+            self._requests.count_error("scan", self._schema.name, error.code)
             self._done(error)
             return
         found: RowsScanned = reply.body
@@ -443,14 +443,14 @@ class _Scan:
         if self._left is not None:
             self._left -= len(found.rows)
         if found.next and found.next < self._end and self._left != 0:
-            self.ask(found.next)
+            self.query(found.next)
         else:
             self._done(self._rows)
 
 
 def _check_columns(columns: tuple[str, ...]) -> None:
-    if len(columns) > MOST_COLUMNS_READ:
-        raise OtsError(PARAMETER_INVALID, f"a read names at most {MOST_COLUMNS_READ} columns; found {len(columns)}")
+    if len(columns) > MAX_COLUMNS_READ:
+        raise OtsError(PARAMETER_INVALID, f"a read names at most {MAX_COLUMNS_READ} columns; found {len(columns)}")
 
 
 def _error(reply: Answered | None) -> OtsError:

@@ -16,20 +16,20 @@ from feitian_sim.services.ots.errors import INVALID_KEY, PARAMETER_INVALID, OtsE
 from feitian_sim.services.ots.keys import KEY_TYPES, Key, KeyType, encoded_key, table_prefix
 from feitian_sim.services.ots.rows import Row, row_bytes, size_of
 
-MOST_TABLES = 64
-MOST_KEY_COLUMNS = 4
-MOST_KEY_COLUMN_BYTES = KIB
-MOST_CELL_BYTES = 2 * MIB
+MAX_TABLES = 64
+MAX_KEY_COLUMNS = 4
+MAX_KEY_COLUMN_BYTES = KIB
+MAX_CELL_BYTES = 2 * MIB
 #: Columns that one write may set, and that one read may name.
-MOST_CELLS = 1024
-MOST_COLUMNS_READ = 128
+MAX_CELLS = 1024
+MAX_COLUMNS_READ = 128
 #: Rows of one batch, and the bytes of a write.
-MOST_ROWS_READ = 100
-MOST_ROWS_WRITTEN = 200
-MOST_BYTES_WRITTEN = 4 * MIB
+MAX_ROWS_READ = 100
+MAX_ROWS_WRITTEN = 200
+MAX_BYTES_WRITTEN = 4 * MIB
 #: Limits on the result of one scan request.
-MOST_ROWS_SCANNED = 5000
-MOST_BYTES_SCANNED = 4 * MIB
+MAX_ROWS_SCANNED = 5000
+MAX_BYTES_SCANNED = 4 * MIB
 
 #: Names of tables and columns.
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]{0,254}")
@@ -53,8 +53,8 @@ class TableSchema:
         self._types = tuple(self.key.values())
         if name:
             check_name(name, "table")
-        if not 1 <= len(self.key) <= MOST_KEY_COLUMNS:
-            raise _wrong(f"a key has 1 to {MOST_KEY_COLUMNS} columns; found {len(self.key)}")
+        if not 1 <= len(self.key) <= MAX_KEY_COLUMNS:
+            raise _wrong(f"a key has 1 to {MAX_KEY_COLUMNS} columns; found {len(self.key)}")
         for column, kind in self.key.items():
             check_name(column, "column")
             if kind not in get_args(KeyType):
@@ -73,8 +73,8 @@ class TableSchema:
             if isinstance(value, int):
                 if value not in _INTEGERS:
                     raise _wrong(f"an integer has 64 bits; found {value}")
-            elif 4 * len(value) > MOST_KEY_COLUMN_BYTES and size_of(value) > MOST_KEY_COLUMN_BYTES:
-                raise _wrong(f"a key column has at most {MOST_KEY_COLUMN_BYTES} bytes; found {size_of(value)}")
+            elif 4 * len(value) > MAX_KEY_COLUMN_BYTES and size_of(value) > MAX_KEY_COLUMN_BYTES:
+                raise _wrong(f"a key column has at most {MAX_KEY_COLUMN_BYTES} bytes; found {size_of(value)}")
         return encoded_key(self.prefix, values)
 
 
@@ -91,22 +91,22 @@ def _is_name(name: str) -> bool:
 
 def checked_bytes(key: bytes, row: Row) -> int:
     """The size of a row that is written. Raises :class:`OtsError` for cells that cannot be written at once."""
-    if len(row) > MOST_CELLS:
-        raise _wrong(f"a write sets at most {MOST_CELLS} columns; found {len(row)}")
+    if len(row) > MAX_CELLS:
+        raise _wrong(f"a write sets at most {MAX_CELLS} columns; found {len(row)}")
     for name in row:
         check_name(name, "column")
     size = row_bytes(key, row)
-    if size > MOST_CELL_BYTES:
+    if size > MAX_CELL_BYTES:
         for name, cell in row.items():
-            if size_of(cell) > MOST_CELL_BYTES:
-                raise _wrong(f"column {name} has at most {MOST_CELL_BYTES} bytes; found {size_of(cell)}")
+            if size_of(cell) > MAX_CELL_BYTES:
+                raise _wrong(f"column {name} has at most {MAX_CELL_BYTES} bytes; found {size_of(cell)}")
     return size
 
 
-def check_count(rows: Sequence[object], most: int) -> None:
+def check_count(rows: Sequence[object], maximum: int) -> None:
     """Raises :class:`OtsError` for a batch of no rows, or of too many."""
-    if not 1 <= len(rows) <= most:
-        raise _wrong(f"a batch has 1 to {most} rows; found {len(rows)}")
+    if not 1 <= len(rows) <= maximum:
+        raise _wrong(f"a batch has 1 to {maximum} rows; found {len(rows)}")
 
 
 def _wrong(text: str) -> OtsError:

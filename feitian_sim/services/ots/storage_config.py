@@ -69,7 +69,8 @@ class StorageConfig(StrictModel):
     dedup_window: Duration = Field(
         default=written("2m"),
         gt=0,
-        description="Deduplication window: how long a partition remembers a write, so that a retry is not executed again, "
+        description="Deduplication window: how long a partition remembers a write, so that a retry is not executed "
+        "again, "
         "in time units; default 2m. Source: twice as long as clients of tables or objects retry a request by default.",
     )
 

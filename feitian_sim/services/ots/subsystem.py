@@ -25,7 +25,7 @@ OTS = Subsystem(
     ),
     invalid_requests="feitian_sim.services.ots.loads.invalid_requests:OtsTenant",
     refusals=(CONDITION_FAILED, ELSEWHERE),
-    refusals_in="feitian_sim.services.ots.messages:refusals_in",
+    error_codes_in="feitian_sim.services.ots.messages:error_codes_in",
     timeline=metrics.incident_spans,
     build="feitian_sim.services.ots.wiring:OtsCell",
     invariants="feitian_sim.services.ots.invariants:invariants",

@@ -26,7 +26,7 @@ from feitian_sim.services.ots.partition.compaction_policies import compaction_fr
 from feitian_sim.services.ots.partition.initial_rows import InitialRows, InitialTable
 from feitian_sim.services.ots.partition.program import TableProgram
 from feitian_sim.services.ots.records import Records
-from feitian_sim.services.ots.schema import MOST_ROWS_READ
+from feitian_sim.services.ots.schema import MAX_ROWS_READ
 
 _PROGRAM = "ots.partition"
 _PORT = 7400
@@ -115,8 +115,8 @@ class OtsCell:
             yield from insist(partial(tables.create_table, table.name, table.key))
             # A partition that answers is served.
             keys = [decoded_key(low) for low in self._bounds[table.name]][1:]
-            for first in range(0, len(keys), MOST_ROWS_READ):
-                yield from insist(partial(tables.get_batch, table.name, keys[first : first + MOST_ROWS_READ]))
+            for first in range(0, len(keys), MAX_ROWS_READ):
+                yield from insist(partial(tables.get_batch, table.name, keys[first : first + MAX_ROWS_READ]))
         waiting, self._waiting = self._waiting or [], None
         for then in waiting:
             then()

@@ -30,9 +30,9 @@ class DatabaseAgent:
         self.daemon = process.daemon
         self._program = program
         process.serve(m.StopMembers, self._stop, OPERATE)
-        process.on_start.append(self._began)
-        self.daemon.give("rds.lag_s", lambda: program.lag_ns_on(process.machine) / SECOND)
-        self.daemon.give("rds.alone_count", lambda: program.alone_on(process.machine))
+        process.on_start.append(self._started)
+        self.daemon.export("rds.lag_s", lambda: program.lag_ns_on(process.machine) / SECOND)
+        self.daemon.export("rds.alone_count", lambda: program.alone_on(process.machine))
 
     def _stop(self, call: IncomingCall) -> None:
         """Have all members here hand over, and stop."""
@@ -49,7 +49,7 @@ class DatabaseAgent:
         if not members:
             call.reply(m.Stopped())
 
-    def _began(self) -> None:
+    def _started(self) -> None:
         for member in self._program.on(self.process.machine):
             member.resume()
 

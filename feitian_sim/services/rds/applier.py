@@ -17,13 +17,13 @@ from feitian_sim.services.rds.engine.storage import Storage
 
 
 class Applier:
-    """Applies redo records to the pages of a member, at most ``most`` at once; each row takes ``row_ns`` of a core."""
+    """Applies redo records to the pages of a member, at most ``maximum`` at once; each row takes ``row_ns`` of a core."""
 
     def __init__(
         self,
         sim: Simulation,
         storage: Storage,
-        most: int,
+        maximum: int,
         row_ns: int,
         compute: Callable[..., object],
         run: Callable[[Steps], object],
@@ -31,14 +31,14 @@ class Applier:
     ) -> None:
         self._sim = sim
         self._storage = storage
-        self._most = most
+        self._maximum = maximum
         self._row_ns = row_ns
         self._compute = compute
         self._run = run
         self._on_applied = on_applied
         self._queue: deque[Redo] = deque()
         # Records in progress, in order, each with whether its computation is finished.
-        self._begun: deque[list[Any]] = deque()
+        self._started: deque[list[Any]] = deque()
         self._is_applying = False
         self._drained: CallEvent | None = None
         #: LSN of the last record received.
@@ -49,23 +49,23 @@ class Applier:
         for record in records:
             self._queue.append(record)
             self.taken_lsn = record.lsn
-        self._begin()
+        self._start()
 
     @property
     def oldest(self) -> Redo | None:
         """The first record that is not applied."""
-        if self._begun:
-            record: Redo = self._begun[0][0]
+        if self._started:
+            record: Redo = self._started[0][0]
             return record
         return self._queue[0] if self._queue else None
 
-    def _begin(self) -> None:
-        while self._queue and len(self._begun) < self._most:
-            if self._begun and self._queue[0].after_lsn >= self._begun[0][0].lsn:
+    def _start(self) -> None:
+        while self._queue and len(self._started) < self._maximum:
+            if self._started and self._queue[0].after_lsn >= self._started[0][0].lsn:
                 return
             record = self._queue.popleft()
             entry = [record, False]
-            self._begun.append(entry)
+            self._started.append(entry)
             self._compute(self._row_ns * len(record.changes), self._computed, entry)
 
     def _computed(self, entry: list[Any]) -> None:
@@ -75,10 +75,10 @@ class Applier:
             self._run(self._apply())
 
     def _apply(self) -> Steps:
-        while self._begun and self._begun[0][1]:
-            yield from self._storage.apply(self._begun[0][0])
-            self._begun.popleft()
-            self._begin()
+        while self._started and self._started[0][1]:
+            yield from self._storage.apply(self._started[0][0])
+            self._started.popleft()
+            self._start()
             self._on_applied()
         self._is_applying = False
         if self._drained is not None and self.oldest is None:

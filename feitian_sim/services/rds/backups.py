@@ -30,7 +30,7 @@ from feitian_sim.services.rds.member import Member
 #: Pages in one object. Source: own assumption: 1 MiB, which OSS keeps among its small objects.
 _PART_PAGES = 256
 #: Interval at which a new database polls whether the state to restore has been archived.
-_LOOK_NS = 5 * SECOND
+_CHECK_NS = 5 * SECOND
 
 
 class FullBackup(NamedTuple):
@@ -91,7 +91,7 @@ class BackupStore:
     def __init__(self, objects_of: Callable[[RunningInstance], ObjectClient]) -> None:
         self._objects_of = objects_of
 
-    def begin(self, member: Member) -> None:
+    def start(self, member: Member) -> None:
         """The member has become primary: it makes the backups from now on."""
         if member.database.backup is not None:
             member.run(_BackupWork(member, self._objects_of(member.instance), member.database.backup).work())
@@ -111,11 +111,11 @@ class BackupStore:
                 backup, parts = restore_plan(*(yield from listed(objects, bucket, wanted.database)), wanted.at)
             except (NotArchivedYet, OssError):
                 # The source database may still be archiving.
-                yield member.sim.timeout(_LOOK_NS)
+                yield member.sim.timeout(_CHECK_NS)
             else:
                 break
         storage = member.storage
-        yield from storage.begin_copy()
+        yield from storage.start_copy()
         for first in range(0, backup.end_page, _PART_PAGES):
             got = yield from objects.get(bucket, _pages_name(wanted.database, backup.start_ns, first))
             yield from storage.pool.install(first, tuple(msgpack.unpackb(_bytes_of(got.content))))
@@ -177,7 +177,7 @@ class _BackupWork:
     def work(self) -> Steps:
         """Archive the log at each interval, and make a full backup when one is due."""
         backups: list[FullBackup] | None = None
-        while self._goes_on:
+        while self._continues:
             try:
                 if backups is None:
                     backups = yield from self._resume()
@@ -192,7 +192,7 @@ class _BackupWork:
             yield self._sim.timeout(self._config.archive_every)
 
     @property
-    def _goes_on(self) -> bool:
+    def _continues(self) -> bool:
         return self._member.is_primary and self._member.epoch == self._epoch
 
     def _keep(self) -> None:
@@ -247,7 +247,7 @@ class _BackupWork:
         backup = FullBackup(self._sim.now, first_lsn, storage.applied_lsn, storage.end_page, start_ns)
         while self._member.committed_lsn < backup.last_lsn:
             # A later primary may not have all changes on these pages.
-            if not self._goes_on:
+            if not self._continues:
                 raise OssError(OPERATION_ABORTED, "another member is primary")
             yield self._sim.timeout(self._config.archive_every // 100)
         name = f"{self._database}/backup/{_numbers(backup)}"

@@ -27,7 +27,7 @@ from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.config import RdsClientConfig
 from feitian_sim.services.rds.engine.pages import Key, Row
-from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY, RETRIABLE, SERVER_LOST, UNKNOWN_FATE, RdsError
+from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY, RETRIABLE, SERVER_LOST, UNKNOWN_OUTCOME, RdsError
 from feitian_sim.services.rds.facts import TransactionEnded, TryFailed
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 
@@ -55,7 +55,7 @@ class OpenTransaction:
     def _execute(self, statements: tuple[Statement, ...], *, commit: bool) -> Generator[Any, Any, m.Executed]:
         message = m.Execute(self._client.database, self.connection, self.number, statements, self._is_first, commit)
         self._is_first = False
-        reply = yield from self._client.ask(message)
+        reply = yield from self._client.query(message)
         if isinstance(reply, m.Refused):
             self.is_over = not reply.is_open
             raise RdsError(reply.code, reply.text)
@@ -76,7 +76,7 @@ class OpenTransaction:
         """Roll the transaction back. It is not retried."""
         if not self.is_over and not self._is_first:
             self.is_over = True
-            yield from self._client.ask(m.RollBack(self._client.database, self.connection, self.number))
+            yield from self._client.query(m.RollBack(self._client.database, self.connection, self.number))
         self.is_over = True
 
     # Single statements: see :mod:`.statements`
@@ -146,7 +146,7 @@ class DatabaseClient:
         self._connections = 0
         self._reads = 0
 
-    def ask(self, message: object) -> Generator[Any, Any, Any]:
+    def query(self, message: object) -> Generator[Any, Any, Any]:
         """Send a request to the primary and return its reply. Raises :class:`RdsError` if there is none."""
         ended = CallEvent(self._sim)
         self._finder.call(message, self._config.call, ended.arrived, ended.arrived)
@@ -162,7 +162,7 @@ class DatabaseClient:
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         until_ns, pause_ns, tries = start_ns + self._config.deadline, self._config.backoff, 0
         connection, number = self._connection()
-        unfinished_number = unfinished.begin(start_ns, TransactionEnded.kind, op, self.load or self.name)
+        unfinished_number = unfinished.start(start_ns, TransactionEnded.kind, op, self.load or self.name)
         try:
             while True:
                 tries, number = tries + 1, number + 1
@@ -171,13 +171,13 @@ class DatabaseClient:
                     result = yield from self._try(transaction, steps, until_ns)
                 except RdsError as error:
                     if error.code not in RETRIABLE or self._sim.now + 2 * pause_ns > until_ns:
-                        self._tell(op, start_ns, tries, error.code, False)
+                        self._emit(op, start_ns, tries, error.code, False)
                         raise
                     self._sim.trace(TryFailed, self.database, op, error.code)
                     yield from self._pause(pause_ns, error.code)
                     pause_ns = min(2 * pause_ns, _LONGEST_PAUSE_NS)
                 else:
-                    self._tell(op, start_ns, tries, "", transaction.is_alone)
+                    self._emit(op, start_ns, tries, "", transaction.is_alone)
                     return result
         finally:
             # Also when the client's process dies.
@@ -190,7 +190,7 @@ class DatabaseClient:
         self._connections += 1
         return f"{self._endpoint.identity}.{self._connections}", 0
 
-    def _tell(self, op: str, start_ns: int, tries: int, error: str, is_alone: bool) -> None:
+    def _emit(self, op: str, start_ns: int, tries: int, error: str, is_alone: bool) -> None:
         self._sim.trace(TransactionEnded, self.database, self.load, op, start_ns, tries, error, is_alone)
 
     def _try(self, transaction: OpenTransaction, steps: Callable[[OpenTransaction], Steps], until_ns: int) -> Steps:
@@ -216,7 +216,7 @@ class DatabaseClient:
         message = m.AskFate(self.database, transaction.connection, transaction.number)
         while True:
             try:
-                reply = yield from self.ask(message)
+                reply = yield from self.query(message)
             except RdsError as error:
                 if error.code not in RETRIABLE:
                     raise
@@ -224,7 +224,7 @@ class DatabaseClient:
                 if isinstance(reply, m.Fate):
                     return reply.has_committed
             if self._sim.now + _LONGEST_PAUSE_NS > until_ns:
-                raise RdsError(UNKNOWN_FATE, "the commit status of the transaction is unknown")
+                raise RdsError(UNKNOWN_OUTCOME, "the commit status of the transaction is unknown")
             yield from self._pause(_LONGEST_PAUSE_NS, SERVER_LOST)
 
     def _pause(self, pause_ns: int, code: str) -> Steps:

@@ -209,8 +209,8 @@ class DatabaseConfig(StrictModel):
     replicas: int = Field(default=0, ge=0, le=32, description="Read replicas (count); default 0.")
     on_standby_timeout: Literal["wait", "async"] = Field(
         default="async",
-        description="What the primary does when the standby does not answer: wait, or commit unreplicated and report it; default "
-        "async. Source: semi-synchronous replication of MySQL, which the real service uses.",
+        description="What the primary does when the standby does not answer: wait, or commit unreplicated and report "
+        "it; default async. Source: semi-synchronous replication of MySQL, which the real service uses.",
     )
     allow_data_loss: bool = Field(
         default=False,

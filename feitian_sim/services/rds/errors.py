@@ -31,7 +31,7 @@ IDLE_TIMEOUT = "4031"
 #: Specified restore time is not valid.
 INVALID_RESTORE_TIME = "InvalidRestoreTime.Format"
 #: The client did not learn in time whether its transaction has committed.
-UNKNOWN_FATE = "unknown"
+UNKNOWN_OUTCOME = "unknown"
 
 #: After these errors the whole transaction can be retried: none of it has taken effect.
 RETRIABLE = (DEADLOCK, LOCK_WAIT_TIMEOUT, READ_ONLY, SERVER_LOST, IDLE_TIMEOUT)

@@ -56,8 +56,8 @@ class Follower:
         self._fence = Fence()
         #: The epoch of the primary that it follows; 0 while it follows none.
         self._epoch = 0
-        self._is_asking = self._is_full = False
-        self._heard_ns = 0
+        self._is_requesting = self._is_full = False
+        self._last_seen_ns = 0
         self._is_over = False
         # Requests that arrived out of order, or before the reply to Follow.
         self._early: dict[int, IncomingCall] = {}
@@ -79,24 +79,24 @@ class Follower:
         interval_ns = _SILENT_HEARTBEATS * self._config.heartbeat
         while not self._is_over:
             address = self._member.primary_address
-            if not address or address == self._member.address or not (yield from self._ask(address)):
+            if not address or address == self._member.address or not (yield from self._request(address)):
                 yield self._sim.timeout(self._config.retry) | self._woken
             else:
-                while self._epoch and self._sim.now - self._heard_ns < interval_ns and not self._is_over:
+                while self._epoch and self._sim.now - self._last_seen_ns < interval_ns and not self._is_over:
                     yield self._sim.timeout(interval_ns) | self._woken
                     if self._woken.triggered:
                         break
             if self._woken.triggered:
                 self._woken = CallEvent(self._sim)
 
-    def look_again(self) -> None:
+    def recheck(self) -> None:
         """Wake the follow loop: another primary was found, or this member is being promoted."""
         self._woken.arrived(None)
 
-    def _ask(self, address: str) -> Steps:
+    def _request(self, address: str) -> Steps:
         """Request a primary's records; returns whether replication has started."""
         storage, log, member = self._storage, self._storage.log, self._member
-        self._epoch, self._is_asking = 0, True
+        self._epoch, self._is_requesting = 0, True
         # Everything received so far will be written, or was rejected.
         yield from log.durable(log.last_lsn)
         message = m.Follow(
@@ -109,7 +109,7 @@ class Follower:
             storage.is_partial,
         )
         try:
-            reply = yield member.endpoint.ask(address, message, self._config.standby_timeout)
+            reply = yield member.endpoint.query(address, message, self._config.standby_timeout)
             if not isinstance(reply, m.Followed) or self._is_over or not self._fence.admits(reply.epoch):
                 return False
             foreign = not storage.is_consistent and reply.epoch != self._copied_epoch
@@ -119,8 +119,8 @@ class Follower:
         except (CallFailed, _CopyRefused):
             return False
         finally:
-            self._is_asking = False
-        self._epoch, self._heard_ns = reply.epoch, self._sim.now
+            self._is_requesting = False
+        self._epoch, self._last_seen_ns = reply.epoch, self._sim.now
         last_epoch = log.epochs[-1][0] if log.epochs else 0
         self._sim.trace(Following, member.database.name, member.name, reply.epoch, log.last_lsn, last_epoch)
         early, self._early = self._early, {}
@@ -133,13 +133,13 @@ class Follower:
         message: m.AppendRedo = call.message
         log = self._storage.log
         is_early = message.epoch == self._epoch and message.before_lsn > log.last_lsn
-        if self._is_asking or self._is_full or is_early:
+        if self._is_requesting or self._is_full or is_early:
             self._early[message.before_lsn] = call
             return
         if self._is_over or message.epoch != self._epoch or not self._fence.admits(message.epoch):
             call.reply(m.Refused(READ_ONLY, "this member follows another primary"))
             return
-        self._heard_ns = self._sim.now
+        self._last_seen_ns = self._sim.now
         for record in message.records:
             if record.lsn <= log.last_lsn:
                 continue
@@ -204,13 +204,13 @@ class Follower:
             self._sim.emit(Rewound(member.database.name, member.name, followed.common_lsn, number))
             all_pages = all_pages or len(given_up) != number
         yield from self.applier.drained()
-        yield from storage.begin_copy()
-        copied, begin_lsn, reply = 0, followed.common_lsn, None
+        yield from storage.start_copy()
+        copied, start_lsn, reply = 0, followed.common_lsn, None
         if all_pages:
             end = storage.end_page
             while copied < end:
                 reply = yield from self._copy_run(address, followed.epoch, copied, _COPIED_PAGES)
-                begin_lsn = begin_lsn if copied else reply.first_lsn
+                start_lsn = start_lsn if copied else reply.first_lsn
                 # Also those that only this member has: they are empty at the primary.
                 end = max(end, reply.end_page)
                 copied += _COPIED_PAGES
@@ -219,16 +219,16 @@ class Follower:
                 reply = yield from self._copy_run(address, followed.epoch, page, 1)
                 copied += 1
         assert reply is not None, "records without changes were given up"
-        yield from storage.end_copy(begin_lsn, reply.epochs, reply.end_page, reply.last_lsn)
+        yield from storage.end_copy(start_lsn, reply.epochs, reply.end_page, reply.last_lsn)
         self._copied_epoch = followed.epoch
-        self.applier.taken_lsn = begin_lsn
+        self.applier.taken_lsn = start_lsn
         self._marks.clear()
         self._sim.emit(Copied(member.database.name, member.name, copied, start_ns))
 
     def _copy_run(self, address: str, epoch: int, first: int, count: int) -> Generator[Any, Any, m.PagesCopied]:
         member = self._member
         message = m.CopyPages(member.database.name, member.name, epoch, first, count)
-        reply = yield member.endpoint.ask(address, message, self._config.standby_timeout)
+        reply = yield member.endpoint.query(address, message, self._config.standby_timeout)
         if not isinstance(reply, m.PagesCopied):
             raise _CopyRefused
         yield from self._storage.pool.install(first, reply.images)
@@ -240,7 +240,7 @@ class Follower:
         """This member will be primary: take no more records of others, and apply all that are here."""
         self._fence.admits(epoch)
         self._is_over = True
-        self.look_again()
+        self.recheck()
         storage = self._storage
         yield from storage.log.durable(storage.log.last_lsn)
         yield from self.applier.drained()

@@ -70,15 +70,15 @@ class DatabaseInstances:
         self._config = config
         self._flavours = {database.name: database.flavour_in(ecs.config.flavours) or "" for database in config.databases}
 
-    def begin(self, client: InstanceClient) -> None:
+    def start(self, client: InstanceClient) -> None:
         """Request the instances."""
         self._ecs.when_ready(partial(self._order, client))
 
     def _order(self, client: InstanceClient) -> None:
         for database in self._config.databases:
-            self._sim.call_at(max(self._sim.now, self._begin_ns(database)), self._make, client, database)
+            self._sim.call_at(max(self._sim.now, self._start_ns(database)), self._make, client, database)
 
-    def _begin_ns(self, database: DatabaseConfig) -> int:
+    def _start_ns(self, database: DatabaseConfig) -> int:
         """When a database is created: at once, or at its restore point if it is restored."""
         return 0 if database.restore is None else database.restore.at
 
@@ -88,7 +88,7 @@ class DatabaseInstances:
             self._sim.process(self._run(client, instance))
 
     def _run(self, client: InstanceClient, instance: MemberInstance) -> Generator[Any, Any, None]:
-        database, is_refused = instance.settings.database, False
+        database, is_rejected = instance.settings.database, False
         while True:
             try:
                 yield from client.run(
@@ -103,8 +103,8 @@ class DatabaseInstances:
             except EcsError as error:
                 if error.code not in (NO_STOCK, TIMEOUT):
                     raise ScenarioError(f"rds: {instance.name}: ECS rejects its instance: {error.text}") from error
-                if not is_refused:
-                    is_refused = True
+                if not is_rejected:
+                    is_rejected = True
                     self._sim.emit(InstanceRefused(database.name, instance.name, error.text))
                 yield self._sim.timeout(_RETRY_NS)
             else:

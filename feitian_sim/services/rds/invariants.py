@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from feitian_sim.services.rds import facts
     from feitian_sim.workloads import facts as load_facts
 
-_REFUSED = "refused"
+_REJECTED = "refused"
 
 
 class Bank(Deterministic):
@@ -41,7 +41,7 @@ class Bank(Deterministic):
             case "transfer":
                 source, target, amount = argument
                 if not state or state[source] < amount:
-                    return _REFUSED, state
+                    return _REJECTED, state
                 balances = list(state)
                 balances[source] -= amount
                 balances[target] += amount
@@ -50,7 +50,7 @@ class Bank(Deterministic):
 
     def observes(self, op: str, result: object) -> bool:
         """Reads and rejected transfers change nothing."""
-        return op in self.reads or result == _REFUSED
+        return op in self.reads or result == _REJECTED
 
 
 class _Seen(NamedTuple):
@@ -101,15 +101,15 @@ class SerializableBank(Invariant):
         opened = self._open.pop((fact.client, fact.number), None)
         if opened is None or fact.outcome == "fail":
             return
-        from_ns, asked = opened
+        from_ns, requested = opened
         if fact.outcome == "ok":
-            self._see(from_ns, now_ns, asked, fact.result)
+            self._see(from_ns, now_ns, requested, fact.result)
         else:
-            self._see(from_ns, None, asked, "")
+            self._see(from_ns, None, requested, "")
 
-    def _see(self, from_ns: int, to_ns: int | None, asked: Any, text: str) -> None:
+    def _see(self, from_ns: int, to_ns: int | None, requested: Any, text: str) -> None:
         """Record what an operation observed, and in which interval."""
-        database, op = asked.key, asked.op
+        database, op = requested.key, requested.op
         result: Any = UNKNOWN
         argument: Any = None
         if op in ("read", "read-replica"):
@@ -126,17 +126,17 @@ class SerializableBank(Invariant):
                 # Another load of the same bank.
                 return
             self._opened[database] = None
-            argument, result = tuple(map(int, asked.argument.split())), None
+            argument, result = tuple(map(int, requested.argument.split())), None
         else:
-            ends, _, amount = asked.argument.partition(":")
+            ends, _, amount = requested.argument.partition(":")
             argument = (*map(int, ends.split(">")), int(amount))
             result = UNKNOWN if to_ns is None else text or None
-        self._seen.append(_Seen(from_ns, to_ns, asked.client, database, op, argument, result))
+        self._seen.append(_Seen(from_ns, to_ns, requested.client, database, op, argument, result))
 
     def at_end(self, now_ns: int) -> None:
         """Check the history of each bank."""
-        for from_ns, asked in self._open.values():
-            self._see(from_ns, None, asked, "")
+        for from_ns, requested in self._open.values():
+            self._see(from_ns, None, requested, "")
         history = History()
         for seen in sorted(self._seen, key=lambda seen: seen.from_ns):
             operation = history.invoke(seen.client, seen.database, seen.op, seen.argument, seen.from_ns)
@@ -154,7 +154,7 @@ class SerializableBank(Invariant):
                 how = (
                     "could not be decided within the budget of steps" if verdict.verdict == "unknown" else "has no order"
                 )
-                self.broken(now_ns, f"the history of the bank {verdict.name} {how}{what}")
+                self.violate(now_ns, f"the history of the bank {verdict.name} {how}{what}")
 
 
 class MoneyIsConserved(Invariant):
@@ -167,24 +167,26 @@ class MoneyIsConserved(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._asked: dict[tuple[str, int], tuple[str, str]] = {}
+        self._requested: dict[tuple[str, int], tuple[str, str]] = {}
         self._totals: dict[str, int] = {}
 
     @on("history.invoked")
     def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         if fact.service == "rds" and fact.op in ("read", "read-replica"):
-            self._asked[fact.client, fact.number] = (fact.load, fact.key)
+            self._requested[fact.client, fact.number] = (fact.load, fact.key)
 
     @on("history.returned")
     def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
-        asked = self._asked.pop((fact.client, fact.number), None)
-        if asked is None or fact.outcome != "ok":
+        requested = self._requested.pop((fact.client, fact.number), None)
+        if requested is None or fact.outcome != "ok":
             return
         self.evaluated += 1
         total = sum([int(account.partition(":")[2]) for account in fact.result.partition(" lag_ns=")[0].split()])
-        expected = self._totals.setdefault(asked[1], total)
+        expected = self._totals.setdefault(requested[1], total)
         if total != expected:
-            self.broken(now_ns, f"{fact.client} read {total} in all accounts of {asked[1]}, and before that {expected}")
+            self.violate(
+                now_ns, f"{fact.client} read {total} in all accounts of {requested[1]}, and before that {expected}"
+            )
 
 
 class CommitsAreKept(Invariant):
@@ -214,7 +216,7 @@ class CommitsAreKept(Invariant):
         self.evaluated += lsn > 0
         if lsn > fact.lsn:
             text = f"{fact.member} became primary with records up to {fact.lsn}"
-            self.broken(now_ns, f"{text}, but {member} had answered the commit of {lsn}")
+            self.violate(now_ns, f"{text}, but {member} had answered the commit of {lsn}")
 
 
 class OnePrimaryCommits(Invariant):
@@ -238,7 +240,7 @@ class OnePrimaryCommits(Invariant):
         self.evaluated += 1
         epoch, member = self._newest[fact.database]
         if fact.epoch < epoch:
-            self.broken(now_ns, f"{fact.member} answered a commit although {member} was primary already")
+            self.violate(now_ns, f"{fact.member} answered a commit although {member} was primary already")
 
 
 class LogsMatch(Invariant):
@@ -264,7 +266,7 @@ class LogsMatch(Invariant):
         inherited = self._inherited.get((fact.database, fact.epoch), fact.lsn)
         if fact.lsn_epoch < fact.epoch and fact.lsn > inherited:
             text = f"{fact.member} follows the primary of epoch {fact.epoch}, which began after record {inherited}"
-            self.broken(now_ns, f"{text}, and keeps records of epoch {fact.lsn_epoch} up to {fact.lsn}")
+            self.violate(now_ns, f"{text}, and keeps records of epoch {fact.lsn_epoch} up to {fact.lsn}")
 
 
 class DatabasesAreServedAgain(AnsweredAgain):

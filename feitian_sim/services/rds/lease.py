@@ -94,7 +94,7 @@ class PrimaryLease:
         if self._wants:
             self._take_part()
 
-    def stand(self) -> None:
+    def join_election(self) -> None:
         """From now on campaign as a candidate, or register as a replica that clients can find."""
         self._wants = True
         if self._is_open:
@@ -104,7 +104,7 @@ class PrimaryLease:
         if self._is_replica:
             self._registration.register()
         else:
-            self._candidate.stand()
+            self._candidate.join_election()
 
     def resign(self) -> None:
         """Give up the lease, or the candidacy."""

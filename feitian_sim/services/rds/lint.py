@@ -21,7 +21,7 @@ from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
 def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
     """Each database has a flavour for its members, hosts and disk space for all of them, and OSS if it has backups."""
     rds, ecs = draft.config(RdsConfig), draft.config(EcsConfig)
-    if rds is None or ecs is None or not draft.sound(("rds",), ("ecs",), ("cluster",)):
+    if rds is None or ecs is None or not draft.is_valid(("rds",), ("ecs",), ("cluster",)):
         return
     hosts = ecs.hosts.count or draft.cluster.server_count
     pangu = draft.config(PanguConfig)
@@ -62,7 +62,7 @@ def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
 def loads_have_databases(draft: LintContext) -> Iterator[Problem]:
     """Each database load names a database that exists and has a bank if, and only if, the load needs one."""
     rds = draft.config(RdsConfig)
-    if rds is None or not draft.sound(("rds",)):
+    if rds is None or not draft.is_valid(("rds",)):
         return
     databases = {database.name: database for database in rds.databases}
     for path, load in draft.items("load"):

@@ -56,7 +56,7 @@ class MemberSettings:
 class Backups(Protocol):
     """Backups, as members use them."""
 
-    def begin(self, member: Member) -> None:
+    def start(self, member: Member) -> None:
         """The member has become primary."""
         ...
 
@@ -110,15 +110,15 @@ class Member:
         )
         for message_class, handler in self._handlers().items():
             self.endpoint.serve(message_class, partial(self._serve, handler), NEEDS[message_class])
-        self.sim.probes.append(self._tell_lag)
+        self.sim.probes.append(self._emit_lag)
         instance.owner.on_death(self._died)
-        self.run(self._begin())
+        self.run(self._start())
 
     def _handlers(self) -> dict[type, Callable[[IncomingCall], object]]:
         return {
             m.Execute: lambda call: self._as_primary(Primary.execute, call),
             m.RollBack: lambda call: self._as_primary(Primary.roll_back, call),
-            m.AskFate: lambda call: self._as_primary(Primary.tell_fate, call),
+            m.AskFate: lambda call: self._as_primary(Primary.send_commit_status, call),
             m.Follow: lambda call: self._as_primary(Primary.admit, call),
             m.CopyPages: lambda call: self._as_primary(Primary.copy, call),
             m.AppendRedo: self._append,
@@ -179,11 +179,11 @@ class Member:
             self.lease.resign()
             if not (isinstance(error, PanguRefused) and error.code == "fenced"):
                 pause_ns = self.database.replication.session
-                self.instance.owner.call_later(pause_ns, lambda: self.run(self._begin_anew()))
+                self.instance.owner.call_later(pause_ns, lambda: self.run(self._restart()))
 
     # Incarnations
 
-    def _begin(self) -> Steps:
+    def _start(self) -> Steps:
         """Start an incarnation: recover from the disks, then follow the primary."""
         start_ns, self._has_disks, self._follower = self.sim.now, True, None
         data_disk = Disk(self.sim, self.instance.disk("vdb"))
@@ -205,7 +205,7 @@ class Member:
         if self._is_paused:
             return
         self._follower = Follower(self)
-        self.lease.stand()
+        self.lease.join_election()
         yield from self._follower.follow()
 
     def _durable(self) -> None:
@@ -217,7 +217,7 @@ class Member:
     def _learn_primary(self, address: str) -> None:
         self.primary_address = address
         if self._follower is not None:
-            self._follower.look_again()
+            self._follower.recheck()
 
     @property
     def is_primary(self) -> bool:
@@ -243,7 +243,7 @@ class Member:
     def _take_over(self, epoch: int) -> Steps:
         """Failover: promote this member if it is in the in-sync set."""
         self.sim.emit(PrimaryElected(self.database.name, self.name, epoch))
-        members, ok = yield from self._ask(self.lease.read_members)
+        members, ok = yield from self._request(self.lease.read_members)
         follower, storage = self._follower, self.storage
         decision = decide_failover(
             self.name,
@@ -254,21 +254,21 @@ class Member:
         )
         if decision is Failover.REFUSE:
             self.sim.emit(TakeoverRefused(self.database.name, self.name))
-            self._stand_later(self.database.replication.session)
+            self._campaign_later(self.database.replication.session)
             return
         if decision is Failover.WAIT:
-            self._stand_later(self.database.replication.retry)
+            self._campaign_later(self.database.replication.retry)
             return
         assert follower is not None, "a member that is ready follows"
         is_lossy = decision is Failover.PROMOTE_WITH_DATA_LOSS
         if members is None and self.database.restore is not None and not (yield from self._restore()):
             return
         yield from follower.finish(epoch)
-        (written,) = yield from self._ask(self.lease.write_members, epoch, (self.name,))
+        (written,) = yield from self._request(self.lease.write_members, epoch, (self.name,))
         if not written or not self.lease.holds:
             if self.lease.holds:
-                self._stand_later(self.database.replication.retry)
-            yield from self._begin_anew()
+                self._campaign_later(self.database.replication.retry)
+            yield from self._restart()
             return
         self._follower, self._primary = None, Primary(self, epoch)
         self.lease.announce()
@@ -276,7 +276,7 @@ class Member:
         self.sim.trace(PrimaryLocated, self.database.name, epoch, self.instance.machine.name)
         self._on_serving(self.database.name)
         if self._backups is not None:
-            self._backups.begin(self)
+            self._backups.start(self)
 
     def _restore(self) -> Generator[Any, Any, bool]:
         """Restore the state of another database; returns whether that succeeded."""
@@ -293,25 +293,25 @@ class Member:
         self._follower = follower
         return True
 
-    def _ask(self, ask: Callable[..., object], *args: Any) -> Steps:
+    def _request(self, request: Callable[..., object], *args: Any) -> Steps:
         """Send a request to Nuwa and wait for the reply."""
         answered = self.sim.event()
-        ask(*args, lambda *answer: answered.succeed(answer))
+        request(*args, lambda *answer: answered.succeed(answer))
         return (yield answered)
 
-    def _stand_later(self, pause_ns: int) -> None:
+    def _campaign_later(self, pause_ns: int) -> None:
         """Let another candidate go first."""
         self.lease.resign()
-        self.instance.owner.call_later(pause_ns, self._stand)
+        self.instance.owner.call_later(pause_ns, self._campaign)
 
-    def _stand(self) -> None:
+    def _campaign(self) -> None:
         if not self._is_paused:
-            self.lease.stand()
+            self.lease.join_election()
 
     def _deposed(self) -> None:
         """The lease is lost, or not certain any more."""
         if self._end_term():
-            self.run(self._begin_anew())
+            self.run(self._restart())
 
     def _end_term(self) -> bool:
         """Step down; returns whether it was primary."""
@@ -325,7 +325,7 @@ class Member:
                 self._stop()
         return primary is not None
 
-    def _begin_anew(self) -> Steps:
+    def _restart(self) -> Steps:
         """End this incarnation of the server, and restart from the disks unless it is paused."""
         self._follower = None
         disks = self._disks
@@ -333,10 +333,10 @@ class Member:
             yield from disk.close()
         # Another restart may have been triggered meanwhile.
         if self._disks is disks and not self._is_paused:
-            yield from self._begin()
+            yield from self._start()
 
     def _died(self) -> None:
-        self.sim.probes.remove(self._tell_lag)
+        self.sim.probes.remove(self._emit_lag)
         if self._primary is not None:
             self.sim.emit(PrimaryStopped(self.database.name, self.name, self._primary.epoch))
 
@@ -381,7 +381,7 @@ class Member:
         """Restart with the new version of the server."""
         if self._is_paused:
             self._is_paused = False
-            self.run(self._begin_anew())
+            self.run(self._restart())
 
     # Reads without a transaction
 
@@ -423,7 +423,7 @@ class Member:
         """Whether it is a primary that should have a standby, and answers commits without it."""
         return self._primary is not None and self.database.standby and self._primary.gate.is_alone
 
-    def _tell_lag(self) -> None:
+    def _emit_lag(self) -> None:
         lag_ns = self.lag_ns
         if lag_ns is not None:
             lsn = self.storage.applied_lsn

@@ -208,6 +208,6 @@ class Stopped:
     """Agent to operator: the members have stopped."""
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of RDS; none for any other answer."""
     return (answer.code,) if isinstance(answer, Refused) else ()

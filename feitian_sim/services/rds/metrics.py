@@ -11,7 +11,7 @@ from feitian_sim.kernel.intervals import lengths, longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
 from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
 from feitian_sim.services.ecs.metrics import unreachable_hosts
-from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_FATE
+from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_OUTCOME
 
 _TRANSACTION, _COMMIT = "rds.transaction", "rds.commit_answered"
 _STOPPED, _ELECTED, _READY = "rds.primary_stopped", "rds.primary_elected", "rds.primary_ready"
@@ -63,7 +63,7 @@ def _longest_pause(tables: Tables) -> Measured:
         start_s = np.concatenate([found["start_s"], open_s])
         end_s = np.concatenate([found["time_s"], np.full(len(open_s), math.inf)])
         # Other errors, such as a duplicate key, are answers of a database that works.
-        has_failed = np.isin(found["error"].astype(str), (*RETRIABLE, UNKNOWN_FATE))
+        has_failed = np.isin(found["error"].astype(str), (*RETRIABLE, UNKNOWN_OUTCOME))
         pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
     return max((pause for pause in pauses if pause is not None), default=None)
 

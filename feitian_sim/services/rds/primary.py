@@ -83,9 +83,9 @@ class Primary:
         message: m.Execute = call.message
         config = self._database.transactions
         cpu_ns = config.statement_cpu * len(message.statements) + config.commit_cpu * message.commit
-        self._member.instance.compute(cpu_ns, self._begin, call)
+        self._member.instance.compute(cpu_ns, self._start, call)
 
-    def _begin(self, call: IncomingCall) -> None:
+    def _start(self, call: IncomingCall) -> None:
         self._member.start(self._execute(call))
 
     def _execute(self, call: IncomingCall) -> Steps:
@@ -128,7 +128,7 @@ class Primary:
             self._roll_back(found)
             found = None
         if found is None and message.is_first and number > self._denied.get(connection, 0) and not self.is_leaving:
-            found = self._open[connection] = self._transactions.begin(connection, number)
+            found = self._open[connection] = self._transactions.start(connection, number)
         if found is None or found.id != number or found.is_committing:
             raise RdsError(READ_ONLY if self.is_leaving else SERVER_LOST, "the transaction is not known here")
         return found
@@ -186,26 +186,26 @@ class Primary:
             self._roll_back(found)
         call.reply(m.Fate(False))
 
-    def tell_fate(self, call: IncomingCall) -> None:
+    def send_commit_status(self, call: IncomingCall) -> None:
         """Report the commit status of a transaction. An uncommitted one is rolled back, and will never commit."""
-        self._member.start(self._tell_fate(call))
+        self._member.start(self._emit_outcome(call))
 
-    def _tell_fate(self, call: IncomingCall) -> Steps:
+    def _emit_outcome(self, call: IncomingCall) -> Steps:
         message: m.AskFate = call.message
         connection, number = message.connection, message.transaction
         self._denied[connection] = max(number, self._denied.get(connection, 0))
         found = self._open.get(connection)
         if found is not None and found.id == number:
             self._roll_back(found)
-        asking = self._transactions.begin()
+        requesting = self._transactions.start()
         try:
             # A commit in flight holds this row's lock until it is acknowledged.
-            row = yield from self._transactions.execute(asking, Select(COMMITS.name, (connection,)))
+            row = yield from self._transactions.execute(requesting, Select(COMMITS.name, (connection,)))
         except (RdsError, DiskClosed) as error:
             call.reply(m.Refused(READ_ONLY, str(error)))
             return
         finally:
-            self._transactions.end(asking)
+            self._transactions.end(requesting)
         if self._member.serves(self):
             call.reply(m.Fate(row is not None and row["id"] == number))
         else:
@@ -334,9 +334,9 @@ class Primary:
         due_ns = self._sim.now if since_ns is None else since_ns
         self._has_timer = True
         delay_ns = max(0, due_ns + self._config.standby_timeout - self._sim.now)
-        self._member.instance.owner.call_later(delay_ns, self._look_at_standby)
+        self._member.instance.owner.call_later(delay_ns, self._check_standby)
 
-    def _look_at_standby(self) -> None:
+    def _check_standby(self) -> None:
         self._has_timer = False
         since_ns = self.gate.waiting_since_ns
         if since_ns is None or not self._member.serves(self):

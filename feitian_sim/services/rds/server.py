@@ -26,7 +26,7 @@ class DatabaseProgram:
         # Callbacks that wait for the first primary of a database; None once it has served.
         self._waiting: dict[str, list[Callable[[], object]] | None] = {}
 
-    def begin(self, instance: RunningInstance) -> None:
+    def start(self, instance: RunningInstance) -> None:
         """See :class:`InstanceProgram`."""
         self._members[instance.id] = Member(instance, self.settings[instance.settings], self._backups, self._serves)
         instance.owner.on_death(lambda: self._members.pop(instance.id, None))

@@ -95,7 +95,7 @@ def build(context: CellContext, config: RdsConfig) -> RdsCell:
     ecs.programs[ROLE] = cell.program
     instances = DatabaseInstances(context.sim, ecs, config)
     machine = context.datacenter.machines[0]
-    context.at_start.append(lambda: instances.begin(ecs.client(machine, "rds", name="rds.setup")))
+    context.at_start.append(lambda: instances.start(ecs.client(machine, "rds", name="rds.setup")))
 
     def agent(machine: Machine, _: int) -> DatabaseAgent:
         process = ServerProcess(context.kuafu, context.identities, machine, AGENT_ROLE, AGENT_PORT)

@@ -28,7 +28,7 @@ class DashboardHistory:
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         cell = context.cell(ShennongCell)
-        self._figures = cell.config.analysis.metrics
+        self._metrics = cell.config.analysis.metrics
         # A finder ends all calls of its endpoint to a leader that has moved, so each has an endpoint of its own.
         self._analyses, self._monitors = (
             [
@@ -54,17 +54,17 @@ class DashboardHistory:
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
         """See :class:`HistoryClient`: the metric, each in turn."""
-        return self._figures[number % len(self._figures)] if op == "figure" and self._figures else ""
+        return self._metrics[number % len(self._metrics)] if op == "figure" and self._metrics else ""
 
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:
         """See :class:`HistoryClient`."""
-        finder, asked = (
+        finder, requested = (
             (self._analyses[client], AskFigure(wish.argument))
             if wish.op == "figure"
             else (self._monitors[client], AskAlarms())
         )
         finder.call(
-            asked,
+            requested,
             self.config.deadline,
             lambda reply: ended("ok", _result(reply)),
             lambda error: ended("fail", error.kind),

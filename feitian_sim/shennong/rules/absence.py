@@ -7,7 +7,7 @@ from typing import Literal
 import numpy as np
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.shennong.rules.rule import Floats, Ints, Judge, Rule, Seen, grown
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown
 
 
 class AbsenceRule(Rule):
@@ -24,7 +24,7 @@ class AbsenceRule(Rule):
         """Seconds."""
         return "s"
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Evaluator that remembers when each subject first appeared."""
         return _Silence(self.limits()[0])
 
@@ -36,6 +36,6 @@ class _Silence:
 
     def scores(self, seen: Seen) -> Floats:
         self._known_ns = grown(self._known_ns, len(seen.subjects), seen.now_ns)
-        was_heard = seen.heard_ns > 0
-        silence_s = (seen.now_ns - np.where(was_heard, seen.heard_ns, self._known_ns)) / SECOND
-        return np.where(was_heard | (silence_s > self._limit_s), silence_s, np.nan)
+        was_received = seen.last_seen_ns > 0
+        silence_s = (seen.now_ns - np.where(was_received, seen.last_seen_ns, self._known_ns)) / SECOND
+        return np.where(was_received | (silence_s > self._limit_s), silence_s, np.nan)

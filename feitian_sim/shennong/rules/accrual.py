@@ -15,7 +15,7 @@ from pydantic import Field
 from feitian_sim.kernel import SECOND, Duration, written
 from feitian_sim.kernel.portable_math import log, normal_tail_logs
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
-from feitian_sim.shennong.rules.rule import Floats, Ints, Judge, Rule, Seen, grown
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown
 
 
 class AccrualRule(Rule):
@@ -41,7 +41,7 @@ class AccrualRule(Rule):
         "min-std-deviation of Akka's PhiAccrualFailureDetector.",
     )
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Evaluator that remembers the moments of each subject's intervals."""
         return _Suspicion(self)
 
@@ -50,15 +50,15 @@ class _Suspicion:
     def __init__(self, rule: AccrualRule) -> None:
         self._rule = rule
         self._intervals = MovingMoments(rule.window)
-        self._heard_ns: Ints = np.zeros(0, dtype=np.int64)
+        self._last_seen_ns: Ints = np.zeros(0, dtype=np.int64)
 
     def scores(self, seen: Seen) -> Floats:
         rule, past, count = self._rule, self._intervals, len(seen.subjects)
         past.grow(count)
-        before_ns = grown(self._heard_ns, count, 0)
-        self._heard_ns = seen.heard_ns.copy()
-        is_new = (before_ns > 0) & (seen.heard_ns > before_ns)
-        past.add(np.where(is_new, (seen.heard_ns - before_ns) / SECOND, np.nan))
-        silence_s = (seen.now_ns - seen.heard_ns) / SECOND
+        before_ns = grown(self._last_seen_ns, count, 0)
+        self._last_seen_ns = seen.last_seen_ns.copy()
+        is_new = (before_ns > 0) & (seen.last_seen_ns > before_ns)
+        past.add(np.where(is_new, (seen.last_seen_ns - before_ns) / SECOND, np.nan))
+        silence_s = (seen.now_ns - seen.last_seen_ns) / SECOND
         beyond = (silence_s - past.mean) / np.maximum(past.deviation, rule.min_std_deviation / SECOND)
         return np.where(past.count >= rule.samples, normal_tail_logs(beyond) / -log(10.0), np.nan)

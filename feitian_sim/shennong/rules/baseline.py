@@ -14,7 +14,7 @@ from pydantic import Field
 
 from feitian_sim.shennong.rules.comparison import ComparisonRule
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
-from feitian_sim.shennong.rules.rule import Floats, Judge, Seen
+from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen
 
 #: Standard deviation of samples that were all equal, as in the detector of the benchmark.
 _OF_EQUAL = 1e-6
@@ -38,7 +38,7 @@ class BaselineRule(ComparisonRule):
         "assumption; the deviation is then known to 13 %.",
     )
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Evaluator that remembers the moments of each subject."""
         return _Distances(self)
 

@@ -17,8 +17,8 @@ class ComparisonRule(Rule):
     noise: float | str | None = Field(
         default=None,
         description="Noise floor of the metric, in its unit. The divisor of a score, a median or a "
-        "deviation, is taken to be at least this large. Default by the suffix of the metric's name: 100us, 1%, 10MB, 1MB/s, "
-        "0.1 cores, 1 of what is counted. Source: own assumption.",
+        "deviation, is taken to be at least this large. Default by the suffix of the metric's name: 100us, 1%, 10MB, "
+        "1MB/s, 0.1 cores, 1 of what is counted. Source: own assumption.",
         examples=["1ms"],
     )
     signed: bool = Field(

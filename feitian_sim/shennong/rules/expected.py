@@ -16,12 +16,12 @@ from pydantic import Field
 
 from feitian_sim.kernel.portable_math import exps, logs
 from feitian_sim.shennong.rules.peer_groups import PeerGroups
-from feitian_sim.shennong.rules.rule import Floats, Ints, Judge, Rule, Seen
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen
 
 #: Rounds of reweighting; the fit hardly changes after that.
 _ROUNDS = 12
 #: Residuals under this share of the value have the same weight.
-_LEAST_RESIDUAL = 1e-3
+_MIN_RESIDUAL = 1e-3
 #: Maximum number of peers to which a polynomial is fitted; larger groups are subsampled.
 _ENOUGH = 2000
 #: Makes the fit unique where all peers have the same load.
@@ -59,7 +59,7 @@ class ExpectedRule(Rule):
         """The metric and its load."""
         return self.metric, self.load
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Evaluator that remembers only which subjects are peers."""
         return _Regression(self)
 
@@ -97,7 +97,7 @@ def _residuals(values: Floats, load: Floats, codes: Ints, degree: int) -> Floats
         sums = np.array([np.bincount(few, weights * power) for power in few_powers])
         sides = np.array([np.bincount(few, weights * power * few_values) for power in few_powers[:terms]])
         factors = _solved(np.array([sums[row : row + terms] for row in range(terms)]), sides)
-        weights = 1.0 / np.maximum(np.abs(few_values - _polynomial(factors, few_powers, few)), _LEAST_RESIDUAL)
+        weights = 1.0 / np.maximum(np.abs(few_values - _polynomial(factors, few_powers, few)), _MIN_RESIDUAL)
     return values - _polynomial(factors, powers, codes)
 
 

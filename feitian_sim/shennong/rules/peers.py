@@ -9,7 +9,7 @@ from pydantic import Field
 
 from feitian_sim.shennong.rules.comparison import ComparisonRule
 from feitian_sim.shennong.rules.peer_groups import PeerGroups, medians
-from feitian_sim.shennong.rules.rule import Floats, Judge, Seen
+from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen
 
 #: Standard deviation of normally distributed values over their median absolute deviation.
 _NORMAL = 1.4826
@@ -40,7 +40,7 @@ class PeersRule(ComparisonRule):
         """A ratio, or a plain number of standard deviations."""
         return "ratio" if self.measure == "ratio" else ""
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Evaluator that remembers only which subjects are peers."""
         return _Comparison(self)
 

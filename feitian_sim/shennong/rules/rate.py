@@ -7,7 +7,7 @@ from typing import Literal
 import numpy as np
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.shennong.rules.rule import Floats, Ints, Judge, Rule, Seen, grown, unit_of
+from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown, unit_of
 
 _PER_SECOND = {"B": "B/s", "": "per_s", "ratio": "per_s"}
 
@@ -22,7 +22,7 @@ class RateRule(Rule):
         """Unit of the metric, per second."""
         return _PER_SECOND.get(unit_of(self.metric), "")
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Evaluator that remembers the last sample of each subject."""
         return _Changes()
 
@@ -30,13 +30,13 @@ class RateRule(Rule):
 class _Changes:
     def __init__(self) -> None:
         self._values: Floats = np.zeros(0)
-        self._heard_ns: Ints = np.zeros(0, dtype=np.int64)
+        self._last_seen_ns: Ints = np.zeros(0, dtype=np.int64)
 
     def scores(self, seen: Seen) -> Floats:
         count, (values,) = len(seen.subjects), seen.values
-        before, before_ns = grown(self._values, count, np.nan), grown(self._heard_ns, count, 0)
-        is_new = ~np.isnan(values) & (seen.heard_ns > before_ns)
+        before, before_ns = grown(self._values, count, np.nan), grown(self._last_seen_ns, count, 0)
+        is_new = ~np.isnan(values) & (seen.last_seen_ns > before_ns)
         self._values = np.where(is_new, values, before)
-        self._heard_ns = np.where(is_new, seen.heard_ns, before_ns)
-        passed_s = np.where(is_new, seen.heard_ns - before_ns, 1) / SECOND
+        self._last_seen_ns = np.where(is_new, seen.last_seen_ns, before_ns)
+        passed_s = np.where(is_new, seen.last_seen_ns - before_ns, 1) / SECOND
         return np.where(is_new, (values - before) / passed_s, np.nan)

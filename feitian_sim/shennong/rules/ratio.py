@@ -7,7 +7,7 @@ from typing import Literal
 import numpy as np
 from pydantic import Field
 
-from feitian_sim.shennong.rules.rule import Floats, Judge, Rule, Seen
+from feitian_sim.shennong.rules.rule import Floats, Rule, RuleEvaluator, Seen
 
 
 class RatioRule(Rule):
@@ -29,7 +29,7 @@ class RatioRule(Rule):
         """The numerator and the denominator."""
         return self.metric, self.over
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Stateless evaluator."""
         return _Ratios()
 

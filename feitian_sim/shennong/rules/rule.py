@@ -55,10 +55,10 @@ class Seen:
     #: For each of the rule's metrics, the samples since the last evaluation; NaN where none has arrived.
     values: tuple[Floats, ...]
     #: When the last sample of each subject arrived; 0 where there was none yet.
-    heard_ns: Ints
+    last_seen_ns: Ints
 
 
-class Judge(Protocol):
+class RuleEvaluator(Protocol):
     """Evaluator of a rule, with its state from earlier samples."""
 
     def scores(self, seen: Seen) -> Floats:
@@ -167,7 +167,7 @@ class Rule(RuleOptions):
     ``feitian_sim.testing.check_alarm_rule``."""
 
     @abstractmethod
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """A new evaluator with empty state."""
 
     @property
@@ -196,10 +196,10 @@ class Rule(RuleOptions):
         return self
 
 
-def unit_of(figure: str) -> str:
+def unit_of(metric: str) -> str:
     """The unit of a metric, from the suffix of its name."""
     ends = {"_bytes_per_s": "B/s", "_per_s": "per_s", "_bytes": "B", "_s": "s", "_ratio": "ratio"}
-    return next((unit for end, unit in ends.items() if figure.endswith(end)), "")
+    return next((unit for end, unit in ends.items() if metric.endswith(end)), "")
 
 
 def quantity(given: float | str, unit: str, key: str) -> float:

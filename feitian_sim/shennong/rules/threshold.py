@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from feitian_sim.shennong.rules.rule import Floats, Judge, Rule, Seen, unit_of
+from feitian_sim.shennong.rules.rule import Floats, Rule, RuleEvaluator, Seen, unit_of
 
 
 class ThresholdRule(Rule):
@@ -17,7 +17,7 @@ class ThresholdRule(Rule):
         """Unit of the metric."""
         return unit_of(self.metric)
 
-    def judge(self) -> Judge:
+    def evaluator(self) -> RuleEvaluator:
         """Stateless evaluator."""
         return _Values()
 

@@ -103,8 +103,8 @@ def _machine(record: dict[str, str | None], column: str, machine_count: int) -> 
     return number
 
 
-def _whole(record: dict[str, str | None], column: str, least: int) -> int:
+def _whole(record: dict[str, str | None], column: str, minimum: int) -> int:
     text = (record[column] or "").strip()
-    if not text.isdecimal() or int(text) < least:
-        raise ValueError(f"{column} is {record[column]!r}: a whole number from {least} on is needed")
+    if not text.isdecimal() or int(text) < minimum:
+        raise ValueError(f"{column} is {record[column]!r}: a whole number from {minimum} on is needed")
     return int(text)

@@ -28,39 +28,39 @@ class FlowReplay:
         self._machines: tuple[Machine, ...] = context.datacenter.machines
         self._network = context.datacenter.network
         self._owner = context.sim.owner(f"load.{self.name}")
-        self._sim.final_probes.append(self._tell_complete)
+        self._sim.final_probes.append(self._emit_complete)
         path = context.data_file(self.config.file)
         flows = read_flows(path, len(self._machines))
         self._flows = [flow for flow in flows if flow.start_ns >= self.config.offset]
         end_ns = context.duration_ns
-        if end_ns is not None and not any(self._begin_ns(flow) < end_ns for flow in self._flows):
+        if end_ns is not None and not any(self._start_ns(flow) < end_ns for flow in self._flows):
             times_ns = sorted(flow.start_ns for flow in flows)
             where = outside_the_run(times_ns, self.config.offset, self.config.start, end_ns, "offset")
             raise ScenarioError(f"{path}: none of its {len(flows)} flows starts in this run: {where}")
 
-    def _begin_ns(self, flow: FlowRow) -> int:
+    def _start_ns(self, flow: FlowRow) -> int:
         return self.config.start + flow.start_ns - self.config.offset
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         for flow in self._flows:
-            self._sim.call_at(self._begin_ns(flow), self._begin, flow)
+            self._sim.call_at(self._start_ns(flow), self._start, flow)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
         ended = self.finished + self.failed
         return [] if ended <= self.begun <= len(self._flows) else [f"load {self.name}: {ended} of {self.begun} ended"]
 
-    def _tell_complete(self) -> None:
+    def _emit_complete(self) -> None:
         if self.begun == len(self._flows):
             self._sim.emit(LoadComplete(self.name))
 
-    def _begin(self, row: FlowRow) -> None:
+    def _start(self, row: FlowRow) -> None:
         self.begun += 1
         src, dst = self._machines[row.src], self._machines[row.dst]
         start_ns = self._sim.now
         unfinished = self._sim.unfinished
-        number = unfinished.begin(start_ns, FlowFinished.kind, "flow", self.name)
+        number = unfinished.start(start_ns, FlowFinished.kind, "flow", self.name)
 
         def done(_: Flow) -> None:
             self.finished += 1

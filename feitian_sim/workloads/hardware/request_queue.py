@@ -29,7 +29,7 @@ class RequestQueue:
         """See :class:`RunningLoad`."""
         self._sim = context.sim
         self._machine = context.datacenter.machine(self.config.machine)
-        self._sim.final_probes.append(self._tell_open)
+        self._sim.final_probes.append(self._emit_open)
         self._owner = context.sim.owner(f"load.{self.name}")
         self._service = context.stream(self.name, "arrivals", "service")
         self._arrivals = Arrivals(
@@ -71,7 +71,7 @@ class RequestQueue:
         self._sim.emit(RequestServed(self._machine.name, arrived_ns, waited_ns, service_ns))
         self._sim.emit(RequestEnded(self.name, arrived_ns, ok=True))
 
-    def _tell_open(self) -> None:
+    def _emit_open(self) -> None:
         """Report unfinished requests: first those lost in a crash of the machine, then those on a core, then the
         waiting."""
         if self._limit_reached or (self.config.stop is not None and self._sim.now >= self.config.stop):

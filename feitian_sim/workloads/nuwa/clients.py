@@ -15,7 +15,7 @@ from feitian_sim.nuwa.facts import Operation
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.nuwa.facts import NuwaAccount
 
@@ -48,10 +48,10 @@ class NuwaClients:
         self._clients: list[NuwaClient] = []
         self._choices = [context.stream(self.name, f"client-{number}", "choice") for number in range(self._count)]
         self._ops, self._bounds = _bounds(config)
-        self._pace = Pace(
+        self._driver = LoadDriver(
             context,
             self.name,
-            self._begin,
+            self._start,
             workers=closed * config.outstanding if closed else None,
             arrival=config.arrival,
             think=config.think,
@@ -65,7 +65,7 @@ class NuwaClients:
             self._clients.append(self._client(number))
         for client in self._clients:
             self._cell.since_before(client)
-        self._sim.final_probes += (self._tell_account, self._pace.tell_account)
+        self._sim.final_probes += (self._emit_account, self._driver.emit_account)
 
     def _client(self, number: int) -> NuwaClient:
         machine = self._machines[number % len(self._machines)]
@@ -82,20 +82,20 @@ class NuwaClients:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._pace.start)
+        self._sim.call_at(self.config.start, self._driver.start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
     # One operation
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         number = worker % self._count
         client, choice = self._clients[number], self._choices[number]
         draw = choice.uniform()
         op = next(op for op, bound in zip(self._ops, self._bounds, strict=True) if draw < bound)
-        ended = self._pace.entered(Operation.kind, op, ended)
+        ended = self._driver.entered(Operation.kind, op, ended)
         if op == "create":
             client.create(f"{self._directory}n-", self._value, partial(self._made_one, ended), sequential=True)
             return
@@ -117,12 +117,12 @@ class NuwaClients:
 
     # Totals
 
-    def _tell_account(self) -> None:
+    def _emit_account(self) -> None:
         nodes = self._cell.most_advanced.state.tree.nodes
         lost = sum(1 for path in self._made if path not in nodes)
         lost += sum(1 for path, version in self._written.items() if path not in nodes or nodes[path].version < version)
         self._sim.emit(
-            NuwaAccount(self.name, self._pace.begun, self._pace.succeeded, self._pace.failed, len(self._made), lost)
+            NuwaAccount(self.name, self._driver.begun, self._driver.succeeded, self._driver.failed, len(self._made), lost)
         )
 
 

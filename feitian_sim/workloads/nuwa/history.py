@@ -20,7 +20,7 @@ from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, Plann
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
 
 #: Error codes that count as results, because they reveal the state.
-_TELLING = ("no-node", "exists", "bad-version", "not-empty")
+_REPORTING = ("no-node", "exists", "bad-version", "not-empty")
 
 
 class NuwaHistory:
@@ -116,13 +116,13 @@ class NuwaHistory:
             case "stat":
                 nuwa.read("stat", path, answered, fresh=True)
             case _:
-                told = _told if wish.op == "watch" else None
-                nuwa.read("get", path, answered, fresh=wish.op == "fresh", watch=told)
+                reported = _reported if wish.op == "watch" else None
+                nuwa.read("get", path, answered, fresh=wish.op == "fresh", watch=reported)
 
     def _answered(self, client: int, wish: PlannedOperation, ended: Ended, answer: Answer) -> None:
         if answer.ok:
             ended("ok", self._result(client, wish, answer.value))
-        elif answer.error in _TELLING:
+        elif answer.error in _REPORTING:
             ended("ok", f"!{answer.error}")
         elif wish.op in ("fresh", "get", "stat", "watch"):
             ended("fail", answer.error)
@@ -142,5 +142,5 @@ class NuwaHistory:
         return ""
 
 
-def _told(_: object) -> None:
+def _reported(_: object) -> None:
     """A notification arrived; the client's library has recorded it."""

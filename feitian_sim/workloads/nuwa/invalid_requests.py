@@ -16,7 +16,7 @@ from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wr
 
 _RIGHT, _WRONG = b"right", b"wrong"
 #: The largest value that is made to exceed a limit, in bytes.
-_MOST_BYTES = 4 << 20
+_MAX_BYTES = 4 << 20
 
 
 class NuwaTenant(Tenant):
@@ -46,7 +46,7 @@ class NuwaTenant(Tenant):
             yield opened
         return self._client
 
-    def _ask(self, operation: str, *args: Any, **options: Any) -> Steps:
+    def _request(self, operation: str, *args: Any, **options: Any) -> Steps:
         client = yield from self._session()
         answer: Answer = yield client.wait(getattr(client, operation), *args, **options)
         if not answer.ok:
@@ -60,9 +60,9 @@ class NuwaTenant(Tenant):
 
     def read(self) -> Generator[Any, Any, str]:
         """See :class:`Tenant`."""
-        names = yield from self._ask("read", "names", self._directory, fresh=True)
-        value = yield from self._ask("read", "get", self._file, fresh=True)
-        stat = yield from self._ask("read", "stat", self._file, fresh=True)
+        names = yield from self._request("read", "names", self._directory, fresh=True)
+        value = yield from self._request("read", "get", self._file, fresh=True)
+        stat = yield from self._request("read", "stat", self._file, fresh=True)
         return str((names, value, stat.version))
 
     def remove(self) -> Steps:
@@ -71,27 +71,27 @@ class NuwaTenant(Tenant):
 
     def requests(self) -> Iterator[WrongRequest]:
         """See :class:`Tenant`."""
-        ask, directory, file = self._ask, self._directory, self._file
+        request, directory, file = self._request, self._directory, self._file
         missing, put_and_delete = f"{directory}missing", (Put(file, _WRONG), Delete(file, version=7))
         yield from (
-            wrong("create a file named ..", "bad-path", ask, "create", f"{directory}..", _WRONG),
-            wrong("create a file that exists", "exists", ask, "create", file, _WRONG),
-            wrong("create a directory with the name of a file", "exists", ask, "create", f"{file}/", b""),
-            wrong("create a file in a missing directory", "no-parent", ask, "create", f"{missing}/file", _WRONG),
-            wrong("create a file below a file", "no-parent", ask, "create", f"{file}/file", _WRONG),
-            wrong("create a directory with a value", "is-directory", ask, "create", f"{missing}/", _WRONG),
+            wrong("create a file named ..", "bad-path", request, "create", f"{directory}..", _WRONG),
+            wrong("create a file that exists", "exists", request, "create", file, _WRONG),
+            wrong("create a directory with the name of a file", "exists", request, "create", f"{file}/", b""),
+            wrong("create a file in a missing directory", "no-parent", request, "create", f"{missing}/file", _WRONG),
+            wrong("create a file below a file", "no-parent", request, "create", f"{file}/file", _WRONG),
+            wrong("create a directory with a value", "is-directory", request, "create", f"{missing}/", _WRONG),
             wrong("create a file below an ephemeral file", "ephemeral-parent", self._below_ephemeral),
-            wrong("write to a directory", "is-directory", ask, "put", directory, _WRONG),
-            wrong("write to a missing file", "no-node", ask, "put", missing, _WRONG),
-            wrong("delete a directory with a file", "not-empty", ask, "delete", directory),
-            wrong("list a file", "bad-request", ask, "read", "names", file),
-            wrong("write a file and delete another version of it", "bad-version", ask, "multi", put_and_delete),
-            wrong("create one file twice together", "exists", ask, "multi", (Create(missing), Create(missing))),
+            wrong("write to a directory", "is-directory", request, "put", directory, _WRONG),
+            wrong("write to a missing file", "no-node", request, "put", missing, _WRONG),
+            wrong("delete a directory with a file", "not-empty", request, "delete", directory),
+            wrong("list a file", "bad-request", request, "read", "names", file),
+            wrong("write a file and delete another version of it", "bad-version", request, "multi", put_and_delete),
+            wrong("create one file twice together", "exists", request, "multi", (Create(missing), Create(missing))),
         )
         limits = {"a file": self._cell.config.value_limit, "a message": self.context.kuafu.config.max_message_size}
         for what, limit in limits.items():
-            if limit <= _MOST_BYTES:
-                yield wrong(f"write more than {what} may have", "too-large", ask, "put", file, bytes(limit + 1))
+            if limit <= _MAX_BYTES:
+                yield wrong(f"write more than {what} may have", "too-large", request, "put", file, bytes(limit + 1))
 
     def _below_ephemeral(self) -> Steps:
         """Both changes use one session, so the ephemeral file exists when the second one is validated."""

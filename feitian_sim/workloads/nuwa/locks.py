@@ -81,23 +81,25 @@ class LockClients:
                 owner, machine, context.ports(1), context.identities.user(f"{self.name}-{number}")
             )
             self._clients.append(LockClient(self, number, owner, client, caller, endpoint.address, context))
-        self._sim.final_probes.append(self._tell_open)
+        self._sim.final_probes.append(self._emit_open)
 
     @property
     def is_over(self) -> bool:
         """Whether the clients request no more locks."""
         return self.config.stop is not None and self._sim.now >= self.config.stop
 
-    def _tell_open(self) -> None:
+    def _emit_open(self) -> None:
         if self.is_over:
             self._sim.emit(LoadComplete(self.name))
         for client in self._clients:
-            client.tell_open()
+            client.emit_open()
 
     def _touch(self, call: IncomingCall) -> None:
-        asked: Touch = call.message
-        accepted = self._resources[asked.lock].touch(asked.token)
-        self._sim.emit(ResourceTouched(self.name, self._directories[asked.lock], call.subject, asked.token, accepted))
+        requested: Touch = call.message
+        accepted = self._resources[requested.lock].touch(requested.token)
+        self._sim.emit(
+            ResourceTouched(self.name, self._directories[requested.lock], call.subject, requested.token, accepted)
+        )
         call.reply(Touched(accepted))
 
     def directory(self, lock: int) -> str:
@@ -146,9 +148,9 @@ class LockClient:
         self._held_ns = -1
         # Since when it has been waiting for a lock, across sessions. -1: it is not waiting.
         self._wants_ns = -1
-        self._begin_session()
+        self._start_session()
 
-    def _begin_session(self) -> None:
+    def _start_session(self) -> None:
         self._client = self._client_of()
         self._client.on_over.append(self._session_over)
 
@@ -179,14 +181,14 @@ class LockClient:
 
     def _session_over(self) -> None:
         self._lock = None
-        self._begin_session()
+        self._start_session()
         self.open()
 
     def _want(self) -> None:
         if self._wants_ns < 0:
             self._wants_ns = self._sim.now
 
-    def tell_open(self) -> None:
+    def emit_open(self) -> None:
         """The run is over: report the lock that it holds, or the time that it has waited for one."""
         since_ns = max(self._held_ns, self._wants_ns)
         if since_ns >= 0:
@@ -228,7 +230,7 @@ class LockClient:
         if self._lock is not None and self._lock.token == token:
             self._work()
 
-    def _tell(self, how: str) -> None:
+    def _emit(self, how: str) -> None:
         waited_ns = self._held_ns - self._wished_ns
         self._sim.emit(
             LockHeld(
@@ -247,7 +249,7 @@ class LockClient:
         lock = self._lock
         if lock is None or not lock.token:
             return
-        self._tell("released")
+        self._emit("released")
         self._load.released += 1
         self._lock = None
         lock.release()
@@ -256,7 +258,7 @@ class LockClient:
     def _lost(self) -> None:
         if self._held_ns < 0:
             return
-        self._tell("lost")
+        self._emit("lost")
         if self._end is not None:
             self._end.cancel()
         if self._lock is not None:

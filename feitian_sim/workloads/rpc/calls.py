@@ -22,7 +22,7 @@ from feitian_sim.nuwa.discovery import Registration, directory_of
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import OperationDropped
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.rpc.config import Processes, RpcLoad
 from feitian_sim.workloads.rpc.facts import (
     Called,
@@ -38,7 +38,7 @@ from feitian_sim.workloads.rpc.facts import (
 )
 
 RPC_ROLE = "rpc.server"
-_MOST_SERVERS = 100_000
+_MAX_SERVERS = 100_000
 CALL = Need("read", "pangu://cell/rpc")
 
 
@@ -90,7 +90,7 @@ class RpcServer:
     def register(self) -> None:
         """Register under the service's name; again with a new session when one has ended."""
         self._leaving = False
-        self._load.tell_server(self, self._owner)
+        self._load.emit_server(self, self._owner)
         self._enter()
 
     def _enter(self) -> None:
@@ -101,14 +101,14 @@ class RpcServer:
         """Withdraw the name from service discovery, and end a little later."""
         assert self.registration is not None, "it was found by name"
         self._leaving = True
-        self._load.tell_over(self, serves=True)
+        self._load.emit_over(self, serves=True)
         self.registration.withdraw()
         self.daemon.autostart = False
         self._owner.call_later(after_ns, self.daemon.kill)
 
     def _serve(self, call: IncomingCall) -> None:
         self._unanswered_bytes += call.request.size_bytes
-        self._load.tell_run(self, call, self._unanswered_bytes)
+        self._load.emit_run(self, call, self._unanswered_bytes)
         self.most_bytes = max(self.most_bytes, self.endpoint.held_bytes)
         if self._load.config.service is None:
             self._answer(call)
@@ -154,8 +154,8 @@ class RpcProcesses:
         self._caller_places = self._places(config.callers)
         self._servers: list[RpcServer] = []
         self.started = False
-        self._asked = 0
-        self._pace: Pace | None = None
+        self._requested = 0
+        self._driver: LoadDriver | None = None
         above = config.counted_above
         self.counted = above is not None and len(context.datacenter.machines) > above
         if self.counted:
@@ -164,7 +164,7 @@ class RpcProcesses:
             self._nuwa = context.cell(NuwaCell)
             self._nuwa.make(directory_of(config.discovery.service))
         # Each server that moves gets a port of its own.
-        self._port = context.ports(_MOST_SERVERS)
+        self._port = context.ports(_MAX_SERVERS)
         self._caller_port = context.ports(len(self._caller_places))
         for number, machine in enumerate(self._server_places):
             self._servers.append(self._server(machine, number))
@@ -172,16 +172,16 @@ class RpcProcesses:
         self._targets = [self._targets_of(number) for number in range(len(self._callers))]
         self._turns = [0] * len(self._callers)
         outstanding = config.outstanding
-        self._pace = Pace(
+        self._driver = LoadDriver(
             context,
             self.name,
-            self._begin,
+            self._start,
             workers=None if outstanding is None else outstanding * len(self._callers),
             arrival=config.arrival,
             think=config.think,
             stop_ns=config.stop,
         )
-        self.sim.final_probes += (self._tell_servers, self._pace.tell_account)
+        self.sim.final_probes += (self._emit_servers, self._driver.emit_account)
 
     def _places(self, processes: Processes) -> list[Machine]:
         names = processes.machines
@@ -229,7 +229,7 @@ class RpcProcesses:
         if self.counted:
             self._count()
             return
-        assert self._pace is not None, "it was set up"
+        assert self._driver is not None, "it was set up"
         if self.config.discovery is not None:
             self.started = True
             self._oldest = 0
@@ -237,79 +237,79 @@ class RpcProcesses:
                 server.register()
             if self.config.discovery.move_every is not None:
                 self.sim.call_later(self.config.discovery.move_every, self._move)
-        self.sim.call_at(self.config.start, self._pace.start)
+        self.sim.call_at(self.config.start, self._driver.start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return [] if self._pace is None else self._pace.check()
+        return [] if self._driver is None else self._driver.check()
 
     # Calls
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         number = worker % len(self._callers)
         targets = self._targets[number]
         target = targets[self._turns[number] % len(targets)]
         self._turns[number] += 1
         config = self.config
-        assert self._pace is not None, "it is the pace that begins a call"
-        began_ns = self.sim.now
+        assert self._driver is not None, "it is the pace that begins a call"
+        started_ns = self.sim.now
         if not self._caller_places[number].up:
             # The caller's machine is down.
             self.sim.emit(OperationDropped(self.name, worker, "call", "the caller's machine is down"))
             ended(False)
             return
-        ended = self._pace.entered(Called.kind, "measured" if config.measured else "background", ended)
-        self._asked += 1
-        is_large = config.large is not None and self._asked % config.large.every == 0
-        asked = RpcRequest(config.large.size if is_large else config.request_size, self._asked)  # type: ignore[union-attr]
-        self.sim.trace(RpcBegun, self.name, asked.number, began_ns + config.deadline)
+        ended = self._driver.entered(Called.kind, "measured" if config.measured else "background", ended)
+        self._requested += 1
+        is_large = config.large is not None and self._requested % config.large.every == 0
+        requested = RpcRequest(config.large.size if is_large else config.request_size, self._requested)  # type: ignore[union-attr]
+        self.sim.trace(RpcBegun, self.name, requested.number, started_ns + config.deadline)
         self._callers[number].call(
             target,
-            asked,
+            requested,
             config.deadline,
-            partial(self._replied, target, asked.number, began_ns, ended),
-            partial(self._failed, target, asked.number, began_ns, ended),
+            partial(self._replied, target, requested.number, started_ns, ended),
+            partial(self._failed, target, requested.number, started_ns, ended),
             repeatable=config.idempotent,
         )
 
-    def tell_run(self, server: RpcServer, call: IncomingCall, held_bytes: int) -> None:
+    def emit_run(self, server: RpcServer, call: IncomingCall, held_bytes: int) -> None:
         """Trace for checkers: a request is being served, and this many bytes are unanswered at the server."""
         if self.sim.facts.wants(RpcRun):
             self.sim.emit(RpcRun(self.name, call.message.number, server.address, self.config.idempotent))
         if self.sim.facts.wants(InboxFilled):
-            most_bytes = self.kuafu.config.inbox
-            self.sim.emit(InboxFilled(server.address, call.request.size_bytes, held_bytes, most_bytes))
+            max_bytes = self.kuafu.config.inbox
+            self.sim.emit(InboxFilled(server.address, call.request.size_bytes, held_bytes, max_bytes))
 
-    def _tell_end(self, number: int, began_ns: int, error: str, answered: int) -> None:
+    def _emit_end(self, number: int, started_ns: int, error: str, answered: int) -> None:
         if self.sim.facts.wants(RpcEnded):
-            late_ns = self.sim.now - began_ns - self.config.deadline
+            late_ns = self.sim.now - started_ns - self.config.deadline
             self.sim.emit(RpcEnded(self.name, number, error, answered, late_ns))
 
-    def _replied(self, target: str, number: int, began_ns: int, ended: Ended, reply: RpcReply) -> None:
-        self._tell_end(number, began_ns, "", reply.number)
-        self.sim.emit(Called(self.name, target, began_ns, "", self.config.measured))
+    def _replied(self, target: str, number: int, started_ns: int, ended: Ended, reply: RpcReply) -> None:
+        self._emit_end(number, started_ns, "", reply.number)
+        self.sim.emit(Called(self.name, target, started_ns, "", self.config.measured))
         ended(True)
 
-    def _failed(self, target: str, number: int, began_ns: int, ended: Ended, error: CallError) -> None:
-        self._tell_end(number, began_ns, error.kind, 0)
-        self.sim.emit(Called(self.name, target, began_ns, error.kind, self.config.measured))
+    def _failed(self, target: str, number: int, started_ns: int, ended: Ended, error: CallError) -> None:
+        self._emit_end(number, started_ns, error.kind, 0)
+        self.sim.emit(Called(self.name, target, started_ns, error.kind, self.config.measured))
         ended(False)
 
-    def _tell_servers(self) -> None:
+    def _emit_servers(self) -> None:
         for server in self._servers:
             self.sim.emit(ServerHeld(self.name, f"{server.machine.name}/{server.name}", server.most_bytes, server.served))
 
     # Discovery
 
-    def tell_server(self, server: RpcServer, owner: Owner) -> None:
+    def emit_server(self, server: RpcServer, owner: Owner) -> None:
         """Trace for checkers: a server registers, and later ends."""
         if self.sim.facts.wants(ServerBegan):
             assert self.config.discovery is not None, "a server registers only where it is looked for"
             discovery = self.config.discovery
             self.sim.emit(ServerBegan(discovery.service, server.address, discovery.balance))
-            owner.on_death(lambda: self.tell_over(server, serves=False))
+            owner.on_death(lambda: self.emit_over(server, serves=False))
 
-    def tell_over(self, server: RpcServer, *, serves: bool) -> None:
+    def emit_over(self, server: RpcServer, *, serves: bool) -> None:
         """Trace for checkers: a server can no longer be found by name, though it may serve a little longer."""
         if self.sim.facts.wants(ServerOver):
             assert self.config.discovery is not None, "only who was found by name can be found no more"

@@ -50,19 +50,19 @@ class TraceAccount:
         self.first_ns = time_ns if self.first_ns is None else min(self.first_ns, time_ns)
         self.last_ns = max(self.last_ns, time_ns)
 
-    def drop(self, why: str, rows: int = 1) -> None:
+    def drop(self, reason: str, rows: int = 1) -> None:
         """Count rows that are left out, with the reason."""
         if rows:
-            self.dropped[why] = self.dropped.get(why, 0) + rows
+            self.dropped[reason] = self.dropped.get(reason, 0) + rows
 
-    def unkeep(self, rows: int, tasks: int, instances: int, edges: int, why: str) -> None:
+    def unkeep(self, rows: int, tasks: int, instances: int, edges: int, reason: str) -> None:
         """Move a job that was kept to the dropped ones, because it cannot be used after all."""
         self.kept -= rows
         self.jobs -= 1
         self.tasks -= tasks
         self.instances -= instances
         self.edges -= edges
-        self.drop(why, rows)
+        self.drop(reason, rows)
 
     def note(self, what: str, rows: int = 1) -> None:
         """Count rows that were corrected."""
@@ -77,16 +77,16 @@ class TraceAccount:
             return
         self._bad.append(f"{path}:{line}: {what}")
         if len(self._bad) >= _SHOWN:
-            self._refuse("there may be more such rows")
+            self._reject("there may be more such rows")
 
     def close(self) -> None:
         """End of a file. Raises ScenarioError when rows did not parse, unless ``keep_going``."""
         if self._bad:
-            self._refuse("")
+            self._reject("")
 
     def balanced(self) -> bool:
         """Whether every row is accounted for."""
         return self.rows == self.kept + sum(self.dropped.values())
 
-    def _refuse(self, more: str) -> None:
+    def _reject(self, more: str) -> None:
         raise ScenarioError("\n".join([*self._bad, *([more] if more else []), self.remedy]))

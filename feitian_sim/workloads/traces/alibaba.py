@@ -68,28 +68,28 @@ def _row_2018(cells: list[str], account: TraceAccount) -> TaskRow:
     name, instances, job, _type, status, start, end, cpu, memory = (cell.strip() for cell in cells)
     start_ns = seconds(start, "start_time")
     duration_ns = seconds(end, "end_time") - start_ns
-    why = _unused(status, instances, duration_ns)
-    if not why:
+    reason = _unused(status, instances, duration_ns)
+    if not reason:
         _note_fraction(instances, account)
-    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, why, account)
-    return TaskRow(_named(job), start_ns, task, read_name(name), why)
+    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, reason, account)
+    return TaskRow(_named(job), start_ns, task, read_name(name), reason)
 
 
 def _row_hour(cells: list[str], account: TraceAccount) -> TaskRow:
     arrive, job, name, duration, cpu, memory, instances = (cell.strip() for cell in cells)
     duration_ns = seconds(duration, "duration_s")
-    why = _unused("Terminated", instances, duration_ns)
-    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, why, account)
-    return TaskRow(_named(job), seconds(arrive, "arrive_s"), task, read_name(name), why)
+    reason = _unused("Terminated", instances, duration_ns)
+    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, reason, account)
+    return TaskRow(_named(job), seconds(arrive, "arrive_s"), task, read_name(name), reason)
 
 
 def _row_2017(cells: list[str], account: TraceAccount) -> TaskRow:
     create, modify, job, name, instances, status, cpu, memory = (cell.strip() for cell in cells)
     create_ns = seconds(create, "create_timestamp")
     duration_ns = seconds(modify, "modify_timestamp") - create_ns
-    why = _unused(status, instances, duration_ns)
-    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2017, _FRACTION, why, account)
-    return TaskRow(_named(job), create_ns, task, _NO_DAG, why)
+    reason = _unused(status, instances, duration_ns)
+    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2017, _FRACTION, reason, account)
+    return TaskRow(_named(job), create_ns, task, _NO_DAG, reason)
 
 
 def _named(job: str) -> str:
@@ -112,15 +112,15 @@ def _note_fraction(instances: str, account: TraceAccount) -> None:
 
 
 def _task(
-    name: str, instances: str, duration_ns: int, cpu: str, memory: str, unit: int, why: str, account: TraceAccount
+    name: str, instances: str, duration_ns: int, cpu: str, memory: str, unit: int, reason: str, account: TraceAccount
 ) -> TraceTask:
     if not name:
         raise BadRowError("the task's name is blank")
-    if not cpu and not why:
+    if not cpu and not reason:
         account.note("blank plan: the most common one is used")
     return TraceTask(
         name,
-        whole(instances or "1", "instance_num", least=1),
+        whole(instances or "1", "instance_num", minimum=1),
         max(0, duration_ns),
         cpu_millicores=max(1, round(_positive(cpu or _PLAN_CPU, "plan_cpu") * 10)),
         memory_ppm=max(1, round(_positive(memory, "plan_mem") * unit)),

@@ -50,7 +50,7 @@ def _pods(path: Path, account: TraceAccount) -> Iterator[tuple[InstanceRequest, 
     for line, cells in table_rows(path, account, _COLUMNS, unread=("qos", "pod_phase")):
         row = dict(zip(_COLUMNS, cells, strict=True))
         try:
-            cpu, memory, cards, share = (whole(row[name], name) for name in _COLUMNS[1:5])
+            cpu, memory, gpus, share = (whole(row[name], name) for name in _COLUMNS[1:5])
             created_ns = seconds(row["creation_time"], "creation_time")
             scheduled_ns, deleted_ns = (
                 seconds(row[name], name) if row[name] else None for name in ("scheduled_time", "deletion_time")
@@ -65,7 +65,7 @@ def _pods(path: Path, account: TraceAccount) -> Iterator[tuple[InstanceRequest, 
             row["name"],
             cpu,
             memory * _MIB,
-            gpu_thousandths=cards * share,
+            gpu_thousandths=gpus * share,
             gpu_models=tuple(row["gpu_spec"].split("|")) if row["gpu_spec"] else (),
         )
         yield request, scheduled_ns

@@ -211,9 +211,9 @@ def in_sample(name: str, share: float) -> bool:
 
 def _nothing_left(paths: Sequence[Path], account: TraceAccount, selection: Selection) -> str:
     files = ", ".join(map(str, paths))
-    reasons = ", ".join(f"{count} {why}" for why, count in sorted(account.dropped.items()))
-    said = f"{files}: no job can be used of {account.rows} rows ({reasons or 'the files are empty'})"
+    reasons = ", ".join(f"{count} {reason}" for reason, count in sorted(account.dropped.items()))
+    text = f"{files}: no job can be used of {account.rows} rows ({reasons or 'the files are empty'})"
     if account.first_ns is None or selection.start_ns is None:
-        return said
+        return text
     first, last = format_duration(account.first_ns), format_duration(account.last_ns)
-    return f"{said}: jobs arrive from {first} to {last} of the trace. Write window.start: {first}"
+    return f"{text}: jobs arrive from {first} to {last} of the trace. Write window.start: {first}"

@@ -60,7 +60,7 @@ def table_rows(
     lines = _Lines(path, account)
     #: Position of each column in the header; None for an optional or unread one that is missing.
     order: list[int | None] | None = None
-    least, most = len(columns), len(columns) + len(optional)
+    minimum, maximum = len(columns), len(columns) + len(optional)
     empty = True
     for cells in _cells(lines, delimiter):
         if not cells:
@@ -69,11 +69,11 @@ def table_rows(
             header = [cell.strip() for cell in cells]
             check_columns(path, lines.number, header, (name for name in columns if name not in unread))
             order = [header.index(name) if name in header else None for name in (*columns, *optional)]
-            least, most = len(header) - sum(name in header for name in optional), len(header)
+            minimum, maximum = len(header) - sum(name in header for name in optional), len(header)
             continue
         empty = False
-        if not least <= len(cells) <= most:
-            what = f"{len(cells)} cells found, {least} needed ({', '.join(columns if order is None else header)})"
+        if not minimum <= len(cells) <= maximum:
+            what = f"{len(cells)} cells found, {minimum} needed ({', '.join(columns if order is None else header)})"
             account.bad(path, lines.number, what if lines.whole else f"the file ends in the middle of this line: {what}")
             continue
         if not lines.whole:
@@ -119,7 +119,7 @@ def _cells(lines: _Lines, delimiter: str) -> Iterator[list[str]]:
 # Numbers in cells
 
 
-def whole(text: str, what: str, least: int | None = None) -> int:
+def whole(text: str, what: str, minimum: int | None = None) -> int:
     """An integer, also written as 1.0. Raises BadRowError."""
     try:
         value = int(text)
@@ -128,8 +128,8 @@ def whole(text: str, what: str, least: int | None = None) -> int:
         value = int(number)
         if value != number:
             raise BadRowError(f"{what} is {text!r}: a whole number is needed") from None
-    if least is not None and value < least:
-        raise BadRowError(f"{what} is {value}: at least {least} is needed")
+    if minimum is not None and value < minimum:
+        raise BadRowError(f"{what} is {value}: at least {minimum} is needed")
     if abs(value) > _LARGEST:
         raise BadRowError(f"{what} is {value}: this is too large")
     return value

@@ -35,14 +35,14 @@ def read_swf(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
             continue
         account.rows += 1
         account.jobs_read += 1
-        if why := _unused(values, run_ns):
-            account.drop(why)
+        if reason := _unused(values, run_ns):
+            account.drop(reason)
             continue
-        task = TraceTask("processors", _processors(values), duration_ns=run_ns, memory_bytes=round(memory_kb * _KB))
+        task = TraceTask("processors", _cpus(values), duration_ns=run_ns, memory_bytes=round(memory_kb * _KB))
         yield TraceJob(submit_ns, f"job-{values[1]}", (task,))
 
 
-def _processors(values: dict[int, int]) -> int:
+def _cpus(values: dict[int, int]) -> int:
     return values[5] if values[5] > 0 else values[8]
 
 
@@ -51,4 +51,4 @@ def _unused(values: dict[int, int], run_ns: int) -> str:
         return "status 5: cancelled"
     if run_ns < 0:
         return "no run time"
-    return "no number of processors" if _processors(values) <= 0 else ""
+    return "no number of processors" if _cpus(values) <= 0 else ""

@@ -36,9 +36,9 @@ def read_swim(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
 def _job(cells: list[str]) -> TraceJob:
     name, submit, _gap, read, shuffled, written = (cell.strip() for cell in cells[:6])
-    input_bytes = whole(read, "map_input_bytes", least=0)
-    shuffle_bytes = whole(shuffled, "shuffle_bytes", least=0)
-    output_bytes = whole(written, "reduce_output_bytes", least=0)
+    input_bytes = whole(read, "map_input_bytes", minimum=0)
+    shuffle_bytes = whole(shuffled, "shuffle_bytes", minimum=0)
+    output_bytes = whole(written, "reduce_output_bytes", minimum=0)
     path = cells[6].strip() if len(cells) > 6 else ""
     maps = TraceTask(
         "map",

@@ -22,7 +22,7 @@ class _Evacuation(Protocol):
     machine: str
 
 
-class WrongRequestsAreRefused(Invariant):
+class InvalidRequestsAreRejected(Invariant):
     """TN1: checked against the tables of the load ``invalid-requests``."""
 
     id = "TN1"
@@ -36,10 +36,10 @@ class WrongRequestsAreRefused(Invariant):
         expected = fact.expected.split()
         if fact.code not in expected:
             got = f"refused with {fact.code} ({fact.text})" if fact.code else "carried out"
-            self.broken(now_ns, f"the request to {fact.request} was {got}; {' or '.join(expected)} is right")
+            self.violate(now_ns, f"the request to {fact.request} was {got}; {' or '.join(expected)} is right")
 
 
-class RefusalsLeaveNothing(Invariant):
+class RejectionsLeaveNothing(Invariant):
     """TN2: checked against what a tenant reads after its invalid requests."""
 
     id = "TN2"
@@ -61,7 +61,7 @@ class RefusalsLeaveNothing(Invariant):
         self.evaluated += 1
         if fact.found != fact.made:
             requests = "; ".join(self._requests.get(fact.load, ()))
-            self.broken(now_ns, f"{fact.load} has made {fact.made}, and finds {fact.found} after these: {requests}")
+            self.violate(now_ns, f"{fact.load} has made {fact.made}, and finds {fact.found} after these: {requests}")
 
 
 class EndsInTime(Invariant):
@@ -85,13 +85,13 @@ class EndsInTime(Invariant):
 
     def at_end(self, now_ns: int) -> None:
         """Check the work that has not ended."""
-        for began_ns, what in self._open.values():
-            waited_ns = now_ns - max(began_ns, self._healed_ns)
-            if waited_ns >= self._bound_ns and not self._recoverable.why_not():
-                self.broken(now_ns, f"{what} has not ended after {waited_ns / 1e9:.1f} s in a healthy core")
+        for started_ns, what in self._open.values():
+            waited_ns = now_ns - max(started_ns, self._healed_ns)
+            if waited_ns >= self._bound_ns and not self._recoverable.rejection_reason():
+                self.violate(now_ns, f"{what} has not ended after {waited_ns / 1e9:.1f} s in a healthy core")
 
 
-class RefusalsCome(EndsInTime):
+class RejectionsArrive(EndsInTime):
     """TN3: detects endless retries, as when a server answers an invalid request with an internal error or keeps its
     locks.
     """
@@ -103,8 +103,8 @@ class RefusalsCome(EndsInTime):
 
     @on("wrong_requests.tried")
     def _tried(self, now_ns: int, fact: wrong_requests_facts.StepTried) -> None:
-        began_ns, _ = self._open.get(fact.load, (now_ns, ""))
-        self._open[fact.load] = began_ns, f"the step to {fact.step} (last error: {fact.before or 'none'})"
+        started_ns, _ = self._open.get(fact.load, (now_ns, ""))
+        self._open[fact.load] = started_ns, f"the step to {fact.step} (last error: {fact.before or 'none'})"
 
     @on("wrong_requests.decided")
     def _decided(self, now_ns: int, fact: wrong_requests_facts.StepDecided) -> None:
@@ -121,7 +121,7 @@ class VacatingEnds(EndsInTime):
     claim = "with a healthy core, a host, an agent of databases or a router is drained when the operator requests it"
 
     @on("workloads.vacating_began")
-    def _began(self, now_ns: int, fact: _Evacuation) -> None:
+    def _on_started(self, now_ns: int, fact: _Evacuation) -> None:
         if fact.machine in self._core:
             self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the request to drain {fact.role} on {fact.machine}"
 
@@ -132,7 +132,11 @@ class VacatingEnds(EndsInTime):
 
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of invalid requests and of maintenance."""
-    safety: list[Invariant] = [WrongRequestsAreRefused(), RefusalsLeaveNothing()]
+    safety: list[Invariant] = [InvalidRequestsAreRejected(), RejectionsLeaveNothing()]
     if context.core is None:
         return safety
-    return [*safety, RefusalsCome(context.config, context.recoverable), VacatingEnds(context.config, context.recoverable)]
+    return [
+        *safety,
+        RejectionsArrive(context.config, context.recoverable),
+        VacatingEnds(context.config, context.recoverable),
+    ]

@@ -10,7 +10,7 @@ from echo.messages import Echo, Say
 from feitian_sim.kuafu import ServiceCaller
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 
 
 class EchoClients:
@@ -30,21 +30,21 @@ class EchoClients:
             context.cell(NuwaCell).agent(machine).resolver,
             context.stream(self._name, "caller", "retry"),
         )
-        self._pace = Pace.of(context, self._name, self._begin, self._config)
+        self._driver = LoadDriver.of(context, self._name, self._start, self._config)
 
     def start(self) -> None:
         """Begin when the scenario says so."""
-        self._sim.call_at(self._config.start, self._pace.start)
+        self._sim.call_at(self._config.start, self._driver.start)
 
     def check(self) -> list[str]:
         """What does not add up after the run."""
-        return self._pace.check()
+        return self._driver.check()
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         text = f"{worker} at {self._sim.now}"
         answered, failed = partial(self._answered, text, ended), lambda _: ended(False)
         self._caller.call("nuwa://cell/echo", Say(text), self._config.deadline, answered, failed, repeatable=True)
 
-    def _answered(self, said: str, ended: Ended, reply: Echo) -> None:
-        self._sim.emit(Answered(said, reply.text))
+    def _answered(self, text: str, ended: Ended, reply: Echo) -> None:
+        self._sim.emit(Answered(text, reply.text))
         ended(True)

@@ -76,7 +76,7 @@ class FakeWorld:
         #: Reports of results.
         self.reports = 0
         self._saving = False
-        self._looking: int | None = None
+        self._checking: int | None = None
         self.begun: list[Order] = []
         self.ran: list[tuple[Order, int, int]] = []
         self.committed: list[Piece] = []
@@ -114,7 +114,7 @@ class FakeWorld:
         core = self.core = JobMaster(self.plan, sizes, self.config, self.racks, self.life)
         self._saving = False
         if self.life == 1:
-            core.begin(self.now_ns)
+            core.start(self.now_ns)
         else:
             self.wanted.clear()
             for worker in self.workers.values():
@@ -137,9 +137,9 @@ class FakeWorld:
         """The JobMaster's process dies; workers run on."""
         self.core = None
 
-    def tell(self, life: int, method: str, *args: Any) -> None:
+    def notify(self, incarnation: int, method: str, *args: Any) -> None:
         """Say something to the JobMaster, if that life of it still lives."""
-        if self.core is not None and self.life == life:
+        if self.core is not None and self.life == incarnation:
             getattr(self.core, method)(*args, self.now_ns)
             self.after()
 
@@ -163,7 +163,7 @@ class FakeWorld:
                 self.workers[number] = FakeWorker(machine, task)
                 self.later(START_NS, self._up, number)
         for order in effects.orders:
-            self._begin(order)
+            self._start(order)
         for numbers in effects.recalls.values():
             for number in numbers:
                 self.later(0, self._end_batch, self.life, number)
@@ -192,10 +192,10 @@ class FakeWorld:
             return
         self.later(0, self._grant)
         self._save_soon()
-        look_ns = core.next_look_ns(self.now_ns)
-        if look_ns is not None and look_ns != self._looking:
-            self._looking = look_ns
-            self.later(look_ns - self.now_ns, self.tell, self.life, "wake")
+        check_ns = core.next_check_ns(self.now_ns)
+        if check_ns is not None and check_ns != self._checking:
+            self._checking = check_ns
+            self.later(check_ns - self.now_ns, self.notify, self.life, "wake")
 
     def _free(self, machine: int, task: int, number: int) -> None:
         self.held[task, machine] -= number
@@ -222,34 +222,34 @@ class FakeWorld:
                     self.free[machine] -= number
                     self.held[task, machine] = self.held.get((task, machine), 0) + number
                     preferred[machine] = max(0, preferred.get(machine, 0) - number)
-                    self.tell(self.life, "granted", task, machine, number)
+                    self.notify(self.life, "granted", task, machine, number)
 
     def _save_soon(self) -> None:
         core = self.core
         if core is not None and core.commits.dirty and not self._saving:
             self._saving = True
-            data = core.commits.begin().encoded()
+            data = core.commits.start().encoded()
             self.later(SAVE_NS, self._saved, self.life, data)
 
-    def _saved(self, life: int, data: bytes) -> None:
+    def _saved(self, incarnation: int, data: bytes) -> None:
         # The version that was read fences who has been replaced.
-        if life == self.life and self.core is not None:
+        if incarnation == self.life and self.core is not None:
             self.stored = data
             self.writes += 1
             self._saving = False
-            self.tell(life, "saved")
+            self.notify(incarnation, "saved")
 
     # Workers
 
     def _up(self, number: int) -> None:
         worker = self.workers.get(number)
         if worker is not None and self.finds_packages:
-            self.tell(self.life, "workers_ready", worker.machine, worker.task, [number])
+            self.notify(self.life, "workers_ready", worker.machine, worker.task, [number])
         elif worker is not None:
             self._end([number])
-            self.tell(self.life, "workers_gone", worker.machine, [number], "no-package")
+            self.notify(self.life, "workers_gone", worker.machine, [number], "no-package")
 
-    def _begin(self, order: Order) -> None:
+    def _start(self, order: Order) -> None:
         worker = self.workers[order.worker]
         if worker.order is not None:
             # The rest of a batch comes together with its first instance.
@@ -267,25 +267,25 @@ class FakeWorld:
         if worker is None or worker.order is not order:
             return
         worker.order = None
-        why = self.fails(order)
+        reason = self.fails(order)
         self.ran.append((order, worker.began_ns, self.now_ns))
-        result = Result(order.worker, order.piece, not why, why, worker.began_ns, None, self.now_ns)
+        result = Result(order.worker, order.piece, not reason, reason, worker.began_ns, None, self.now_ns)
         self.kept[order.piece] = (order.machine, result)
         worker.results.append(result)
-        if why or not worker.queue:
+        if reason or not worker.queue:
             self._end_batch(self.life, order.worker)
         else:
-            self._begin(worker.queue.pop(0))
+            self._start(worker.queue.pop(0))
 
-    def _end_batch(self, life: int, number: int) -> None:
+    def _end_batch(self, incarnation: int, number: int) -> None:
         worker = self.workers.get(number)
-        if worker is None or self.core is None or life != self.life:
+        if worker is None or self.core is None or incarnation != self.life:
             return
         queue, worker.queue = worker.queue, []
         results, worker.results = worker.results, []
         self.reports += 1
         self.core.handed_back([(number, order.piece) for order in queue], self.now_ns)
-        self.tell(self.life, "results", worker.machine, results)
+        self.notify(self.life, "results", worker.machine, results)
 
     def lose(self, machine: int) -> None:
         """A machine dies."""
@@ -295,7 +295,7 @@ class FakeWorld:
         self.kept = {piece: kept for piece, kept in self.kept.items() if kept[0] != machine}
         for key in [key for key in self.held if key[1] == machine]:
             del self.held[key]
-        self.tell(self.life, "lost", machine)
+        self.notify(self.life, "lost", machine)
 
 
 def task_plan(name: str, instances: int, *, after: tuple[EdgePlan, ...] = (), **options: object) -> TaskPlan:

@@ -68,8 +68,8 @@ class Count:
 class Keep:
     """Commits the files by keeping their names."""
 
-    def __init__(self, why: str = "") -> None:
-        self.why = why
+    def __init__(self, reason: str = "") -> None:
+        self.why = reason
         self.files: list[str] = []
         self.calls = 0
 

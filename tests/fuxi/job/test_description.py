@@ -98,7 +98,7 @@ def _job(**task: object) -> JobDescription:
     return job_of({"name": "j", "tasks": {"a": {"instances": 1, **task}}})
 
 
-def test_what_a_cell_cannot_run_is_refused_with_the_task() -> None:
+def test_what_a_cell_cannot_run_is_rejected_with_the_task() -> None:
     """Resources that no machine has, and files that are not there."""
     with pytest.raises(ScenarioError, match="job j, task a: there is no resource 'gpu' in this cell"):
         _plan(_job(resources={"virtual": {"gpu": 1}}))

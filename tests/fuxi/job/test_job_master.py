@@ -44,14 +44,14 @@ def test_f7_a_barrier_waits_for_the_last_commit_and_a_stream_does_not() -> None:
     world.run()
     assert_done(world)
     last_map = max(end for order, _, end in world.ran if order.task == 0)
-    first_reduce = min(began for order, began, _ in world.ran if order.task == 1)
+    first_reduce = min(started for order, started, _ in world.ran if order.task == 1)
     assert first_reduce >= last_map + SAVE_NS
     streaming = FakeWorld(mapreduce(stream=True), slots=6)
     streaming.start()
     streaming.run()
     assert_done(streaming)
     last_map = max(end for order, _, end in streaming.ran if order.task == 0)
-    assert min(began for order, began, _ in streaming.ran if order.task == 1) < last_map
+    assert min(started for order, started, _ in streaming.ran if order.task == 1) < last_map
 
 
 def test_f7_producers_that_starve_take_workers_from_who_streams_from_them() -> None:
@@ -128,8 +128,8 @@ def test_a_consumer_relies_on_nothing_that_is_not_committed() -> None:
     ends = [end for order, _, end in world.ran if order.task == 0]
     assert ends[1] - ends[0] == SAVE_NS // 2
     # The first snapshot is done SAVE_NS after the first map; the second is written after it.
-    began = next(began for order, began, _ in world.ran if order.task == 1)
-    assert began >= ends[0] + 2 * SAVE_NS + START_NS
+    started = next(started for order, started, _ in world.ran if order.task == 1)
+    assert started >= ends[0] + 2 * SAVE_NS + START_NS
 
 
 def _with_a_machine_that_is_disabled() -> FakeWorld:
@@ -138,7 +138,7 @@ def _with_a_machine_that_is_disabled() -> FakeWorld:
     world.start()
     world.run(until=lambda: len(world.begun) == 6)
     world.avoid[0] = (1,)
-    world.tell(1, "disabled", 1)
+    world.notify(1, "disabled", 1)
     return world
 
 
@@ -157,7 +157,7 @@ def test_a_machine_that_was_disabled_is_used_again_when_it_may_be() -> None:
     world.run(until=lambda: len(world.begun) == 14)
     assert sum(order.machine == 1 for order in world.begun) == 2
     world.avoid[0] = ()
-    world.tell(1, "enabled", 1)
+    world.notify(1, "enabled", 1)
     world.run()
     assert_done(world)
     assert sum(order.machine == 1 for order in world.begun) > 2

@@ -43,16 +43,16 @@ def test_lower_bounds_and_list_scheduling_hold() -> None:
 
 
 @pytest.mark.slow
-def test_a_hundred_thousand_instances_cost_little_processor_time() -> None:
+def test_a_hundred_thousand_instances_cost_little_cpu_time() -> None:
     """Decisions per instance do not grow with the task: ten times the instances take about ten times the time."""
     clock = process_time
     took: list[float] = []
     for instances in (10_000, 100_000):
         world = FakeWorld(JobPlan("job", (task_plan("map", instances),)), machines=50, slots=20)
-        began = clock()
+        started = clock()
         world.start()
         world.run()
-        took.append(clock() - began)
+        took.append(clock() - started)
         assert world.ended == (True, "")
     assert took[1] < 25 * took[0]
     assert took[1] < 60.0

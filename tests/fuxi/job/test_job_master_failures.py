@@ -174,8 +174,8 @@ def test_f10_kills_at_any_moment_leave_a_job_that_ends_right() -> None:
     for step in range(1, 60):
         world = FakeWorld(mapreduce(), machines=3, slots=2)
         world.start()
-        for life in range(1, 4):
-            world.run_to(life * step * 50 * MILLISECOND)
+        for incarnation in range(1, 4):
+            world.run_to(incarnation * step * 50 * MILLISECOND)
             if world.ended is None:
                 world.kill()
                 world.start()
@@ -194,7 +194,7 @@ def test_preempted_workers_give_their_instances_back() -> None:
     core = world.core
     assert core is not None
     running = [order for order in world.begun if order.machine == 1]
-    world.tell(1, "taken_back", 0, 1, 2)
+    world.notify(1, "taken_back", 0, 1, 2)
     world.held[0, 1] -= 2
     assert core.tasks[0].table.waiting == 2
     assert len(core.tasks[0].workers) == 6
@@ -206,15 +206,15 @@ def test_preempted_workers_give_their_instances_back() -> None:
     assert len(running) == 4
 
 
-def test_workers_that_are_asked_back_end_after_their_instances() -> None:
+def test_workers_that_are_reclaimed_end_after_their_instances() -> None:
     """Nothing runs twice; an ask that is withdrawn in time has no effect."""
     world = FakeWorld(JobPlan("job", (task_plan("map", 24),)), machines=2, slots=4)
     world.start()
     world.run(until=lambda: len(world.begun) == 8)
     core = world.core
     assert core is not None
-    world.tell(1, "asked_back", 0, 1, 4)
-    world.tell(1, "asked_back", 0, 1, -1)
+    world.notify(1, "asked_back", 0, 1, 4)
+    world.notify(1, "asked_back", 0, 1, -1)
     # Others get what is free there.
     world.avoid[0] = (1,)
     assert len(core.pool.on(1)) == 4
@@ -267,8 +267,8 @@ def test_a_result_is_committed_only_by_a_snapshot_that_contains_it() -> None:
     result = Result(order.worker, order.piece, True)
     core.results(order.machine, [result], world.now_ns)
     core.output_lost(order.task, order.machine, world.now_ns)
-    assert not core.commits.begin().tasks[order.task].done[order.instance]
+    assert not core.commits.start().tasks[order.task].done[order.instance]
     core.results(order.machine, [result], world.now_ns)
     assert core.commits.saved() == []
-    assert core.commits.begin().tasks[order.task].done[order.instance]
+    assert core.commits.start().tasks[order.task].done[order.instance]
     assert core.commits.saved() == [(order.piece, order.machine, order.worker)]

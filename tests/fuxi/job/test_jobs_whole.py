@@ -79,7 +79,7 @@ def test_f6_short_instances_go_in_batches() -> None:
     assert all(row["time_s"] - row["began_s"] == pytest.approx(1.0, abs=0.01) for row in rows)
 
 
-def test_f9_a_worker_that_becomes_slow_hands_back_what_it_has_not_begun() -> None:
+def test_f9_a_worker_that_becomes_slow_hands_back_what_it_has_not_started() -> None:
     """Of its batch only the instance that it runs is held up; the others run elsewhere."""
     bench = JobBench(jobs={"batch": "10s", "backup": {"enabled": False}})
     bench.submit(JobPlan("job", (TaskPlan("map", 1000, ONE, workers=10, time_ns=SECOND),)))
@@ -142,7 +142,7 @@ def test_a_job_uses_its_cores_part_of_the_power_of_loaded_machines(crash: bool) 
         bench.sim.call_at(5 * SECOND, lambda: bench.datacenter.machines[3].crash("test"))
     bench.run("job")
     bench.sim.run_until(bench.sim.now + 60 * SECOND)
-    bench.datacenter.energy.tell_work()
+    bench.datacenter.energy.emit_work()
     (used,) = bench.table("hardware.work_energy")
     work_s = float(str(_job(bench)["work_s"]))
     if crash:
@@ -160,7 +160,7 @@ def test_the_energy_of_a_job_includes_instances_that_still_run() -> None:
     bench.submit(JobPlan("job", (TaskPlan("map", 1, ONE, time_ns=(1000 * SECOND,)),)))
     for until_s in (60, 70):
         bench.sim.run_until(until_s * SECOND)
-        bench.datacenter.energy.tell_work()
+        bench.datacenter.energy.emit_work()
     first, second = (float(str(used["joules"])) for used in bench.table("hardware.work_energy"))
     assert 0 < first < 60 * 222 / 8
     assert second - first == pytest.approx(10 * 222 / 8)
@@ -215,11 +215,11 @@ def test_f8_input_is_read_where_it_lies_and_output_goes_to_pangu() -> None:
     assert phases["reduce"]["write_s"] > 0  # type: ignore[operator]
     listed: list[tuple[str, ...]] = []
 
-    def look() -> object:
+    def check() -> object:
         client = bench.pangu.client(bench.datacenter.machines[3], "looker")  # type: ignore[union-attr]
         listed.append((yield from client.list("/fuxi/sort/reduce/")))
 
-    bench.sim.process(look())  # type: ignore[arg-type]
+    bench.sim.process(check())  # type: ignore[arg-type]
     bench.sim.run_until(bench.sim.now + 5 * SECOND)
     assert len(listed[0]) == 8
 
@@ -269,7 +269,7 @@ def test_f7_a_users_own_program_says_what_instances_compute_and_leave() -> None:
     assert bench.ends["job"].state == "finished"
     assert _job(bench)["critical_s"] == 5.0
     assert _job(bench)["work_s"] == 12.0
-    assert "is not loaded" in bench.jobs.refusal(
+    assert "is not loaded" in bench.jobs.rejection_reason(
         job_of({"name": "other", "tasks": {"map": {"instances": 1, "program": "x.py:X"}}}), bench.config
     )
 
@@ -285,13 +285,15 @@ def test_f9_attempts_that_fail_are_run_again() -> None:
     assert ended["attempts"] == 100 + int(str(ended["failed"]))
 
 
-def test_a_job_whose_snapshot_would_not_fit_is_refused_at_once() -> None:
+def test_a_job_whose_snapshot_would_not_fit_is_rejected_at_once() -> None:
     """A million instances whose outputs must be found again; without outputs they would do."""
     bench = JobBench()
     outputs = JobPlan("large", (TaskPlan("map", 1_000_000, ONE), TaskPlan("end", 1, ONE, (EdgePlan(0),))))
-    assert "a snapshot of its 1,000,001 instances may take 4,125,0" in bench.jobs.refusal(outputs, bench.config)
-    assert not bench.jobs.refusal(JobPlan("large", (TaskPlan("map", 1_000_000, ONE),)), bench.config)
-    assert "no machine has" in bench.jobs.refusal(JobPlan("wide", (TaskPlan("map", 1, (10**9, 1, 0)),)), bench.config)
+    assert "a snapshot of its 1,000,001 instances may take 4,125,0" in bench.jobs.rejection_reason(outputs, bench.config)
+    assert not bench.jobs.rejection_reason(JobPlan("large", (TaskPlan("map", 1_000_000, ONE),)), bench.config)
+    assert "no machine has" in bench.jobs.rejection_reason(
+        JobPlan("wide", (TaskPlan("map", 1, (10**9, 1, 0)),)), bench.config
+    )
 
 
 def test_f9_a_slow_machine_is_overtaken_by_backup_instances() -> None:
@@ -366,16 +368,16 @@ def test_a_run_that_ends_while_a_job_master_restarts_counts_what_the_last_one_kn
     bench.run_until(lambda: bool(bench.table("fuxi.instance_ended")))
     before = bench.core("job")
     assert before is not None
-    begun = sum(task.attempts_begun for task in before.tasks)
+    started = sum(task.attempts_started for task in before.tasks)
     bench.kill_master("job")
     bench.run_until(lambda: bench.core("job") is None)
     for probe in bench.sim.final_probes:
         probe()
     (still,) = bench.table("fuxi.job_open")
-    assert (still["attempt"], still["instances"], still["attempts"]) == (1, 50, begun)
+    assert (still["attempt"], still["instances"], still["attempts"]) == (1, 50, started)
 
 
-def test_what_a_fuxi_master_has_asked_back_is_void_with_the_next_one() -> None:
+def test_what_a_fuxi_master_has_reclaimed_is_void_with_the_next_one() -> None:
     """It asks anew; the job must not give back both."""
     bench = JobBench()
     bench.submit(JobPlan("job", (TaskPlan("map", 4, ONE, time_ns=200 * SECOND),)))
@@ -383,7 +385,7 @@ def test_what_a_fuxi_master_has_asked_back_is_void_with_the_next_one() -> None:
     core, link, serving = bench.core("job"), bench.jobs.servers["job"].link, bench.fuxi.active_master.serving
     assert core is not None
     assert serving is not None
-    bench.run_until(lambda: core.tasks[0].attempts_begun == 4)
+    bench.run_until(lambda: core.tasks[0].attempts_started == 4)
     core.asked_back(0, core.pool.machines()[0], 1, bench.sim.now)
     assert core.pool.to_return
     epoch = link.epoch

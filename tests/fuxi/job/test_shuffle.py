@@ -140,10 +140,10 @@ def test_outputs_of_a_machine_that_went_down_are_reported_lost(bundle_above: int
     datacenter.machines[4].crash("test")
     datacenter.machines[4].restart()
     assert datacenter.machines[4].used_bytes == 0
-    told: list[tuple[int, ...]] = []
-    shuffles.pull(datacenter.machines[0], sim.owner("c"), offer, 1, told.append)
+    reported: list[tuple[int, ...]] = []
+    shuffles.pull(datacenter.machines[0], sim.owner("c"), offer, 1, reported.append)
     sim.run()
-    assert told == [(4,)]
+    assert reported == [(4,)]
 
 
 def test_outputs_on_a_disk_that_was_replaced_are_lost_and_those_beside_it_are_not() -> None:
@@ -153,7 +153,7 @@ def test_outputs_on_a_disk_that_was_replaced_are_lost_and_those_beside_it_are_no
     (lost, *others) = datacenter.machines[1].disks
     lost.fail("test")
     lost.replace()
-    assert outputs.is_struck(1)
+    assert outputs.is_affected(1)
     held = [outputs.disk_of("job", 0, 0, instance) for instance in range(8)]
     assert None not in held
     there = [outputs.disk_of("job", 1, 0, instance) for instance in range(8, 16)]

@@ -45,7 +45,7 @@ def test_a_large_job_is_small_when_its_outputs_need_not_be_known() -> None:
     assert len(Snapshot(1, 1, (_record(100_000, list(range(100_000))),)).encoded()) < 32
 
 
-class _Life:
+class _Incarnation:
     """One life's file."""
 
     def __init__(self, bench: JobBench, attempt: int) -> None:
@@ -73,7 +73,7 @@ class _Life:
 def test_f10_an_older_life_cannot_write_any_more_and_stops() -> None:
     """The later life claims what is there; what the older one tries after that changes nothing."""
     bench = JobBench()
-    first, second = _Life(bench, 1), _Life(bench, 2001)
+    first, second = _Incarnation(bench, 1), _Incarnation(bench, 2001)
     first.file.open(lambda: first.write(1, [0, 1]))
     bench.sim.run_until(2 * SECOND)
     assert first.saved == [1]
@@ -88,7 +88,7 @@ def test_f10_an_older_life_cannot_write_any_more_and_stops() -> None:
     assert first.replaced
     assert first.saved == [1]
     assert second.saved == [2]
-    third = _Life(bench, 2002)
+    third = _Incarnation(bench, 2002)
     third.file.open(lambda: third.file.claim(third.claimed.append))
     bench.sim.run_until(8 * SECOND)
     assert third.claimed[0] is not None
@@ -99,7 +99,7 @@ def test_f10_what_is_written_between_reading_and_claiming_is_read_again() -> Non
     """The claim goes under the version that was read: if the older life was faster, its write counts."""
     for delay_ns in range(0, 60_000_000, 2_000_000):
         bench = JobBench()
-        first, second = _Life(bench, 1), _Life(bench, 2)
+        first, second = _Incarnation(bench, 1), _Incarnation(bench, 2)
         first.file.open(lambda first=first: first.write(1, [0]))  # type: ignore[misc]
         bench.sim.run_until(2 * SECOND)
         second.file.open(lambda second=second: second.file.claim(second.claimed.append))  # type: ignore[misc]
@@ -116,16 +116,16 @@ def test_f10_what_is_written_between_reading_and_claiming_is_read_again() -> Non
 def test_a_lost_session_leaves_no_doubt() -> None:
     """Nuwa is out of reach while a snapshot is written: it gets there once, under the right version."""
     bench = JobBench()
-    life = _Life(bench, 1)
-    life.file.open(lambda: life.write(1, [0]))
+    incarnation = _Incarnation(bench, 1)
+    incarnation.file.open(lambda: incarnation.write(1, [0]))
     bench.sim.run_until(2 * SECOND)
     machine = bench.datacenter.machines[1]
-    life.write(2, [0, 1])
+    incarnation.write(2, [0, 1])
     bench.datacenter.network.set_link(f"{machine.name}/nic", up=False)
     bench.sim.call_later(40 * SECOND, bench.datacenter.network.set_link, f"{machine.name}/nic")
     bench.sim.run_until(90 * SECOND)
-    assert life.saved == [1, 2]
-    life.write(3, [0, 1, 2])
+    assert incarnation.saved == [1, 2]
+    incarnation.write(3, [0, 1, 2])
     bench.sim.run_until(95 * SECOND)
-    assert life.saved == [1, 2, 3]
-    assert not life.replaced
+    assert incarnation.saved == [1, 2, 3]
+    assert not incarnation.replaced

@@ -80,8 +80,8 @@ class BruteForce:
         share = self.groups[unit.group][which]
         if which == 1 and share >= 1:
             return 10**9
-        most = tuple(int(whole * share) for whole in self.totals())
-        left = minus(most, self.used(lambda other: other.group == unit.group))
+        maximum = tuple(int(whole * share) for whole in self.totals())
+        left = minus(maximum, self.used(lambda other: other.group == unit.group))
         return min(max(0, there // need) for there, need in zip(left, unit.vector, strict=True) if need)
 
     def key(self, unit):

@@ -26,7 +26,7 @@ class Events(RuleBasedStateMachine):
     groups = "one"
 
     @initialize(capacities=st.lists(st.sampled_from(CAPACITIES), min_size=4, max_size=4))
-    def begin(self, capacities):
+    def start(self, capacities):
         self.twins = Twins(self.fairness, self.groups)
         for machine, capacity in enumerate(capacities):
             self.twins.machine_up(machine, capacity)

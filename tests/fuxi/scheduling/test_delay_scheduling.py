@@ -22,7 +22,7 @@ def _cell(machines, wait="0s", rack_wait="0s", size=1, per_rack=2):
     return scheduler
 
 
-def _asks(scheduler, app, count, *machines, now=0, priority=0):
+def _requests(scheduler, app, count, *machines, now=0, priority=0):
     scheduler.add_app(app, "somebody")
     preferences = tuple(Preference("machine", f"m{machine}", 1) for machine in machines)
     moves = scheduler.wants(app, [UnitDemand(1, count, _SLOT, priority, preferences)], now)
@@ -32,25 +32,25 @@ def _asks(scheduler, app, count, *machines, now=0, priority=0):
 
 def test_a_request_waits_for_its_machine_then_for_its_rack_then_takes_any():
     scheduler = _cell(6, "3ns", "2ns")
-    assert _asks(scheduler, "filler", 2, 0, 1) == [0, 1]
-    assert _asks(scheduler, "patient", 1, 0) == []
+    assert _requests(scheduler, "filler", 2, 0, 1) == [0, 1]
+    assert _requests(scheduler, "patient", 1, 0) == []
     assert scheduler.next_wait_ns == 3
     # Others get what it does not accept.
-    assert len(_asks(scheduler, "later", 3)) == 3
+    assert len(_requests(scheduler, "later", 3)) == 3
     assert scheduler.waited(3) == []
     (grant,) = scheduler.waited(scheduler.next_wait_ns)
     assert (grant.app, scheduler.next_wait_ns) == ("patient", None)
     scheduler = _cell(6, "3ns", "2ns")
-    _asks(scheduler, "filler", 1, 0)
-    _asks(scheduler, "patient", 1, 0)
+    _requests(scheduler, "filler", 1, 0)
+    _requests(scheduler, "patient", 1, 0)
     (grant,) = scheduler.waited(3)
     assert grant.machine == 1
 
 
-def test_a_preferred_machine_is_taken_at_once_and_begins_the_wait_anew():
+def test_a_preferred_machine_is_taken_at_once_and_starts_the_wait_again():
     scheduler = _cell(4, "10ns")
-    _asks(scheduler, "filler", 4)
-    _asks(scheduler, "patient", 2, 0, 1)
+    _requests(scheduler, "filler", 4)
+    _requests(scheduler, "patient", 2, 0, 1)
     (grant,) = scheduler.freed("filler", 1, 0, 1, 9)
     assert grant.app == "patient"
     assert scheduler.freed("filler", 1, 2, 1, 11) == []
@@ -61,8 +61,8 @@ def test_a_preferred_machine_is_taken_at_once_and_begins_the_wait_anew():
 
 def test_a_request_waits_only_while_it_has_preferences():
     scheduler = _cell(4, "10ns")
-    assert len(_asks(scheduler, "any", 1)) == 1
-    assert len(_asks(scheduler, "some", 2, 3)) == 2
+    assert len(_requests(scheduler, "any", 1)) == 1
+    assert len(_requests(scheduler, "some", 2, 3)) == 2
 
 
 @pytest.mark.parametrize(("wait", "tolerance"), [(0, 0.05), (50, 0.04), (100, 0.03)])
@@ -75,12 +75,12 @@ def test_locality_grows_with_the_wait_as_published(wait, tolerance):
     stream = Simulation(seed=1).stream("test")
     scheduler = _cell(machines, f"{wait}ns")
     now = local = 0
-    _asks(scheduler, "filler", 10**6)
+    _requests(scheduler, "filler", 10**6)
     holder = dict.fromkeys(range(machines), "filler")
     for trial in range(trials):
         places = [stream.integer(machines) for _ in range(tasks)]
         job = f"job-{trial}"
-        _asks(scheduler, job, tasks, *places, now=now, priority=1)
+        _requests(scheduler, job, tasks, *places, now=now, priority=1)
         left = tasks
         while left:
             # What runs on one machine ends in each unit of time.

@@ -60,6 +60,6 @@ def test_a_level_is_the_share_of_the_scarcest_resource():
         assert index.levels[level] == 1
 
 
-def test_a_unit_that_needs_nothing_is_refused():
+def test_a_unit_that_needs_nothing_is_rejected():
     with pytest.raises(ValueError, match="needs nothing"):
         FreeIndex(1, 2).shape((0, 0))

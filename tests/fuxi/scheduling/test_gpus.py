@@ -15,7 +15,7 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.messages import UnitDemand
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig
-from feitian_sim.fuxi.scheduler.gpu_cards import GpuCards
+from feitian_sim.fuxi.scheduler.gpu_cards import GpuDevices
 from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
 from feitian_sim.hardware import ClusterConfig, MachineConfig
 from feitian_sim.kernel import Simulation
@@ -29,17 +29,19 @@ FOUR_MODELS = {
 }
 
 
-def _cell(cards: list[tuple[int, str]], **config: object) -> Scheduler:
-    places = [Place(f"m{number}", f"r{number % 3}") for number in range(len(cards))]
+def _cell(gpus: list[tuple[int, str]], **config: object) -> Scheduler:
+    places = [Place(f"m{number}", f"r{number % 3}") for number in range(len(gpus))]
     stream = Simulation(seed=1).stream("testing")
     scheduler = Scheduler(places, GPUS, ScheduleConfig.model_validate(config), stream=stream)
-    for machine, (count, model) in enumerate(cards):
+    for machine, (count, model) in enumerate(gpus):
         amounts = {"cpu": 64_000, "memory": 64, "gpu": 1000 * count, f"gpu.{model}": 1000 * count}
         scheduler.machine_up(machine, GPUS.vector(amounts))
     return scheduler
 
 
-def _ask(scheduler: Scheduler, app: str, gpu: int, count: int = 1, priority: int = 0, model: str = "") -> dict[int, int]:
+def _request(
+    scheduler: Scheduler, app: str, gpu: int, count: int = 1, priority: int = 0, model: str = ""
+) -> dict[int, int]:
     scheduler.add_app(app, "somebody")
     amounts = {"cpu": 1000, "memory": 1, "gpu": gpu} | ({f"gpu.{model}": gpu} if model else {})
     moves = scheduler.wants(app, [UnitDemand(1, count, GPUS.vector(amounts), priority)], 0)
@@ -48,9 +50,9 @@ def _ask(scheduler: Scheduler, app: str, gpu: int, count: int = 1, priority: int
 
 def test_half_of_two_cards_is_no_card() -> None:
     scheduler = _cell([(2, "T4")])
-    assert _ask(scheduler, "half", 600, count=2) == {0: 2}
-    assert _ask(scheduler, "whole", 1000) == {}
-    assert _ask(scheduler, "rest", 400, count=3) == {0: 2}
+    assert _request(scheduler, "half", 600, count=2) == {0: 2}
+    assert _request(scheduler, "whole", 1000) == {}
+    assert _request(scheduler, "rest", 400, count=3) == {0: 2}
     # One of the two that end is followed by the third; the other's card is whole again when its half has ended.
     assert [(move.app, move.count) for move in scheduler.freed("rest", 1, 0, 2, 1)] == [("rest", 1)]
     assert [(move.app, move.count) for move in scheduler.freed("half", 1, 0, 1, 1)] == [("whole", 1)]
@@ -58,8 +60,8 @@ def test_half_of_two_cards_is_no_card() -> None:
 
 def test_a_model_is_given_only_where_it_is() -> None:
     scheduler = _cell([(4, "T4"), (2, "V100")])
-    assert _ask(scheduler, "v100", 1000, count=3, model="V100") == {1: 2}
-    assert _ask(scheduler, "any", 2000, count=3) == {0: 2}
+    assert _request(scheduler, "v100", 1000, count=3, model="V100") == {1: 2}
+    assert _request(scheduler, "any", 2000, count=3) == {0: 2}
 
 
 @pytest.mark.parametrize("accepted", [models for count in range(1, 5) for models in combinations("ABCD", count)])
@@ -71,31 +73,31 @@ def test_of_several_models_any_will_do_and_no_other(accepted: tuple[str, ...]) -
     for number, model in enumerate("ABCD"):
         scheduler.machine_up(number, resources.capacity(MachineConfig.model_validate({**machine, "gpu": model})))
     scheduler.add_app("app", "somebody")
-    asked = ResourceConfig(cpu=0.1, memory="1MB", gpu=0.5, gpu_model=(*accepted, "none-here"))
-    moves = scheduler.wants("app", [UnitDemand(1, 100, dimensions.vector(asked.amounts()))], 0)
+    requested = ResourceConfig(cpu=0.1, memory="1MB", gpu=0.5, gpu_model=(*accepted, "none-here"))
+    moves = scheduler.wants("app", [UnitDemand(1, 100, dimensions.vector(requested.amounts()))], 0)
     assert {move.machine: move.count for move in moves} == {"ABCD".index(model): 4 for model in accepted}
     scheduler.check()
 
 
 def test_a_card_is_taken_back_whole_for_a_unit_of_higher_priority() -> None:
     scheduler = _cell([(2, "T4")])
-    _ask(scheduler, "shares", 400, count=4)
-    _ask(scheduler, "urgent", 1000, priority=1)
-    told = [move for move in scheduler.wake(1) if move.count < 0]
+    _request(scheduler, "shares", 400, count=4)
+    _request(scheduler, "urgent", 1000, priority=1)
+    reported = [move for move in scheduler.wake(1) if move.count < 0]
     # Each card has two shares: both of one card must end.
-    assert [(move.app, move.count) for move in told] == [("shares", -2)]
+    assert [(move.app, move.count) for move in reported] == [("shares", -2)]
     assert [(move.app, move.count) for move in scheduler.freed("shares", 1, 0, 2, 2)] == [("urgent", 1)]
     scheduler.check()
 
 
-def test_what_is_asked_back_for_the_sake_of_fairness_makes_a_whole_card_free() -> None:
+def test_what_is_reclaimed_for_the_sake_of_fairness_makes_a_whole_card_free() -> None:
     """Each card has a half of each application, so that two halves of one application are no card."""
     scheduler = _cell([(4, "T4")], fairness="drf")
     for _ in range(4):
-        _ask(scheduler, "a", 500)
-        _ask(scheduler, "b", 500)
-    _ask(scheduler, "plain", 0, count=50)
-    _ask(scheduler, "poor", 1000)
+        _request(scheduler, "a", 500)
+        _request(scheduler, "b", 500)
+    _request(scheduler, "plain", 0, count=50)
+    _request(scheduler, "poor", 1000)
     moves = scheduler.reclaim(1)
     assert {move.app for move in moves} == {"a", "b"}
     for move in moves:
@@ -128,7 +130,7 @@ def test_cards_that_are_counted_twice_after_a_failover_leave_no_room_that_is_not
     scheduler.freed("a", 1, 0, 1, 1)
     scheduler.freed("b", 1, 0, 1, 1)
     assert scheduler.free(0)[GPUS.gpu] <= 0
-    assert _ask(scheduler, "more", 300, count=9) == {}
+    assert _request(scheduler, "more", 300, count=9) == {}
 
 
 @pytest.mark.parametrize("seed", range(8))
@@ -141,7 +143,7 @@ def test_no_unit_waits_beside_cards_that_it_could_use(seed: int) -> None:
         if chance.random() < 0.6 or not needs:
             app = f"a{number}"
             needs[app] = chance.choice([200, 300, 500, 700, 1000, 2000])
-            _ask(scheduler, app, needs[app], count=chance.randint(1, 4))
+            _request(scheduler, app, needs[app], count=chance.randint(1, 4))
         else:
             app = chance.choice(list(needs))
             for (unit, machine), held in scheduler.holdings(app).items():
@@ -161,20 +163,20 @@ def test_no_unit_waits_beside_cards_that_it_could_use(seed: int) -> None:
 def test_the_number_that_fits_is_that_of_placing_one_after_the_other() -> None:
     chance = random.Random(5)
     for _ in range(200):
-        cards = GpuCards(chance.randint(1, 8))
+        gpus = GpuDevices(chance.randint(1, 8))
         for unit in range(chance.randint(0, 6)):
             amount = chance.choice([100, 250, 600, 1000])
-            if cards.fit(amount):
-                cards.take(unit, amount, 1)
+            if gpus.fit(amount):
+                gpus.take(unit, amount, 1)
         amount = chance.choice([100, 300, 500, 1000, 2000])
-        fit = cards.fit(amount)
-        assert (fit > 0) == (amount <= cards.available)
+        fit = gpus.fit(amount)
+        assert (fit > 0) == (amount <= gpus.available)
         placed = 0
-        while cards.fit(amount):
-            cards.take("more", amount, 1)
+        while gpus.fit(amount):
+            gpus.take("more", amount, 1)
             placed += 1
         assert placed == fit
-        assert min(cards.free) >= 0
+        assert min(gpus.free) >= 0
 
 
 @pytest.mark.data
@@ -196,12 +198,12 @@ def test_random_placement_packs_the_openb_cluster_as_published(data_dir: Path) -
         scheduler.machine_up(machine, (int(node["cpu_milli"]), int(node["memory_mib"]), 0, 1000 * int(node["gpu"])))
     total = scheduler.capacity()[3]
     assert total == 6_212_000
-    chance, asked, allocated = random.Random(3), 0, 0
-    while asked < 1.3 * total:
+    chance, requested, allocated = random.Random(3), 0, 0
+    while requested < 1.3 * total:
         pod = chance.choice(pods)
         gpu = int(pod["num_gpu"]) * int(pod["gpu_milli"])
-        asked += gpu
-        app = f"p{asked}-{allocated}-{chance.random()}"
+        requested += gpu
+        app = f"p{requested}-{allocated}-{chance.random()}"
         scheduler.add_app(app, "somebody")
         vector = (int(pod["cpu_milli"]), int(pod["memory_mib"]), 0, gpu)
         if scheduler.wants(app, [UnitDemand(1, 1, vector)], 0):

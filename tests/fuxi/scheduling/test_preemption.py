@@ -216,7 +216,7 @@ class _Walk:
         for machine in range(4):
             self.scheduler.machine_up(machine, (10, 12, 2))
         self.closed = {}
-        self.told_to_go = 0
+        self.eviction_requested = 0
         self.group_of, self.priority, self.vector = {}, {}, {}
         for number in range(6):
             app = f"a{number}"
@@ -233,7 +233,7 @@ class _Walk:
         match int(self.rng.integers(12)):
             case 0:
                 moves = scheduler.machine_gone(machine)
-                self.look(moves)
+                self.check(moves)
                 moves = scheduler.machine_up(machine, (10, 12, 2))
             case 1:
                 self.closed[machine] = not self.closed.get(machine)
@@ -245,18 +245,18 @@ class _Walk:
             case 6 | 7:
                 before = self.held()
                 moves = scheduler.wake(0)
-                self.look_at_victims(moves, before)
+                self.check_victims(moves, before)
                 # What goes may leave more room than it was told to go for; when nobody is told any more, nothing is.
                 while scheduler.wake(0):
                     scheduler.check()
-                self.look_for_more()
+                self.check_for_more()
             case _:
                 there = scheduler.on_machine(machine)
                 if not there:
                     return
                 app, unit, _, held, returning = there[int(self.rng.integers(len(there)))]
                 moves = scheduler.freed(app, unit, machine, returning or held, 0)
-        self.look(moves)
+        self.check(moves)
 
     def held(self):
         found = {}
@@ -265,7 +265,7 @@ class _Walk:
                 found[app, unit, machine] = count
         return found
 
-    def look(self, moves):
+    def check(self, moves):
         scheduler = self.scheduler
         scheduler.check()
         for move in moves:
@@ -280,24 +280,24 @@ class _Walk:
                 free = scheduler.free(machine)
                 assert self.closed.get(machine) or not fits(shape.vector, free), f"{app}/{unit} starves at {machine}"
 
-    def look_at_victims(self, moves, before):
-        told = {(m.app, m.unit, m.machine): -m.count for m in moves if m.count < 0}
-        why = {(m.app, m.unit, m.machine): m.why for m in moves if m.count < 0}
-        for (app, unit, machine), count in told.items():
+    def check_victims(self, moves, before):
+        reported = {(m.app, m.unit, m.machine): -m.count for m in moves if m.count < 0}
+        reason = {(m.app, m.unit, m.machine): m.why for m in moves if m.count < 0}
+        for (app, unit, machine), count in reported.items():
             assert unit, "a master was preempted"
-            self.told_to_go += count
+            self.eviction_requested += count
             assert count <= before[app, unit, machine]
             mine = self.priority[app, unit]
             for (other, number, place), left in self.held().items():
                 same = self.group_of[other] == self.group_of[app]
                 if place == machine and same and number and left:
                     assert self.priority[other, number] >= mine, f"{other}/{number} was spared, {app}/{unit} not"
-            if why[app, unit, machine] == "preempted":
+            if reason[app, unit, machine] == "preempted":
                 waits = [self.priority[a, u] for a, u, _, _ in self.scheduler.waiting()
                          if self.group_of[a] == self.group_of[app]]  # fmt: skip
                 assert max(waits) > mine
 
-    def look_for_more(self):
+    def check_for_more(self):
         """No unit still waits without a claim where those of lower priority in its group could go for it."""
         for app, unit, wanted, _ in self.scheduler.waiting():
             context = self.scheduler._apps[app].units[unit]
@@ -319,16 +319,16 @@ class _Walk:
 @pytest.mark.parametrize("policy", list(PREEMPTION))
 def test_whatever_happens_preemption_is_right(policy, groups):
     """The walk looks at everything after each step; on most walks somebody is told to go."""
-    told_to_go = []
+    eviction_requested = []
     for seed in range(12):
         walk = _Walk(seed, groups, policy)
         for _ in range(60):
             walk.step()
-        told_to_go.append(walk.told_to_go)
-    assert sum(count > 0 for count in told_to_go) > 6
+        eviction_requested.append(walk.eviction_requested)
+    assert sum(count > 0 for count in eviction_requested) > 6
 
 
-def test_what_an_owner_asks_for_comes_back_whatever_happened_before():
+def test_what_an_owner_requests_comes_back_whatever_happened_before():
     """With units of one size nothing is lost to fragments: the owner ends with its minimum."""
     for seed in range(20):
         rng = np.random.Generator(np.random.Philox(seed))

@@ -29,17 +29,17 @@ def _wants(scheduler, app, count, vector=(1, 1, 0), priority=0, group="default")
 
 def _reclaimed(scheduler):
     """Looks until nothing is asked back any more; each application gives back at once, and wants it again."""
-    asked = Counter()
+    requested = Counter()
     while moves := scheduler.reclaim(0):
         scheduler.check()
         for move in moves:
             if move.count < 0:
                 assert move.why == "fairness"
-                asked[move.app] -= move.count
+                requested[move.app] -= move.count
                 scheduler.freed(move.app, move.unit, move.machine, -move.count, 0)
                 scheduler.wants(move.app, [UnitDemand(move.unit, -move.count)], 0)
                 scheduler.check()
-    return asked
+    return requested
 
 
 def _held(scheduler, *apps):
@@ -77,7 +77,7 @@ def test_one_resource_finds_its_level_whoever_came_first(sizes, demands):
     assert all(mine == demand or mine >= max(held) - 1 for mine, demand in zip(held, demands, strict=True))
 
 
-def test_no_more_is_asked_back_than_leads_to_the_shares():
+def test_no_more_is_reclaimed_than_leads_to_the_shares():
     scheduler = _cell([(20, 20, 0)] * 3)
     _wants(scheduler, "rich", 100)
     for app in ("b", "c"):
@@ -94,12 +94,12 @@ def test_the_richest_gives_first():
     assert _reclaimed(scheduler) == {"more": 20}
 
 
-def test_what_is_asked_back_stays_until_it_is_given_and_then_goes_to_the_poor():
+def test_what_is_reclaimed_stays_until_it_is_given_and_then_goes_to_the_poor():
     scheduler = _cell([(10, 10, 0)])
     _wants(scheduler, "rich", 30)
     _wants(scheduler, "poor", 30, (2, 2, 0))
-    (ask,) = scheduler.reclaim(0)
-    assert (ask.app, ask.count) == ("rich", -4)
+    (request,) = scheduler.reclaim(0)
+    assert (request.app, request.count) == ("rich", -4)
     assert _held(scheduler, "rich") == [10]
     assert scheduler.reclaim(0) == []
     assert scheduler.freed("rich", 1, 0, 1, 0) == []
@@ -108,14 +108,14 @@ def test_what_is_asked_back_stays_until_it_is_given_and_then_goes_to_the_poor():
     scheduler.check()
 
 
-def test_a_master_that_registers_anew_is_asked_anew():
+def test_a_master_that_registers_again_is_requested_again():
     scheduler = _cell([(10, 10, 0)])
     _wants(scheduler, "rich", 10)
     _wants(scheduler, "poor", 10)
-    (ask,) = scheduler.reclaim(0)
+    (request,) = scheduler.reclaim(0)
     scheduler.register("rich", [UnitDemand(1, 0, (1, 1, 0))], 0)
     scheduler.check()
-    assert scheduler.reclaim(0) == [ask]
+    assert scheduler.reclaim(0) == [request]
 
 
 def test_higher_priorities_and_guaranteed_minimums_are_spared():
@@ -131,7 +131,7 @@ def test_higher_priorities_and_guaranteed_minimums_are_spared():
 
 
 @pytest.mark.parametrize("config", [{"fairness": "fifo"}, {"reclaims": False}])
-def test_without_a_right_nothing_is_asked_back(config):
+def test_without_a_right_nothing_is_reclaimed(config):
     scheduler = _cell([(10, 10, 0)], **config)
     _wants(scheduler, "rich", 10)
     _wants(scheduler, "poor", 10)
@@ -139,7 +139,7 @@ def test_without_a_right_nothing_is_asked_back(config):
     assert scheduler.reclaim(0) == []
 
 
-def test_priority_takes_at_once_what_fairness_had_asked_for():
+def test_priority_takes_at_once_what_fairness_had_requested():
     scheduler = _cell([(10, 10, 0)])
     _wants(scheduler, "rich", 10)
     _wants(scheduler, "poor", 10)

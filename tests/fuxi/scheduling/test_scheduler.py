@@ -20,7 +20,7 @@ def _cell(machines=4, capacity=(10, 10, 0), dimensions=None, **config):
     return scheduler
 
 
-def _asks(scheduler, app, count, vector=_ONE, now=0, **more):
+def _requests(scheduler, app, count, vector=_ONE, now=0, **more):
     scheduler.add_app(app, "somebody")
     return {m.machine: m.count for m in scheduler.wants(app, [UnitDemand(1, count, vector, **more)], now)}
 
@@ -48,24 +48,24 @@ def test_f3_any_number_of_virtual_resources_count_like_the_physical_ones():
     dimensions = Dimensions(names)
     scheduler = _cell(2, (100, 100, 100, 9, 9, 9, 2, 9), dimensions)
     vector = dimensions.vector({"cpu": 1, "licence3": 1})
-    assert _asks(scheduler, "app", 10, vector) == {0: 2, 1: 2}
+    assert _requests(scheduler, "app", 10, vector) == {0: 2, 1: 2}
     assert scheduler.free(0) == (98, 100, 100, 9, 9, 9, 0, 9)
 
 
 def test_f8_a_unit_goes_to_its_machine_then_to_its_rack_then_anywhere():
     scheduler = _cell()
     wishes = (Preference("machine", "m3", 2), Preference("rack", "r1", 4))
-    granted = _asks(scheduler, "app", 4, (4, 4, 0), preferences=wishes)
+    granted = _requests(scheduler, "app", 4, (4, 4, 0), preferences=wishes)
     assert granted == {3: 2, 2: 2}
-    assert _asks(scheduler, "another", 1, (4, 4, 0), preferences=(Preference("rack", "r1", 1),)) in ({0: 1}, {1: 1})
+    assert _requests(scheduler, "another", 1, (4, 4, 0), preferences=(Preference("rack", "r1", 1),)) in ({0: 1}, {1: 1})
 
 
 def test_f8_what_is_freed_goes_to_who_prefers_the_machine_then_its_rack_then_to_who_came_first():
     scheduler = _cell(2, (1, 1, 0))
-    _asks(scheduler, "running", 2)
-    _asks(scheduler, "first", 1, now=1)
-    _asks(scheduler, "of-the-rack", 1, now=2, preferences=(Preference("rack", "r0", 1),))
-    _asks(scheduler, "of-the-machine", 1, now=3, preferences=(Preference("machine", "m1", 1),))
+    _requests(scheduler, "running", 2)
+    _requests(scheduler, "first", 1, now=1)
+    _requests(scheduler, "of-the-rack", 1, now=2, preferences=(Preference("rack", "r0", 1),))
+    _requests(scheduler, "of-the-machine", 1, now=3, preferences=(Preference("machine", "m1", 1),))
     order = []
     for app in ("running", "of-the-machine", "of-the-rack"):
         (grant,) = scheduler.freed(app, 1, 1, 1, 9)
@@ -75,17 +75,17 @@ def test_f8_what_is_freed_goes_to_who_prefers_the_machine_then_its_rack_then_to_
 
 def test_a_closed_machine_gets_nothing_and_keeps_what_runs():
     scheduler = _cell(2)
-    _asks(scheduler, "app", 4, preferences=(Preference("machine", "m0", 4),))
+    _requests(scheduler, "app", 4, preferences=(Preference("machine", "m0", 4),))
     assert scheduler.close(0) == []
-    assert _asks(scheduler, "late", 30) == {1: 10}
+    assert _requests(scheduler, "late", 30) == {1: 10}
     assert scheduler.freed("app", 1, 0, 4, 0) == []
     assert {move.machine: move.count for move in scheduler.open(0)} == {0: 10}
 
 
 def test_what_an_application_avoids_it_is_not_given():
     scheduler = _cell(2)
-    assert _asks(scheduler, "app", 15, avoid=("m0",)) == {1: 10}
-    assert _asks(scheduler, "other", 20) == {0: 10}
+    assert _requests(scheduler, "app", 15, avoid=("m0",)) == {1: 10}
+    assert _requests(scheduler, "other", 20) == {0: 10}
     (grant,) = scheduler.freed("other", 1, 0, 1, 0)
     assert grant.app == "other"
     assert scheduler.wants("app", [UnitDemand(1, 0, avoid=())], 1) == []
@@ -93,9 +93,9 @@ def test_what_an_application_avoids_it_is_not_given():
     assert grant.app == "app"
 
 
-def test_a_lost_machine_is_told_and_asked_for_anew():
+def test_a_lost_machine_is_reported_and_requested_again():
     scheduler = _cell(2)
-    _asks(scheduler, "app", 12, preferences=(Preference("machine", "m0", 8),))
+    _requests(scheduler, "app", 12, preferences=(Preference("machine", "m0", 8),))
     moves = scheduler.machine_gone(0)
     assert [(move.machine, move.count, move.why) for move in moves] == [(0, -8, "machine-gone")]
     assert scheduler.freed("app", 1, 0, 8, 0) == []
@@ -106,10 +106,10 @@ def test_a_lost_machine_is_told_and_asked_for_anew():
 
 def test_who_ended_waits_no_more_and_leaves_nothing_behind():
     scheduler = _cell(1)
-    _asks(scheduler, "app", 20)
+    _requests(scheduler, "app", 20)
     assert scheduler.remove_app("app") == []
     assert list(scheduler.waiting()) == []
-    assert _asks(scheduler, "next", 20) == {}
+    assert _requests(scheduler, "next", 20) == {}
     assert {move.app: move.count for move in scheduler.freed("app", 1, 0, 10, 0)} == {"next": 10}
     assert "app" not in scheduler._apps
     scheduler.check()
@@ -118,8 +118,8 @@ def test_who_ended_waits_no_more_and_leaves_nothing_behind():
 def test_a_group_at_its_maximum_is_served_when_it_gives_something_back_anywhere():
     groups = ({"name": "default", "minimum": "0%", "maximum": "50%"},)
     scheduler = _cell(2, groups=groups)
-    assert sum(_asks(scheduler, "app", 10).values()) == 10
-    _asks(scheduler, "picky", 5, avoid=("m0",))
+    assert sum(_requests(scheduler, "app", 10).values()) == 10
+    _requests(scheduler, "picky", 5, avoid=("m0",))
     place = next(iter(scheduler.holdings("app")))[1]
     (grant,) = scheduler.freed("app", 1, place, 1, 0)
     assert (grant.app, grant.machine) == ("picky", 1)
@@ -127,7 +127,7 @@ def test_a_group_at_its_maximum_is_served_when_it_gives_something_back_anywhere(
 
 def test_a_unit_keeps_its_vector_while_it_runs():
     scheduler = _cell(1)
-    _asks(scheduler, "app", 1)
+    _requests(scheduler, "app", 1)
     with pytest.raises(UnitRefused, match="cannot change while it runs"):
         scheduler.define("app", 1, (2, 2, 0))
     scheduler.freed("app", 1, 0, 1, 0)
@@ -140,9 +140,9 @@ def test_a_unit_keeps_its_vector_while_it_runs():
 
 def test_a_priority_that_rises_goes_first():
     scheduler = _cell(1)
-    _asks(scheduler, "running", 10)
-    _asks(scheduler, "first", 5, now=1)
-    _asks(scheduler, "second", 5, now=2)
+    _requests(scheduler, "running", 10)
+    _requests(scheduler, "first", 5, now=1)
+    _requests(scheduler, "second", 5, now=2)
     scheduler.define("second", 1, _ONE, 3)
     (grant,) = scheduler.freed("running", 1, 0, 1, 3)
     assert grant.app == "second"
@@ -151,7 +151,7 @@ def test_a_priority_that_rises_goes_first():
 
 def test_a_registration_replaces_all_wishes():
     scheduler = _cell(1, (1, 1, 0))
-    _asks(scheduler, "app", 5, preferences=(Preference("machine", "m0", 3),))
+    _requests(scheduler, "app", 5, preferences=(Preference("machine", "m0", 3),))
     scheduler.wants("app", [UnitDemand(2, 4, _ONE)], 0)
     assert scheduler.register("app", [UnitDemand(1, 2, _ONE)], 1) == []
     assert list(scheduler.waiting()) == [("app", 1, 2, 0)]
@@ -162,7 +162,7 @@ def test_a_registration_replaces_all_wishes():
     ("part", "wrong", "near"),
     [(fairness_from, "drff", "drf"), (machine_choice_from, "spreed", "spread"), (preemption_from, "largets", "largest")],
 )
-def test_an_unknown_policy_is_refused_with_the_nearest_name(part, wrong, near):
+def test_an_unknown_policy_is_rejected_with_the_nearest_name(part, wrong, near):
     with pytest.raises(ValueError, match=f"called '{wrong}'.*did you mean '{near}'"):
         part(wrong)
     assert part({"kind": near}).kind == near

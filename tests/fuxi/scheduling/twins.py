@@ -64,15 +64,15 @@ class Twins:
 
     def wants(self, app, changes):
         """``changes``: (unit, wanted, priority, machine wishes, rack wishes, avoid or None)."""
-        told, plain = [], []
+        reported, plain = [], []
         for number, wanted, priority, wishes, rack_wishes, avoid in changes:
             vector = VECTORS[app, number]
             preferences = [Preference("machine", f"m{place}", count) for place, count in wishes]
             preferences += [Preference("rack", f"r{place}", count) for place, count in rack_wishes]
             names = None if avoid is None else tuple(f"m{place}" for place in avoid)
-            told.append(UnitDemand(number, wanted, vector, priority, tuple(preferences), names))
+            reported.append(UnitDemand(number, wanted, vector, priority, tuple(preferences), names))
             plain.append((number, wanted, vector, priority, wishes, rack_wishes, None if avoid is None else tuple(avoid)))
-        self.same(self.fast.wants(app, told, self.now), self.slow.wants(app, plain, self.now))
+        self.same(self.fast.wants(app, reported, self.now), self.slow.wants(app, plain, self.now))
 
     def freed(self, pick, share):
         """A part of what somebody holds; ``pick`` and ``share`` say of whom and which part."""

@@ -55,7 +55,7 @@ class Owners:
         sim.facts.subscribe(PartitionUnloaded, self._unloaded)
         sim.facts.subscribe(KeyWritten, self._written)
         for invariant in (OneOwner(), KeySpaceIsCovered(), WritesAreRead()):
-            for kind, handler in invariant.hears().items():
+            for kind, handler in invariant.subscriptions().items():
                 sim.facts.subscribe(kind, handler)
 
     def _loaded(self, now_ns: int, fact: Any) -> None:
@@ -95,7 +95,7 @@ class ServiceBench:
         fuxi: dict[str, Any] | None = None,
         own: dict[str, object] | None = None,
         pangu: dict[str, Any] | None = None,
-        asker: int = -1,
+        requester: int = -1,
     ) -> None:
         self.sim = Simulation(seed=seed)
         self.tables = FactTables(self.sim.facts)
@@ -117,7 +117,7 @@ class ServiceBench:
         self.cell = ServiceCell(self.config.services, own)
         self.services = ServiceApplication(self.cell, [vector])
         self.fuxi: FuxiCell = context.build(FUXI, self.config, kinds={"service": self.services})
-        machine = self.datacenter.machines[asker]
+        machine = self.datacenter.machines[requester]
         self.user = self.fuxi.client(machine, "user")
         owner = self.sim.owner("asker")
         endpoint = self.kuafu.endpoint(owner, machine, 900_000, guard.user("user"))
@@ -154,16 +154,16 @@ class ServiceBench:
         """Until every key is served."""
         self.run_until(self.owners.whole)
 
-    def ask(self, per_s: int, seconds: float, *, low: int = 0, high: int = KEYS, write: bool = True) -> None:
+    def query(self, per_s: int, seconds: float, *, low: int = 0, high: int = KEYS, write: bool = True) -> None:
         """Ask for keys from now on, so many a second."""
         count = int(per_s * seconds)
         for number in range(count):
             key = low + (number * 7919) % (high - low)
-            self.sim.call_later(int(number * SECOND / per_s), self._ask, key, write)
+            self.sim.call_later(int(number * SECOND / per_s), self._request, key, write)
 
-    def _ask(self, key: int, write: bool) -> None:
+    def _request(self, key: int, write: bool) -> None:
         self.asked += 1
-        self.client.ask(integer_key(key), self._ended, write=write)
+        self.client.query(integer_key(key), self._ended, write=write)
 
     def _ended(self, answered: Answered | None, _: int) -> None:
         self.done[answered is not None and answered.ok] += 1

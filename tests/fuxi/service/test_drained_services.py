@@ -10,7 +10,7 @@ from feitian_sim.fuxi.service.table import integer_key
 from feitian_sim.kernel import MILLISECOND
 
 
-class Asker:
+class Requester:
     """Asks for a key of each partition every 20 ms, and notes the longest time until an answer."""
 
     def __init__(self, bench: ServiceBench, seconds: float) -> None:
@@ -18,13 +18,15 @@ class Asker:
         self.unanswered = 0
         self.longest_ns = 0
         for number in range(int(seconds * 50)):
-            bench.sim.call_later(number * 20 * MILLISECOND, self._ask)
+            bench.sim.call_later(number * 20 * MILLISECOND, self._request)
 
-    def _ask(self) -> None:
+    def _request(self) -> None:
         for key in range(0, KEYS, KEYS // 6):
-            asked_ns = self._bench.sim.now
+            requested_ns = self._bench.sim.now
             self.unanswered += 1
-            self._bench.client.ask(integer_key(key), lambda answered, _, since=asked_ns: self._ended(answered, since))
+            self._bench.client.query(
+                integer_key(key), lambda answered, _, since=requested_ns: self._ended(answered, since)
+            )
 
     def _ended(self, answered: object, since_ns: int) -> None:
         assert answered is not None
@@ -41,28 +43,28 @@ def test_a_service_answers_while_its_machine_is_drained(instances: int, of_maste
     bench.up()
     drainer = Drainer(bench)
     machine = bench.server._host.machine.name if of_master else bench.worker_of(1).machine
-    asker = Asker(bench, 60)
+    requester = Requester(bench, 60)
     bench.run(2)
     drainer.drain(machine)
     bench.run(60)
     assert drainer.ended == {machine: ""}
     assert not drainer.left(machine)
     assert bench.owners.whole()
-    assert not asker.unanswered
+    assert not requester.unanswered
     # The first try after a partition has moved finds nobody; the second follows after 40 ms.
-    assert asker.longest_ns < 60 * MILLISECOND
+    assert requester.longest_ns < 60 * MILLISECOND
     (drained,) = bench.table("fuxi.machine_drained")
     assert drained["time_s"] - drained["start_s"] < 1
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("after_ms", [0.5, 2, 10, 60, 90])
-def test_the_next_fuxi_master_goes_on_with_a_drain(after_ms: float) -> None:
+def test_the_next_fuxi_master_continues_with_a_drain(after_ms: float) -> None:
     bench = ServiceBench()
     bench.up()
     drainer = Drainer(bench)
     machine = bench.worker_of(1).machine
-    asker = Asker(bench, 60)
+    requester = Requester(bench, 60)
     bench.run(2)
     drainer.drain(machine)
     bench.run(after_ms / 1000)
@@ -72,8 +74,8 @@ def test_the_next_fuxi_master_goes_on_with_a_drain(after_ms: float) -> None:
     bench.run(60)
     assert drainer.ended == {machine: ""}
     assert not drainer.left(machine)
-    assert not asker.unanswered
-    assert asker.longest_ns < 60 * MILLISECOND
+    assert not requester.unanswered
+    assert requester.longest_ns < 60 * MILLISECOND
     # It was written down: the machine stays empty, and may be switched off.
     bench.run(20)
     assert not drainer.left(machine)

@@ -22,7 +22,7 @@ def owner_of(bench, token, machine="r1/m0"):
     return PartitionLog(bench.sim, client, bench.sim.owner(f"worker-{token}"), FOLDER, token)
 
 
-def begun(bench, token=1):
+def started(bench, token=1):
     """The log of a new partition, begun."""
     log = owner_of(bench, token)
     assert bench.do(log.open()) == [None]
@@ -41,7 +41,7 @@ def append(bench, log, *values):
 
 
 def test_what_was_acknowledged_is_what_the_next_owner_reads(bench):
-    log = begun(bench)
+    log = started(bench)
     assert append(bench, log, b"a", b"b", b"c") == [None] * 3
     heir = owner_of(bench, 2, "r2/m0")
     assert bench.do(heir.open()) == [[b"a", b"b", b"c"]]
@@ -51,7 +51,7 @@ def test_what_was_acknowledged_is_what_the_next_owner_reads(bench):
 
 
 def test_an_earlier_owner_can_add_nothing(bench):
-    log = begun(bench)
+    log = started(bench)
     heir = owner_of(bench, 2, "r2/m0")
     bench.do(heir.open())
     (error,) = append(bench, log, b"late")
@@ -60,7 +60,7 @@ def test_an_earlier_owner_can_add_nothing(bench):
 
 
 def test_a_commit_after_a_roll_stands_for_what_was_before_it(bench):
-    log = begun(bench)
+    log = started(bench)
     append(bench, log, b"a", b"b")
     at_rest = []
     bench.do(log.roll(lambda: at_rest.append(len(at_rest))))
@@ -79,7 +79,7 @@ def test_a_commit_after_a_roll_stands_for_what_was_before_it(bench):
 
 def test_a_roll_cuts_between_appends(bench):
     """Values that are acknowledged before the cut are in the older logs, all others in the new one."""
-    log = begun(bench)
+    log = started(bench)
     before, cut = [], []
     for number in range(50):
         log.append(b"%d" % number, 1000, lambda _, number=number: before.append(number))
@@ -94,7 +94,7 @@ def test_a_roll_cuts_between_appends(bench):
 @pytest.mark.parametrize("steps", range(0, 80, 6))
 def test_a_commit_while_the_log_is_rolled_loses_nothing(bench, steps):
     """As when sorted files are merged while a memtable is written."""
-    log = begun(bench)
+    log = started(bench)
     log.append(b"a", 1 << 20, lambda _: None)
     rolled = []
     bench.sim.process(log.roll(lambda: rolled.append(True)))
@@ -109,7 +109,7 @@ def test_a_commit_while_the_log_is_rolled_loses_nothing(bench, steps):
 
 
 def test_only_the_end_of_a_long_manifest_is_read(bench):
-    log = begun(bench)
+    log = started(bench)
     for number in range(40):
         bench.do(log.commit(b"%d" % number + bytes(5000)))
     heir = owner_of(bench, 2)
@@ -120,7 +120,7 @@ def test_only_the_end_of_a_long_manifest_is_read(bench):
 
 
 def test_what_nobody_names_is_swept(bench):
-    log = begun(bench)
+    log = started(bench)
     other = bench.client(name="other")
     bench.do(other.write_file(FOLDER + "left", 1000), other.write_file(FOLDER + "needed", 1000))
     bench.do(log.sweep({"needed"}))

@@ -46,11 +46,11 @@ class Bench:
         self.reads.append(self.sim.now // MILLISECOND)
         got(Answer(1, self.table.encoded()) if self.table is not None else Answer(1, error="no-node"))
 
-    def ask(self, within_s: int) -> None:
+    def query(self, within_s: int) -> None:
         done = lambda answered, tries: self.ended.append(  # noqa: E731
             (self.sim.now // MILLISECOND, answered is not None, tries)
         )
-        self.client.ask(b"5", done, until_ns=self.sim.now + within_s * SECOND)
+        self.client.query(b"5", done, until_ns=self.sim.now + within_s * SECOND)
         self.sim.run_until(60 * SECOND)
 
 
@@ -64,7 +64,7 @@ class Bench:
 def test_pauses_between_tries_double_up_to_the_longest(config: dict[str, str], gaps: list[int]) -> None:
     """What is waited between two tries is the deadline of one and the pause after it."""
     bench = Bench(config)
-    bench.ask(21)
+    bench.query(21)
     assert [after - before for before, after in pairwise(bench.calls)] == gaps
     ((ended_ms, ok, tries),) = bench.ended
     assert not ok
@@ -75,7 +75,7 @@ def test_pauses_between_tries_double_up_to_the_longest(config: dict[str, str], g
 def test_a_table_that_is_not_there_is_read_again_after_the_longest_pause() -> None:
     """Until the request has waited too long."""
     bench = Bench({"backoff_max": "1500ms"}, None)
-    bench.ask(4)
+    bench.query(4)
     assert bench.reads[:4] == [0, 1500, 3000, 4500]
     assert bench.ended == [(4500, False, 0)]
     assert not bench.calls

@@ -70,9 +70,9 @@ class World:
                 if order.worker not in self.deaf:
                     rows = {row.partition: row.token for row in order.rows}
                     self.has[order.worker] = (self.core.assignment.attempt, order.number, rows)
-                    self.core.heard(order.worker, self.holds(order.worker), self.now_ns)
+                    self.core.record_contact(order.worker, self.holds(order.worker), self.now_ns)
             if self.core.assignment.dirty:
-                self.file = self.core.assignment.begin_save()
+                self.file = self.core.assignment.start_save()
                 assert not self.file.problems()
                 self.core.saved(self.now_ns)
             elif not effects.holds and not effects.assigns and not effects.starts:
@@ -87,7 +87,7 @@ class World:
         return self.core.renew(message, self.now_ns)
 
     def start(self) -> list[int]:
-        self.core.begin(self.now_ns)
+        self.core.start(self.now_ns)
         for machine in M[: len(self.core.take_effects().wants) and 3]:
             self.core.granted(0, machine, 1, self.now_ns)
         self.act()
@@ -99,7 +99,7 @@ class World:
             self.now_ns += SECOND
             for worker in renewing:
                 self.renew(worker)
-            if self.now_ns >= self.core.next_look_ns():
+            if self.now_ns >= self.core.next_check_ns():
                 self.core.wake(self.now_ns)
             self.act()
 
@@ -131,7 +131,7 @@ def test_a_table_is_its_bytes_and_says_where_it_is_wrong() -> None:
 def test_a_role_is_kept_at_its_number() -> None:
     world = World()
     core = world.core
-    core.begin(0)
+    core.start(0)
     assert core.take_effects().wants == [(0, 3)]
     core.granted(0, M[0], 2, 0)
     core.granted(0, M[1], 2, 0)
@@ -152,10 +152,10 @@ def test_partitions_are_dealt_out_evenly_when_all_workers_are_there() -> None:
     assert sorted(row.token for row in world.file.partitions) == [1, 2, 3, 4, 5, 6]
 
 
-def test_nobody_is_told_of_what_the_file_does_not_say() -> None:
+def test_nobody_is_notified_of_what_the_file_does_not_say() -> None:
     world = World()
     core = world.core
-    core.begin(0)
+    core.start(0)
     for machine in M:
         core.granted(0, machine, 1, 0)
     for (machine, _), numbers in core.take_effects().starts.items():
@@ -166,7 +166,7 @@ def test_nobody_is_told_of_what_the_file_does_not_say() -> None:
     effects = core.take_effects()
     assert len(effects.moved) == 6
     assert all(not order.rows for order in effects.holds)
-    core.assignment.begin_save()
+    core.assignment.start_save()
     core.saved(0)
     assert sum(len(order.rows) for order in core.take_effects().holds) == 6
 
@@ -257,7 +257,7 @@ def test_a_service_master_that_dies_while_it_moves_leaves_each_partition_with_on
         world.renew(first)
         assert world.core.assignment.rows[partition].worker == second
         if when == "after it was written":
-            world.file = world.core.assignment.begin_save()
+            world.file = world.core.assignment.start_save()
     world.core = core = world.new_master(2)
     core.restore({(0, machine): 1 for machine in M}, world.now_ns)
     for worker, machine in zip((first, second, third), M, strict=True):
@@ -293,9 +293,9 @@ def test_a_new_master_does_not_look_again_and_again_while_it_waits_for_the_machi
     core = world.new_master(2)
     core.restore({}, world.now_ns)
     for _ in range(5):
-        now_ns = core.next_look_ns()
+        now_ns = core.next_check_ns()
         core.wake(now_ns)
-        assert core.next_look_ns() > now_ns
+        assert core.next_check_ns() > now_ns
 
 
 def test_one_that_was_given_up_and_is_back_is_stopped() -> None:
@@ -317,8 +317,8 @@ def test_what_is_taken_back_gives_its_partitions_away_first(event: str) -> None:
     assert not effects.revoked
     for order in effects.holds:
         world.has[order.worker] = (1, order.number, {row.partition: row.token for row in order.rows})
-        world.core.heard(order.worker, world.holds(order.worker), world.now_ns)
-    world.file = world.core.assignment.begin_save()
+        world.core.record_contact(order.worker, world.holds(order.worker), world.now_ns)
+    world.file = world.core.assignment.start_save()
     world.core.saved(world.now_ns)
     effects = world.core.take_effects()
     # The Tubo expects the end of one that was taken back; the unit of one that was asked back is given back.
@@ -340,7 +340,7 @@ def test_a_hot_partition_is_split_at_its_median_and_the_least_loaded_worker_gets
                 low, high = int.from_bytes(row.low), int.from_bytes(row.high) or 600
                 loads.append(PartitionLoad(row.number, 4 * (min(high, 100) - low) if low < 100 else 1))
             world.renew(worker, tuple(loads))
-        if world.now_ns >= world.core.next_look_ns():
+        if world.now_ns >= world.core.next_check_ns():
             world.core.wake(world.now_ns)
         world.act()
     assert hot not in {row.number for row in world.file.partitions}
@@ -349,17 +349,17 @@ def test_a_hot_partition_is_split_at_its_median_and_the_least_loaded_worker_gets
     assert {move.why for move in world.moves} == {"placed", "moved"}
 
 
-def test_a_partition_that_its_owner_cannot_split_is_not_asked_for_again_soon() -> None:
+def test_a_partition_that_its_owner_cannot_split_is_not_requested_again_soon() -> None:
     world = World(hot={"split_above": "100/s"})
     workers = world.start()
     world.core._settling.clear()
     (row, *_) = world.file.partitions
     world.core.rates[row.number] = 200.0
-    world.now_ns = world.core._look_ns
+    world.now_ns = world.core._check_ns
     world.core.wake(world.now_ns)
     assert world.core.take_effects().middles == [row]
     world.core.split(row, b"", world.now_ns)
-    world.now_ns = world.core._look_ns
+    world.now_ns = world.core._check_ns
     for worker in workers:
         world.renew(worker)
     world.core.wake(world.now_ns)
@@ -372,16 +372,16 @@ def test_a_partition_keeps_its_parents_until_it_is_served_and_then_their_folder_
     (row, *_) = world.file.partitions
     world.core._settling.clear()
     world.core.split(row, integer_key(30), world.now_ns)
-    world.file = world.core.assignment.begin_save()
+    world.file = world.core.assignment.start_save()
     world.core.saved(world.now_ns)
     (order,) = world.core.take_effects().holds
     assert [one.parents for one in order.rows] == [(), (1,), (1,)]
     has = tuple((one.partition, one.token) for one in order.rows)
     unneeded = []
     for loading in ((7, 8), (8,), ()):
-        world.core.heard(first, Holds(1, order.number, has, loading), world.now_ns)
+        world.core.record_contact(first, Holds(1, order.number, has, loading), world.now_ns)
         if world.core.assignment.dirty:
-            world.file = world.core.assignment.begin_save()
+            world.file = world.core.assignment.start_save()
             world.core.saved(world.now_ns)
         unneeded.append(world.core.take_effects().unneeded)
     assert unneeded == [[], [], [1]]
@@ -393,7 +393,9 @@ def test_a_partition_that_a_worker_had_to_drop_gets_a_new_token() -> None:
     (row, *_) = world.file.partitions
     attempt, number, rows = world.has[first]
     del rows[row.number]
-    world.core.heard(first, Holds(attempt, number, tuple(rows.items()), (), ((row.number, row.token),)), world.now_ns)
+    world.core.record_contact(
+        first, Holds(attempt, number, tuple(rows.items()), (), ((row.number, row.token),)), world.now_ns
+    )
     world.act()
     (again,) = [one for one in world.file.partitions if one.number == row.number]
     assert again.token == 7

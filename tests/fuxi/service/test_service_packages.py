@@ -17,7 +17,7 @@ from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.platform.wiring import Platform, Ran
+from feitian_sim.scenario.platform.wiring import Platform, RunResult
 
 M = "r0/m0"
 WHY = "role server needs package /apps/kv, which {} workers did not find in Pangu"
@@ -38,7 +38,7 @@ def _master(attempt: int = 1, table: Table | None = None, **config: Any) -> Serv
     new = new_table(service.partitions.first_keys(), attempt)
     core = ServiceMaster(service, table or new, attempt, ServiceConfig.model_validate(config), SplitOrMove(), 0)
     if attempt == 1:
-        core.begin(0)
+        core.start(0)
     else:
         core.restore({}, 0)
         core.finish_recovery(0)
@@ -53,9 +53,9 @@ def _start(core: ServiceMaster, role: int) -> int:
     return number
 
 
-def _fail(core: ServiceMaster, role: int, times: int, why: str = "no-package") -> None:
+def _fail(core: ServiceMaster, role: int, times: int, reason: str = "no-package") -> None:
     for _ in range(times):
-        core.workers_gone(M, [_start(core, role)], why, 0)
+        core.workers_gone(M, [_start(core, role)], reason, 0)
 
 
 def test_a_package_that_no_worker_of_a_role_finds_ends_the_service_with_the_reason() -> None:
@@ -134,7 +134,7 @@ def _platform(package: str, *, masters_die: str = "") -> Platform:
     )
 
 
-def _rows(ran: Ran, kind: str) -> list[dict[str, Any]]:
+def _rows(ran: RunResult, kind: str) -> list[dict[str, Any]]:
     columns = ran.facts.columns(kind)
     return [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
 

@@ -23,7 +23,7 @@ def test_f5_a_service_comes_up_and_answers() -> None:
     """Its workers run on granted resources, every key is served, a client finds the table and is answered."""
     bench = ServiceBench()
     bench.up()
-    bench.ask(200, 10)
+    bench.query(200, 10)
     bench.run(12)
     assert bench.done == {True: 2000, False: 0}
     assert sum(bench.owners.writes.values()) == 2000
@@ -39,7 +39,7 @@ def test_a_killed_worker_is_replaced_and_its_partitions_go_elsewhere_at_once() -
     bench.process(worker).owner.kill()
     assert not bench.owners.whole()
     bench.run_until(bench.owners.whole, within_s=3)
-    bench.ask(100, 10)
+    bench.query(100, 10)
     bench.run(15)
     assert bench.done[False] == 0
     assert bench.server.core is not None
@@ -55,7 +55,7 @@ def _cut_off(bench: ServiceBench, machine: str) -> int:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seconds", [5, 17, 25, 60])
-def test_a_machine_that_is_cut_off_stops_serving_before_another_begins(seconds: int) -> None:
+def test_a_machine_that_is_cut_off_stops_serving_before_another_starts(seconds: int) -> None:
     """By its own clock; and what comes back has nothing, and is used or stopped."""
     bench = ServiceBench()
     bench.up()
@@ -64,7 +64,7 @@ def test_a_machine_that_is_cut_off_stops_serving_before_another_begins(seconds: 
         worker = bench.worker_of(2)
     cut_ns = bench.sim.now
     token = _cut_off(bench, worker.machine)
-    bench.ask(30, seconds + 40)
+    bench.query(30, seconds + 40)
     bench.run(seconds)
     bench.datacenter.network.heal(token)
     bench.run(45)
@@ -88,7 +88,7 @@ def test_a_process_that_is_paused_beyond_its_lease_serves_nothing_when_it_wakes_
     """It notices by the clock, in the middle of whatever it was doing, before it answers or writes anything."""
     bench = ServiceBench()
     bench.up()
-    bench.ask(50, seconds + 20)
+    bench.query(50, seconds + 20)
     bench.run(2)
     worker = bench.worker_of(1)
     process = bench.process(worker)
@@ -117,7 +117,7 @@ def test_a_service_master_that_is_killed_while_it_migrates_loses_and_doubles_not
     """Wherever it dies, its successor finds one owner for every partition, and workers run on."""
     bench = ServiceBench()
     bench.up()
-    bench.ask(100, 30)
+    bench.query(100, 30)
     bench.run(3)
     core = bench.server.core
     assert core is not None
@@ -139,12 +139,12 @@ def test_a_service_master_that_is_killed_while_it_migrates_loses_and_doubles_not
 
 
 @pytest.mark.slow
-def test_the_fail_over_of_a_service_master_interrupts_no_worker() -> None:
+def test_the_failover_of_a_service_master_interrupts_no_worker() -> None:
     """Leases outlast it: nothing is unloaded, no request fails."""
     bench = ServiceBench()
     bench.up()
     loaded = len(bench.owners.log)
-    bench.ask(50, 40)
+    bench.query(50, 40)
     bench.run(2)
     bench.server.kill()
     bench.run(42)
@@ -176,7 +176,7 @@ def test_f5_a_hot_range_is_split_and_spread_under_load() -> None:
     hot = {"split_above": "300/s", "move_above": "450/s"}
     bench = ServiceBench(service=described(partitions={"hot": hot}, server={"instances": 4, "service": "1500us"}))
     bench.up()
-    bench.ask(550, 60, high=KEYS // 6, write=False)
+    bench.query(550, 60, high=KEYS // 6, write=False)
     bench.run(62)
     assert bench.done[False] == 0
     assert bench.table("fuxi.partition_split")
@@ -193,7 +193,7 @@ def test_a_machine_that_is_disabled_gives_its_partitions_away_before_its_workers
     bench.up()
     worker = bench.worker_of(1)
     bench.server.disabled(worker.machine)
-    bench.ask(200, 20)
+    bench.query(200, 20)
     bench.run(25)
     assert bench.done[False] == 0
     assert all(row[3] != worker.machine for row in bench.owners.served.values())
@@ -218,7 +218,7 @@ def test_f5_what_was_split_is_merged_again_when_it_is_cold_and_leaves_no_folder(
     hot = {"split_above": "60/s", "move_above": "90/s", "merge_below": "20/s"}
     bench = ServiceBench(service=described(partitions={"hot": hot}), services={"settle": "5s"})
     bench.up()
-    bench.ask(150, 30, high=KEYS // 6)
+    bench.query(150, 30, high=KEYS // 6)
     if killed:
         bench.run_until(lambda: len(_folders(bench)) > 6)
         bench.server.kill()
@@ -239,7 +239,7 @@ def test_a_worker_whose_log_was_taken_over_gives_the_partition_up() -> None:
     """It gets it again, or another worker does, under a new token; writes to it are repeated."""
     bench = ServiceBench()
     bench.up()
-    bench.ask(200, 10)
+    bench.query(200, 10)
     bench.run(2)
     other = bench.pangu.client(bench.datacenter.machines[0], "other")
     ((_, _, _, _, before),) = [row for row in bench.owners.log if row[2] == 1]
@@ -256,7 +256,7 @@ def test_partitions_are_served_again_when_pangu_is_back() -> None:
     """What cannot be written is not acknowledged; nothing that was acknowledged is gone."""
     bench = ServiceBench(pangu={"client": {"operation_deadline": "5s"}})
     bench.up()
-    bench.ask(50, 40)
+    bench.query(50, 40)
     daemons = [one for one in bench.pangu.daemons if one.role == "pangu.chunkserver"]
     for daemon in daemons:
         bench.sim.call_later(5 * SECOND, daemon.kill)
@@ -296,7 +296,7 @@ def test_a_roles_own_code_says_what_a_request_costs() -> None:
     for key in (5, 4000):
         since_ns = bench.sim.now
         ended = lambda _, __, key=key, since_ns=since_ns: took.update({key: bench.sim.now - since_ns})  # noqa: E731
-        bench.client.ask(integer_key(key), ended)
+        bench.client.query(integer_key(key), ended)
         bench.run(1)
     assert took[5] - took[4000] > 40 * MILLISECOND
     other = ServiceBench(service=described(server={"program": "kv.py:Cheap"}))
@@ -319,11 +319,11 @@ def test_what_requests_compute_later_shares_their_threads() -> None:
     """Four requests to a worker with one thread are answered one after the other."""
     bench = ServiceBench(service=described(server={"program": "kv.py:Twice"}), own={"kv.py:Twice": Twice()})
     bench.up()
-    bench.client.ask(integer_key(1), lambda *_: None)
+    bench.client.query(integer_key(1), lambda *_: None)
     bench.run(1)
     since_ns, ended = bench.sim.now, []
     for key in range(1, 5):
-        bench.client.ask(integer_key(key), lambda *_: ended.append((bench.sim.now - since_ns) // (100 * MILLISECOND)))
+        bench.client.query(integer_key(key), lambda *_: ended.append((bench.sim.now - since_ns) // (100 * MILLISECOND)))
     bench.run(1)
     assert ended == [1, 2, 3, 4]
 
@@ -341,7 +341,7 @@ def test_f5_one_owner_whatever_dies_or_is_cut_off(seed: int) -> None:
     )
     bench.up()
     draws = bench.sim.stream("test.chaos", str(seed))
-    bench.ask(40, 100, high=KEYS // 6)
+    bench.query(40, 100, high=KEYS // 6)
     tokens: list[int] = []
     for _ in range(10):
         at_ns = int(draws.uniform() * 70 * SECOND)

@@ -15,7 +15,7 @@ from feitian_sim.pangu.durability.cycles import biased_losses
 from feitian_sim.pangu.durability.estimates import Amount, Degenerate, Losses
 from feitian_sim.pangu.durability.sources import BINS, EVEN, QUANTILES, Source, Span, middles
 from feitian_sim.pangu.durability.table import PieceTable
-from feitian_sim.pangu.durability.verdict import Finding, best, judged, markov_mttdl_s
+from feitian_sim.pangu.durability.verdict import Finding, best, evaluated, markov_mttdl_s
 from feitian_sim.pangu.durability.waits import Waits, stated_waits
 from feitian_sim.pangu.redundancy import mask_of, redundancy_from
 
@@ -36,18 +36,18 @@ def table_of(scheme: str, disks: int, groups: int, copies: int = 1) -> PieceTabl
 
 
 def each_disk(disks: int, per_year: float, effect="loss", **more) -> Source:
-    strikes = np.full(BINS, per_year * SPAN.bin_s / YEAR)
+    injections = np.full(BINS, per_year * SPAN.bin_s / YEAR)
     return Source(
-        effect, effect, "disk", strikes, np.arange(disks), np.arange(disks), np.ones(disks, dtype=np.int64), **more
+        effect, effect, "disk", injections, np.arange(disks), np.arange(disks), np.ones(disks, dtype=np.int64), **more
     )
 
 
 def burst(disks: int, taken: int, members_of: int = 1) -> Source:
     """A strike of so many members."""
-    strikes, members = np.r_[1.0, np.zeros(BINS - 1)], disks // members_of
+    injections, members = np.r_[1.0, np.zeros(BINS - 1)], disks // members_of
     unit = "machine" if members_of == 1 else "rack"
     member, domain = np.arange(disks) // members_of, np.zeros(members, dtype=np.int64)
-    return Source("burst", "loss", unit, strikes, member, domain, np.array([taken]), times_s=(1.0,))
+    return Source("burst", "loss", unit, injections, member, domain, np.array([taken]), times_s=(1.0,))
 
 
 def stated(sources, time="24h", order="parallel", scrub_s=math.inf) -> Waits:
@@ -84,7 +84,7 @@ def test_both_methods_give_the_markov_chain(scheme: str, order: str):
         assert_near(losses.incidents, exact)
 
 
-def test_biasing_holds_where_failures_are_not_rare_and_counting_refuses():
+def test_biasing_holds_where_failures_are_not_rare_and_counting_rejects():
     table, sources = table_of("replicas-3", 3, 1), [each_disk(3, 10)]
     waits = stated(sources, {"kind": "exponential", "mean": "100h"})
     exact = SPAN.horizon_s / markov_mttdl_s(table.scheme, YEAR / 10, 100 * HOUR, is_serial=False)
@@ -169,7 +169,7 @@ def test_a_failure_during_the_repair_of_a_burst_is_found_by_biasing_and_named_by
     assert_near(biased_losses(table, sources, waits, SPAN, CONFIG, stream()).groups, exact)
 
 
-def test_biasing_refuses_where_nothing_is_repaired_within_the_horizon():
+def test_biasing_rejects_where_nothing_is_repaired_within_the_horizon():
     table, sources = table_of("replicas-3", 3, 1), [each_disk(3, 0.02)]
     with pytest.raises(Degenerate, match="do not renew"):
         biased_losses(table, sources, stated(sources, "500year"), SPAN, CONFIG, stream())
@@ -180,17 +180,17 @@ def finding(method, value: float, half: float, effective: float, left_out: str =
     return Finding(method, Losses(amount, amount, amount, amount), left_out=left_out)
 
 
-def test_an_effective_sample_below_100_is_refused():
+def test_an_effective_sample_below_100_is_rejected():
     few, enough = ({"biasing": finding("biasing", 1, 0.2, samples)} for samples in (99, 100))
-    assert "effective sample size is 99" in judged(few, None)["biasing"].refused
-    assert best(judged(few, None)) is None
-    assert best(judged(enough, None)) is not None
+    assert "effective sample size is 99" in evaluated(few, None)["biasing"].refused
+    assert best(evaluated(few, None)) is None
+    assert best(evaluated(enough, None)) is not None
 
 
-def test_a_result_three_standard_errors_from_a_closed_form_is_refused():
+def test_a_result_three_standard_errors_from_a_closed_form_is_rejected():
     findings = {"biasing": finding("biasing", 1, 0.0196, 10_000)}
-    assert not judged(findings, Amount.exact(1.029))["biasing"].refused
-    assert "below the Markov chain" in judged(findings, Amount.exact(1.031))["biasing"].refused
+    assert not evaluated(findings, Amount.exact(1.029))["biasing"].refused
+    assert "below the Markov chain" in evaluated(findings, Amount.exact(1.031))["biasing"].refused
 
 
 def test_a_few_simulated_losses_refute_a_small_number():
@@ -199,7 +199,7 @@ def test_a_few_simulated_losses_refute_a_small_number():
         "plain": Finding("plain", Losses(seen, seen, seen, seen)),
         "biasing": finding("biasing", 0.01, 0.001, 999),
     }
-    assert "below plain simulation" in judged(findings, None)["biasing"].refused
+    assert "below plain simulation" in evaluated(findings, None)["biasing"].refused
 
 
 @pytest.mark.parametrize(("size_bytes", "is_refused"), [(0.3, True), (1, False), (5, False)])
@@ -210,12 +210,12 @@ def test_the_bytes_of_a_few_simulated_losses_refute_only_a_smaller_figure(size_b
         "plain": Finding("plain", Losses(seen, seen, seen, seen)),
         "biasing": Finding("biasing", Losses(count, count, size, size)),
     }
-    assert bool(judged(findings, None)["biasing"].refused) == is_refused
+    assert bool(evaluated(findings, None)["biasing"].refused) == is_refused
 
 
 def test_a_lower_bound_refutes_only_what_lies_below_it_and_is_not_the_answer():
     bound = finding("counting", 1, 0.001, math.inf, "outages")
-    above, below = (judged({"counting": bound, "biasing": finding("biasing", x, 0.02, 999)}, None) for x in (2, 0.5))
+    above, below = (evaluated({"counting": bound, "biasing": finding("biasing", x, 0.02, 999)}, None) for x in (2, 0.5))
     assert best(above) is above["biasing"]
     assert not above["counting"].refused
     assert best(below) is None

@@ -52,7 +52,7 @@ def test_pangu_keeps_wide_stripes_even_and_in_as_many_power_domains_as_there_are
     assert layout.used_bytes.std() < _layout("rs-6-3", "rack-spread", 14, 4, 12_000).used_bytes.std() / 2
 
 
-def test_a_window_that_is_narrower_than_a_stripe_is_refused() -> None:
+def test_a_window_that_is_narrower_than_a_stripe_is_rejected() -> None:
     with pytest.raises(ScenarioError, match="machine_window: 32"):
         _layout("lrc-12-2-2", "node-group", 18, 4, 12)
 
@@ -80,7 +80,7 @@ def test_the_risk_of_lost_racks_is_that_of_all_racks_counted(code: str, racks_lo
     assert risk.expected_chunks == pytest.approx(np.mean(lost))
 
 
-def test_fewer_racks_than_pieces_are_refused_with_file_and_line(tmp_path) -> None:
+def test_fewer_racks_than_pieces_are_rejected_with_file_and_line(tmp_path) -> None:
     file = tmp_path / "narrow.yaml"
     file.write_text(
         "name: narrow\nduration: 1m\ncluster: {racks: 8, machines_per_rack: 4}\npangu:\n  redundancy: rs-6-3\n"

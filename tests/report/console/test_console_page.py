@@ -58,7 +58,7 @@ def expect_count(page: Any, count: int) -> None:
     assert page.inner_text("#count").startswith(f"{count:,} of ")
 
 
-def asked(page: Any, day: Results) -> list[str]:
+def requested(page: Any, day: Results) -> list[str]:
     """The options of the story's command."""
     words = shlex.split(page.inner_text("#why"))
     assert words[:2] == ["feitian", "why"]
@@ -120,9 +120,9 @@ def test_a_machine_and_a_chunk_tell_their_stories(page: Any, day: Results):
     show(page, console(day), "kind=pangu.repair")
     page.get_by_role("option", name="r7/m3", exact=True).click()
     story = page.inner_text("#story .entries")
-    told = ["faults.started", "hardware.machine_crashed", "pangu.server_dead", "hardware.machine_restarted"]
-    assert sorted(told, key=story.index) == told
-    kind, row = asked(page, day)[1].split(":")
+    reported = ["faults.started", "hardware.machine_crashed", "pangu.server_dead", "hardware.machine_restarted"]
+    assert sorted(reported, key=story.index) == reported
+    kind, row = requested(page, day)[1].split(":")
     assert day.table(kind).machine[int(row)] == "r7/m3"
 
     link = page.locator("#rows [data-story^=chunk]").first
@@ -132,7 +132,7 @@ def test_a_machine_and_a_chunk_tell_their_stories(page: Any, day: Results):
     repair = day.table("pangu.repair").query(f"chunk == {chunk}").iloc[0]
     assert f"source {repair.source} target {repair.target}" in " ".join(page.inner_text("#story").split())
     assert "pangu.replicas_lost" in page.inner_text("#story")
-    assert asked(page, day) == ["--chunk", str(chunk)]
+    assert requested(page, day) == ["--chunk", str(chunk)]
     page.go_back()
     expect(page.locator("#story h2")).to_have_text("Machine r7/m3")
 
@@ -151,7 +151,7 @@ def test_jobs_partitions_requests_and_alarms_have_stories(page: Any, day: Result
         assert page.inner_text("#story h2").startswith(title)
         assert inside in page.inner_text("#story")
         # `feitian why` knows what the page asks for.
-        option, name = asked(page, day)
+        option, name = requested(page, day)
         {"--job": lambda job: lookup.last_about("job", job), "--request": lookup.request, "--fact": lookup.fact}[option](
             name
         )

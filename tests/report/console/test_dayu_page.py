@@ -34,13 +34,13 @@ def client_of(source: Source) -> Any:
     return application(source, None, "secret").test_client()
 
 
-def answer(client: Any, said: str) -> Any:
+def answer(client: Any, text: str) -> Any:
     digest = client.get("/status", headers=TOKEN).json["digest"]
-    return client.post("/answer", json={"answer": said, "digest": digest}, headers=TOKEN)
+    return client.post("/answer", json={"answer": text, "digest": digest}, headers=TOKEN)
 
 
 def digest_of_the_command_line(source: Source, *answers: Any) -> str:
-    return apply(Source(source.file, output=source.output / "alone"), answers, None, None, ask=True).kept.digest
+    return apply(Source(source.file, output=source.output / "alone"), answers, None, None, request=True).kept.digest
 
 
 @pytest.fixture
@@ -62,7 +62,9 @@ def served(source: Source) -> Iterator[dict[str, Any]]:
 
 
 @pytest.mark.slow
-def test_a_rollout_begun_on_the_page_and_ended_on_the_command_line(source: Source, browser: Any, served: dict[str, Any]):
+def test_a_rollout_started_on_the_page_and_ended_on_the_command_line(
+    source: Source, browser: Any, served: dict[str, Any]
+):
     from playwright.sync_api import expect
 
     assert served["address"].startswith("http://127.0.0.1:")
@@ -94,14 +96,16 @@ def test_a_rollout_begun_on_the_page_and_ended_on_the_command_line(source: Sourc
 @pytest.mark.parametrize("answers", [("go", "go"), ("go", "rollback"), ("pause", "go"), ("go", "go", "rollback")])
 def test_the_page_alone_gives_the_digest_of_the_command_line(source: Source, answers: tuple[Any, ...]):
     client, alone = client_of(source), Source(source.file, output=source.output / "alone")
-    for said in answers:
+    for reported in answers:
         offers = client.get("/run", headers=TOKEN).json["rollout"]["offers"]
-        assert {"answer": said, "refusal": ""} in offers
-        assert answer(client, said).json == {"digest": apply(alone, (said,), None, None, ask=True).kept.digest}
+        assert {"answer": reported, "refusal": ""} in offers
+        assert answer(client, reported).json == {
+            "digest": apply(alone, (reported,), None, None, request=True).kept.digest
+        }
     assert client.get("/run", headers=TOKEN).status_code == 200
 
 
-def test_nothing_is_told_or_done_without_the_token(source: Source):
+def test_nothing_is_reported_or_done_without_the_token(source: Source):
     client = client_of(source)
     assert "kuafu.proxy" not in client.get("/").text
     for headers in ({}, {"Authorization": "Bearer other"}, {"Authorization": "Bearer é"}):
@@ -116,13 +120,13 @@ def test_nothing_is_told_or_done_without_the_token(source: Source):
 def test_an_answer_to_a_gate_that_is_gone_is_not_used_for_the_next(source: Source):
     client = client_of(source)
     seen = kept_at(source).kept.digest
-    apply(source, ("go",), None, None, ask=True)
+    apply(source, ("go",), None, None, request=True)
     reply = client.post("/answer", json={"answer": "go", "digest": seen}, headers=TOKEN)
     assert (reply.status_code, kept_at(source).kept.answers) == (409, ("go",))
     assert "your answer was not used" in reply.json["error"]
 
 
-def test_a_version_without_a_way_back_says_so(source: Source):
+def test_a_version_without_a_rollback_says_so(source: Source):
     text = TEXT.replace("'1.1'}]", "'1.1', can_roll_back: false}]", 1).replace(
         "strategy: {", "strategy: {on_alarm: pause, "
     )
@@ -133,7 +137,7 @@ def test_a_version_without_a_way_back_says_so(source: Source):
     assert answer(client, "rollback").status_code == 409
 
 
-def test_a_port_in_use_is_refused_before_anything_runs(source: Source, capsys: pytest.CaptureFixture[str]):
+def test_a_port_in_use_is_rejected_before_anything_runs(source: Source, capsys: pytest.CaptureFixture[str]):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         assert invoke(["dayu", "serve", str(source.file), "-o", str(source.output), "--port", str(port)]) == 2

@@ -41,7 +41,7 @@ def of_another_format(folder: Path) -> None:
         (None, ["-o", "/dev/null/page.html"], "page.html cannot be written"),
     ],
 )
-def test_bad_input_is_refused_with_what_is_wrong(
+def test_bad_input_is_rejected_with_what_is_wrong(
     copy: Path,
     spoil: Callable[[Path], object] | None,
     options: list[str],
@@ -103,7 +103,7 @@ def test_too_many_facts_are_thinned_and_it_is_said(
     copy: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ):
     whole = page.document(StoredRun(copy))
-    monkeypatch.setattr(page, "FACTS_MOST", 600)
+    monkeypatch.setattr(page, "MAX_FACTS", 600)
     assert invoke(["explore", str(copy)]) == ExitCode.DONE
     notice = capsys.readouterr().err
     assert f"600 of {whole['facts']['times']['count']:,} facts" in notice
@@ -111,7 +111,7 @@ def test_too_many_facts_are_thinned_and_it_is_said(
     assert "--from and --to" in notice
     part = page.document(StoredRun(copy))
     assert part["plots"] == whole["plots"]
-    monkeypatch.setattr(page, "BLOCK_BYTES_MOST", len(part["block"]) - 1000)
+    monkeypatch.setattr(page, "MAX_BLOCK_BYTES", len(part["block"]) - 1000)
     assert len(page.document(StoredRun(copy))["block"]) <= len(part["block"]) - 1000
 
 

@@ -62,7 +62,7 @@ def test_the_repair_traffic_of_a_code_has_what_was_read(coded: Path):
     assert rates["read for repairs"] == pytest.approx(6 * rates["repairs"])
 
 
-def test_requests_to_a_processor_have_curves(queue: Path, tmp_path: Path):
+def test_requests_to_a_cpu_have_curves(queue: Path, tmp_path: Path):
     results = feitian_sim.run(queue, output=tmp_path)
     run = StoredRun(results.directory)
     served = next(one for one in curves_of(run) if one.title == "Requests served")

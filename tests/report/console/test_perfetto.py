@@ -26,13 +26,13 @@ def exported(folder: Path, capsys: pytest.CaptureFixture[str], *options: str) ->
 
 
 @pytest.mark.slow
-def test_the_trace_processor_counts_the_same(copy: Path, browser: Any, capsys: pytest.CaptureFixture[str]):
-    told, run = exported(copy, capsys), feitian_sim.load(copy)
-    query = TraceProcessor(browser, Path(told["path"])).query
+def test_the_trace_cpu_counts_the_same(copy: Path, browser: Any, capsys: pytest.CaptureFixture[str]):
+    reported, run = exported(copy, capsys), feitian_sim.load(copy)
+    query = TraceProcessor(browser, Path(reported["path"])).query
     assert query("SELECT name FROM stats WHERE value > 0 AND severity != 'info'") == []
     slices = dict(query("SELECT category, count(*) AS n FROM slice GROUP BY category"))
-    assert slices == told["slices"]
-    assert query("SELECT count(*) AS n FROM counter") == [(told["counter_values"],)]
+    assert slices == reported["slices"]
+    assert query("SELECT count(*) AS n FROM counter") == [(reported["counter_values"],)]
     assert query("SELECT count(*) AS n FROM slice WHERE depth > 0 AND category != 'fact'") == [(0,)]
     assert query("SELECT count(*) AS n FROM process WHERE name LIKE '%/%'") == [(13,)]
 
@@ -53,8 +53,8 @@ def test_the_trace_processor_counts_the_same(copy: Path, browser: Any, capsys: p
         f"FROM flow JOIN slice a ON a.id = slice_out JOIN slice b ON b.id = slice_in {MACHINE_OF.format('b')} "
         "GROUP BY 1, 2, 3"
     )
-    assert flows == [("call", "serve", 1, told["flows"])]
-    assert answered <= told["flows"] < slices["call"]
+    assert flows == [("call", "serve", 1, reported["flows"])]
+    assert answered <= reported["flows"] < slices["call"]
 
     assert slices["request"] == len(run.table("pangu.operation")) + (run.table("run.unfinished").load == "users").sum()
     lives = (
@@ -66,12 +66,12 @@ def test_the_trace_processor_counts_the_same(copy: Path, browser: Any, capsys: p
 
 
 def test_calls_that_are_left_out_are_counted(copy: Path, capsys: pytest.CaptureFixture[str]):
-    told = exported(copy, capsys, "--from", "10s", "--to", "40s", "--calls", "50")
-    assert told["slices"]["call"] == 50
-    assert f"the {told['calls_left_out']} calls from 1" in told["warnings"]
+    reported = exported(copy, capsys, "--from", "10s", "--to", "40s", "--calls", "50")
+    assert reported["slices"]["call"] == 50
+    assert f"the {reported['calls_left_out']} calls from 1" in reported["warnings"]
     operations = feitian_sim.load(copy).table("pangu.operation")
-    assert told["slices"]["request"] == len(operations.query("time_s >= 10 and start_s <= 40"))
-    assert told["slices"]["fault"] == 2
+    assert reported["slices"]["request"] == len(operations.query("time_s >= 10 and start_s <= 40"))
+    assert reported["slices"]["fault"] == 2
 
 
 @pytest.mark.slow

@@ -106,7 +106,7 @@ class Bench:
             facts=PackageFacts(fetched=Fetched, stored=Stored, unpacked=Unpacked, handed_on=HandedOn),
             call_ns=5 * SECOND,
             retry_ns=SECOND,
-            patience_ns=30 * SECOND,
+            timeout_ns=30 * SECOND,
             missing_ns=10 * SECOND,
             margin_ns=SECOND,
             imports=imports_at_full_speed(config) if spares_uplinks else None,

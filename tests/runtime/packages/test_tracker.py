@@ -11,7 +11,7 @@ from feitian_sim.runtime.packages.config import SpreadConfig
 from feitian_sim.runtime.packages.messages import PieceAt, SeekPiece
 from feitian_sim.runtime.packages.tracker import NOTHING, Tracker
 
-PATIENCE_NS = 30 * SECOND
+TIMEOUT_NS = 30 * SECOND
 
 
 class Machines:
@@ -19,36 +19,36 @@ class Machines:
 
     def __init__(self, pieces: int, imports: int | None = None, **spread: int) -> None:
         self.pieces = pieces
-        self.tracker = Tracker(pieces, SpreadConfig(**spread), PATIENCE_NS, imports)
+        self.tracker = Tracker(pieces, SpreadConfig(**spread), TIMEOUT_NS, imports)
         self.now_ns = 0
         self.ticket = 0
 
-    def ask(self, machine: str, have: int = 0, **more: int | str) -> dict[int, PieceAt]:
+    def query(self, machine: str, have: int = 0, **more: int | str) -> dict[int, PieceAt]:
         """What is answered, by ticket."""
         self.ticket += 1
-        ask = SeekPiece("p", machine, int(more.pop("incarnation", 1)), self.pieces, have, **more)
-        return dict(self.tracker.seek(self.ticket, ask, self.now_ns))
+        request = SeekPiece("p", machine, int(more.pop("incarnation", 1)), self.pieces, have, **more)
+        return dict(self.tracker.seek(self.ticket, request, self.now_ns))
 
     def told(self, machine: str, have: int = 0, **more: int | str) -> PieceAt | None:
         """What that machine is told at once."""
-        answers = self.ask(machine, have, **more)
+        answers = self.query(machine, have, **more)
         return answers.get(self.ticket)
 
 
 def test_the_first_fetch_different_pieces_from_pangu_and_no_more_of_them_than_are_to() -> None:
     machines = Machines(pieces=4, seeds=3)
-    told = [machines.told(f"r0/m{number}") for number in range(4)]
-    assert {place.piece for place in told[:3]} == {0, 1, 2}
-    assert all(place.source == "" for place in told[:3])
-    assert told[3] is None
+    reported = [machines.told(f"r0/m{number}") for number in range(4)]
+    assert {place.piece for place in reported[:3]} == {0, 1, 2}
+    assert all(place.source == "" for place in reported[:3])
+    assert reported[3] is None
 
 
-def test_a_machine_that_waits_is_told_as_soon_as_somebody_can_send() -> None:
+def test_a_machine_that_waits_is_reported_as_soon_as_somebody_can_send() -> None:
     machines = Machines(pieces=2, seeds=1)
     first = machines.told("r0/m0")
     assert machines.told("r0/m1") is None
     waiting = machines.ticket
-    answers = machines.ask("r0/m0", have=1 << first.piece, ended=first.piece)
+    answers = machines.query("r0/m0", have=1 << first.piece, ended=first.piece)
     # The rest is read from Pangu by whoever has waited longest, as nobody has it.
     assert answers[waiting] == PieceAt(1 - first.piece)
     assert machines.told("r0/m2") == PieceAt(first.piece, "r0/m0")
@@ -74,7 +74,7 @@ def test_a_rack_fetches_no_more_from_others_at_a_time_than_it_may() -> None:
     assert machines.told("r1/m1") is None
     waiting = machines.ticket
     # The next piece may come now. What has come is handed on within the rack.
-    answers = machines.ask("r1/m0", have=1 << first.piece, ended=first.piece)
+    answers = machines.query("r1/m0", have=1 << first.piece, ended=first.piece)
     assert answers == {waiting: PieceAt(1 - first.piece, "r0/m9")}
     assert machines.told("r1/m2") == PieceAt(first.piece, "r1/m0")
 
@@ -82,8 +82,8 @@ def test_a_rack_fetches_no_more_from_others_at_a_time_than_it_may() -> None:
 def test_nobody_sends_more_at_a_time_than_it_may() -> None:
     machines = Machines(pieces=1, seeds=1, uploads=2)
     machines.told("r0/m0", have=1)
-    told = [machines.told(f"r0/m{number}") for number in range(1, 6)]
-    assert told == [PieceAt(0, "r0/m0"), PieceAt(0, "r0/m0"), PieceAt(0), None, None]
+    reported = [machines.told(f"r0/m{number}") for number in range(1, 6)]
+    assert reported == [PieceAt(0, "r0/m0"), PieceAt(0, "r0/m0"), PieceAt(0), None, None]
     assert machines.tracker.answer_now(machines.ticket) == [(machines.ticket, NOTHING)]
 
 
@@ -96,23 +96,23 @@ def test_who_could_not_send_is_not_named_until_it_says_what_it_has() -> None:
     assert machines.told("r0/m1", ended=place.piece, failed="r0/m0").source == ""
     assert machines.told("r0/m2") is None
     waiting = machines.ticket
-    assert machines.ask("r0/m0", have=0b11)[waiting].source == "r0/m0"
+    assert machines.query("r0/m0", have=0b11)[waiting].source == "r0/m0"
 
 
-def test_a_tubo_that_was_started_anew_fetches_nothing_of_before() -> None:
+def test_a_tubo_that_was_started_again_fetches_nothing_of_before() -> None:
     machines = Machines(pieces=1, seeds=1)
     assert machines.told("r0/m0") == PieceAt(0)
     assert machines.told("r0/m0", incarnation=2) == PieceAt(0)
 
 
-def test_what_nobody_hears_of_is_given_up() -> None:
+def test_what_nobody_learns_of_is_given_up() -> None:
     machines = Machines(pieces=1, seeds=1)
     assert machines.told("r0/m0") == PieceAt(0)
-    machines.now_ns = PATIENCE_NS - 1
+    machines.now_ns = TIMEOUT_NS - 1
     assert machines.told("r0/m1") is None
     waiting = machines.ticket
-    machines.now_ns = PATIENCE_NS
-    assert machines.ask("r0/m2") == {waiting: PieceAt(0)}
+    machines.now_ns = TIMEOUT_NS
+    assert machines.query("r0/m2") == {waiting: PieceAt(0)}
 
 
 def test_a_tracker_that_knows_nothing_learns_from_who_asks() -> None:
@@ -131,8 +131,8 @@ def test_in_step_all_have_all_about_as_soon_as_is_possible(many: int, pieces: in
     tickets: dict[int, int] = {}
     fetching: dict[int, int] = {}
 
-    def ask(number: int, ended: int = -1) -> None:
-        answers = machines.ask(f"r{number % 4}/m{number}", have[number], ended=ended)
+    def request(number: int, ended: int = -1) -> None:
+        answers = machines.query(f"r{number % 4}/m{number}", have[number], ended=ended)
         tickets[machines.ticket] = number
         for ticket, place in answers.items():
             if place.piece >= 0:
@@ -140,7 +140,7 @@ def test_in_step_all_have_all_about_as_soon_as_is_possible(many: int, pieces: in
                 fetching[tickets[ticket]] = place.piece
 
     for number in range(many):
-        ask(number)
+        request(number)
     rounds = 0
     while any(one != whole for one in have):
         rounds += 1
@@ -149,6 +149,6 @@ def test_in_step_all_have_all_about_as_soon_as_is_possible(many: int, pieces: in
         for number, piece in came.items():
             have[number] |= 1 << piece
         for number, piece in came.items():
-            ask(number, piece)
+            request(number, piece)
     best = pieces + ceil(log2(many))
     assert best - 1 <= rounds <= 1.35 * best + 2

@@ -22,13 +22,13 @@ def released(version: dict, seconds: float = 90, releases: list | None = None, *
         rollout={"soak": "2s", "drain": "2s", "healthy_within": "20s", **rollout},
     )
     bench.run(10)
-    bench.ask_steadily(50, seconds)
+    bench.request_steadily(50, seconds)
     bench.run(seconds + 1)
     return bench
 
 
 def versions_of(bench: AceBench) -> Counter[str]:
-    return Counter(one.version for one in bench.keeper.record.staying)
+    return Counter(one.version for one in bench.reconciler.record.staying)
 
 
 def test_a_good_version_replaces_the_other_without_a_lost_request():
@@ -82,31 +82,31 @@ def test_back_again_by_hand_also_in_the_middle_of_a_release():
 def test_errors_while_releasing_are_the_requests_between_the_end_of_an_instance_and_the_news_of_it(drain_s):
     """Published: deis/controller #1254, 5 to 100 errors of 100 requests/s without a wait, none with ``sleep 5``; AWS load
     balancer controller #2106. Errors = rate x share of an instance x (delay of the news - wait), for each instance."""
-    news_s, per_s, instances = 4, 100, 4
+    updates_s, per_s, instances = 4, 100, 4
     bench = AceBench(
         instances=instances,
         versions=[{"version": "1.0", "start": "1s"}, {"version": "1.1", "start": "1s"}],
         releases=[{"at": "12s", "version": "1.1"}],
         rollout={"soak": "1s", "drain": f"{drain_s}s"},
         routing={
-            "reload": f"{news_s}s",
+            "reload": f"{updates_s}s",
             "retries": 0,
             "balance": "round-robin",
             "health": {"mark_down_on_error": False, "every": "30s"},
         },
     )
     bench.run(11)
-    bench.ask_steadily(per_s, 40)
+    bench.request_steadily(per_s, 40)
     bench.run(41)
     assert bench.facts("ace.release_ended")[0]["outcome"] == "done"
     errors = Counter(page["error"] for page in bench.facts("ace.page"))
     # While one instance leaves, the next of the new version is in the list already.
-    expected = instances * per_s / (instances + 1) * max(0, news_s - drain_s)
+    expected = instances * per_s / (instances + 1) * max(0, updates_s - drain_s)
     assert set(errors) <= {"", "502"}
     assert errors["502"] == pytest.approx(expected, rel=0.03)
 
 
-def test_the_next_control_server_goes_on_with_a_release_and_makes_no_instance_twice():
+def test_the_next_control_server_continues_with_a_release_and_makes_no_instance_twice():
     bench = AceBench(
         instances=3,
         versions=[{"version": "1.0", "start": "1s"}, {"version": "1.1", "start": "1s"}],
@@ -120,7 +120,7 @@ def test_the_next_control_server_goes_on_with_a_release_and_makes_no_instance_tw
         leader.daemon.start()
     bench.run(60)
     assert versions_of(bench) == {"1.1": 3}
-    assert sorted(bench.ecs.instances) == sorted(f"i-{one.name}" for one in bench.keeper.record.instances)
+    assert sorted(bench.ecs.instances) == sorted(f"i-{one.name}" for one in bench.reconciler.record.instances)
     assert bench.ecs.made == 6
     assert not bench.get(bench.browser())[0]
 
@@ -140,7 +140,7 @@ def test_the_steps_of_a_release():
     assert next_step(record(2, ("c", "2"), ("d", "2")), {"c", "d"}, {}, surge=1) is None
 
 
-def test_a_control_server_that_has_heard_of_no_health_takes_nothing_away():
+def test_a_control_server_that_has_known_no_health_takes_nothing_away():
     assert next_step(record(2, ("a", "1"), ("b", "1"), ("c", "2")), set(), {}, surge=1) is None
 
 
@@ -168,7 +168,7 @@ def test_a_release_with_little_traffic_stays_open_until_its_errors_are_known():
         rollout={"soak": "1s", "drain": "1s", "healthy_within": "40s"},
     )
     bench.run(10)
-    bench.ask_steadily(0.25, 120)
+    bench.request_steadily(0.25, 120)
     bench.run(120)
     assert [fact["outcome"] for fact in bench.facts("ace.release_ended")] == ["rolled-back"]
     assert versions_of(bench) == {"1.0": 2}

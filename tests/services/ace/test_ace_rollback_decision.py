@@ -23,7 +23,7 @@ from feitian_sim.services.ace.control.rollback import Answers, ReleaseDecision, 
         (0, 0, {"can_roll_back": False}, ReleaseDecision("done")),
     ],
 )
-def test_a_release_is_judged_against_the_last_good_version(requests, errors, changes, expected):
+def test_a_release_is_evaluated_against_the_last_good_version(requests, errors, changes, expected):
     """The last good version fails 25 % of its requests, and the margin is another 25 %."""
     state = {"is_complete": True, "is_late": False, "has_traffic": True, "can_roll_back": True} | changes
     assert decide_release(Answers(requests, errors), Answers(100, 25), 0.25, **state) == expected

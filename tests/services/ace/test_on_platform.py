@@ -69,7 +69,7 @@ def test_users_get_their_pages_while_instances_of_a_dead_host_start_elsewhere():
     assert errors["home"] == 0, "they are sent to another instance"
     assert errors["buy"] < 20, "only those are lost that were sent before the router had noticed"
     (serving,) = [one.term for one in platform.cell(AceCell).controls if one.term is not None]
-    addresses = [one.address for one in serving.keepers["shop"].record.staying]
+    addresses = [one.address for one in serving.reconcilers["shop"].record.staying]
     assert len(addresses) == 3
     assert not [address for address in addresses if host in address]
 
@@ -104,11 +104,11 @@ def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     assert platform.facts is not None
     pages = platform.facts.columns("ace.page")
     assert set(pages["error"].tolist()) == {""}
-    asked = Counter(pages["op"].tolist())
-    assert min(asked.values()) > 50
-    assert platform.facts.columns("oss.operation")["op"].tolist().count("get") == asked["look"]
+    requested = Counter(pages["op"].tolist())
+    assert min(requested.values()) > 50
+    assert platform.facts.columns("oss.operation")["op"].tolist().count("get") == requested["look"]
     transactions = platform.facts.columns("rds.transaction")
-    assert Counter(transactions["op"].tolist()) == {"buy": asked["buy"]}
+    assert Counter(transactions["op"].tolist()) == {"buy": requested["buy"]}
     # Two instances keep ten rows: at most 20 pages wait for the table.
     took_s = (pages["time_s"] - pages["start_s"])[pages["op"] == "again"]
     assert 5 <= np.count_nonzero(took_s > 1.4 * np.median(took_s)) <= 20

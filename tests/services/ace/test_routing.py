@@ -40,18 +40,18 @@ def test_health_rises_and_falls_after_checks_in_a_row():
     assert [health.checked(True), health.checked(True)] == [False, True]
 
 
-def test_an_instance_that_refuses_gets_nothing_until_it_has_passed_its_checks():
+def test_an_instance_that_rejects_gets_nothing_until_it_has_passed_its_checks():
     health = Health(HealthConfig(rise=2))
     health.checked(True)
-    assert health.refused()
+    assert health.rejected()
     assert [health.checked(True), health.checked(True)] == [False, True]
-    assert not Health(HealthConfig(mark_down_on_error=False)).refused()
+    assert not Health(HealthConfig(mark_down_on_error=False)).rejected()
 
 
 @pytest.mark.parametrize("balance", ["least-outstanding", "round-robin"])
 def test_requests_are_balanced(balance):
     one = bench(instances=4, routing={"balance": balance}, ace={"report": "1h"})
-    one.ask_steadily(100, 4)
+    one.request_steadily(100, 4)
     one.run(5)
     assert not [page for page in one.facts("ace.page") if page["error"]]
     counts = served_by(one).values()
@@ -75,7 +75,7 @@ def test_a_visitor_with_affinity_stays_with_an_instance_until_it_is_gone():
     assert cookie != seen[0]
 
 
-def test_a_page_is_asked_for_again_when_its_instance_dies_but_not_one_that_writes():
+def test_a_page_is_requested_again_when_its_instance_dies_but_not_one_that_writes():
     one = bench(instances=2, pages={
         "read": {"steps": [{"kind": "compute", "time": "2s"}]},
         "write": {"steps": [{"kind": "compute", "time": "2s"}], "side_effects": True},
@@ -95,7 +95,7 @@ def test_retries_have_a_budget():
     one = bench(instances=3, routing={"retry_budget": "20%", "health": BLIND}, ace={"routers": 1})
     for instance in list(one.ecs.instances.values())[:2]:
         instance.owner.kill()
-    one.ask_steadily(50, 10)
+    one.request_steadily(50, 10)
     one.run(12)
     pages = one.facts("ace.page")
     retries = sum(page["tries"] - 1 for page in pages)

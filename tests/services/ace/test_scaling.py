@@ -10,24 +10,24 @@ from ace_bench import AceBench
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario.platform.loads import set_up
 from feitian_sim.services.ace.config import ScaleConfig
-from feitian_sim.services.ace.control.scaling import Load, Scaler
+from feitian_sim.services.ace.control.autoscaler import Autoscaler, Load
 from feitian_sim.services.ace.loads.config import WebLoad
 
 
 def test_the_number_follows_the_load_within_its_limits():
-    scaler = Scaler(ScaleConfig(min=2, max=8, requests="10/s", cool_down_out="0s", cool_down_in="0s"))
-    wanted = [scaler.wanted(0, 4, Load(4, 0, per_s, 0)) for per_s in (40, 43, 45, 61, 500, 5)]
+    autoscaler = Autoscaler(ScaleConfig(min=2, max=8, requests="10/s", cool_down_out="0s", cool_down_in="0s"))
+    wanted = [autoscaler.wanted(0, 4, Load(4, 0, per_s, 0)) for per_s in (40, 43, 45, 61, 500, 5)]
     assert wanted == [4, 4, 5, 7, 8, 2], "a tenth more or less changes nothing"
 
 
 def test_after_a_change_the_number_stays_for_a_while():
-    scaler = Scaler(ScaleConfig(min=1, max=9, cpu="50%", cool_down_out="1m", cool_down_in="5m"))
+    autoscaler = Autoscaler(ScaleConfig(min=1, max=9, cpu="50%", cool_down_out="1m", cool_down_in="5m"))
     busy, idle = Load(2, 2.0, 0, 0), Load(4, 0.4, 0, 0)
-    assert scaler.wanted(0, 2, busy) == 4
-    assert scaler.wanted(59 * SECOND, 2, busy) == 2
-    assert scaler.wanted(60 * SECOND, 2, busy) == 4
-    assert scaler.wanted(359 * SECOND, 4, idle) == 4
-    assert scaler.wanted(360 * SECOND, 4, idle) == 1
+    assert autoscaler.wanted(0, 2, busy) == 4
+    assert autoscaler.wanted(59 * SECOND, 2, busy) == 2
+    assert autoscaler.wanted(60 * SECOND, 2, busy) == 4
+    assert autoscaler.wanted(359 * SECOND, 4, idle) == 4
+    assert autoscaler.wanted(360 * SECOND, 4, idle) == 1
 
 
 def test_an_application_grows_with_its_load_and_shrinks_again():
@@ -37,9 +37,9 @@ def test_an_application_grows_with_its_load_and_shrinks_again():
         scale={"min": 2, "max": 6, "requests": "10/s", "cool_down_out": "10s", "cool_down_in": "30s"},
     )
     bench.run(8)
-    bench.ask_steadily(48, 60)
+    bench.request_steadily(48, 60)
     bench.run(30)
-    assert len(bench.keeper.record.staying) == 5
+    assert len(bench.reconciler.record.staying) == 5
     bench.run(100)
     assert len(bench.ecs.instances) == 2
     scaled = bench.facts("ace.scaled")

@@ -65,7 +65,7 @@ def visitors(bench: AceBench, **config):
     return load
 
 
-def test_pages_come_at_the_rate_and_in_the_mix_that_were_asked_for():
+def test_pages_come_at_the_rate_and_in_the_mix_that_were_requested():
     bench = AceBench(versions=[{"version": "1.0", "start": "1s"}])
     load = visitors(bench, visit=4, think="100ms", pages={"home": 3, "buy": 1}, stop="68s")
     bench.run(75)
@@ -77,13 +77,13 @@ def test_pages_come_at_the_rate_and_in_the_mix_that_were_asked_for():
 
 
 def test_the_same_visits_come_whatever_the_application_does():
-    def begun(**application) -> list[tuple[float, str]]:
+    def started(**application) -> list[tuple[float, str]]:
         bench = AceBench(versions=[{"version": "1.0", "start": "1s", **application}])
         visitors(bench, visit=1)
         bench.run(30)
         return sorted((page["start_s"], page["op"]) for page in bench.facts("ace.page"))[:300]
 
-    assert begun() == begun(slowdown=4)
+    assert started() == started(slowdown=4)
 
 
 def test_a_page_that_the_application_does_not_have():

@@ -57,7 +57,7 @@ def code_of(steps: Any) -> Any:
 
 
 @pytest.mark.parametrize("victim", ["source", "target"])
-def test_an_instance_boots_anew_when_a_host_is_paused_after_the_switch(bench: InstanceBench, victim: str):
+def test_an_instance_boots_again_when_a_host_is_paused_after_the_switch(bench: InstanceBench, victim: str):
     """The paused one must not go on with what it has of the instance."""
     name = bench.run()
     source, paused = bench.host_of(name), []

@@ -30,7 +30,7 @@ def test_a_disk_is_attached_detached_and_attached_to_another_instance(bench):
     assert bench.do(user.describe(disk))[0] == (None, "gone")
 
 
-def test_an_instance_begins_with_a_disk_that_is_there_unless_it_is_being_copied(bench):
+def test_an_instance_starts_with_a_disk_that_is_there_unless_it_is_being_copied(bench):
     """Otherwise the host that copies the disk may take it from the instance."""
     user = bench.user()
     (disk,) = bench.do(user.create_disk(GIB))

@@ -36,8 +36,8 @@ def test_an_outage_lasts_until_the_program_runs_again():
         instance_running=[(1.0, "a"), (18.0, "a"), (25.0, "b"), (33.0, "a")],
         instance_deleted=[(45.0, "c")],
     )
-    began_s, back_s = outages(run)
-    assert began_s.tolist() == [10, 30, 40, 90]
+    started_s, back_s = outages(run)
+    assert started_s.tolist() == [10, 30, 40, 90]
     assert back_s.tolist() == [18, 33, 45, np.inf]
     values = measure([metric for metric in METRICS if metric.id == "ecs.outage_s"], run)
     assert values["ecs.outage_s.open"] == 1

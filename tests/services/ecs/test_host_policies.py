@@ -40,7 +40,7 @@ def test_a_policy_that_breaks_the_contract_is_found(policy, words):
         check_host_policy(policy)
 
 
-def test_a_host_that_is_not_allowed_is_refused_with_the_place_of_the_code():
+def test_a_host_that_is_not_allowed_is_rejected_with_the_place_of_the_code():
     hosts = _hosts(3)
     hosts.remove(0)
     placer = Placer(hosts, Outside(), Simulation(seed=1).stream("x"))
@@ -63,11 +63,11 @@ def _hosts(count, gpus=2):
 def _scores(kind, hosts, need, host):
     """The score of one host by the definition of the policy, in plain arithmetic; the lowest wins."""
     share = [int(hosts.free[row, host]) / int(hosts.capacity[row].max()) for row in range(3)]
-    asked = [need.millicores, need.memory_bytes, need.gpu_thousandths]
+    requested = [need.millicores, need.memory_bytes, need.gpu_thousandths]
     if kind == "first-fit":
         return host
     if kind == "dot-product":
-        weights = [amount / int(hosts.capacity[row].max()) for row, amount in enumerate(asked)]
+        weights = [amount / int(hosts.capacity[row].max()) for row, amount in enumerate(requested)]
         return -int(100 * (1 - sum(a * b for a, b in zip(share, weights, strict=True)) / 3))
     return sum(share) if kind == "best-fit" else -sum(share)
 
@@ -106,20 +106,20 @@ def test_random_fit_gives_each_host_its_share():
 
 def test_a_share_of_a_gpu_goes_to_the_fullest_card_that_has_room():
     hosts = _hosts(1)
-    hosts.take(0, Need(1, 1, 600), card=1)
+    hosts.take(0, Need(1, 1, 600), gpu=1)
     assert hosts.take(0, Need(1, 1, 400)).cards == (1,)
     assert hosts.take(0, Need(1, 1, 400)).cards == (0,)
 
 
-def _fragmentation(hosts, host, cpu, memory, cards, expected):
+def _fragmentation(hosts, host, cpu, memory, gpus, expected):
     """Expected free GPUs that the next instance cannot use, card by card as the paper defines it."""
     lost = 0
     for need, count in expected.items():
         wanted = max(1, need.gpu_thousandths // 1000)
         each = min(1000, need.gpu_thousandths)
-        usable = [left for left in cards if left >= each]
+        usable = [left for left in gpus if left >= each]
         fits = need.gpu_thousandths and cpu >= need.millicores and memory >= need.memory_bytes and len(usable) >= wanted
-        lost += count * (sum(cards) - (sum(usable) if fits else 0))
+        lost += count * (sum(gpus) - (sum(usable) if fits else 0))
     return lost / sum(expected.values()) / 1000
 
 
@@ -136,19 +136,19 @@ def test_fragmentation_gradient_descent_is_that_of_a_loop_over_hosts_cards_and_r
         points = {}
         for host in np.flatnonzero(allowed).tolist():
             cpu, memory = int(hosts.free[0, host]), int(hosts.free[1, host])
-            cards = hosts.cards[:, host].tolist()
-            before = _fragmentation(hosts, host, cpu, memory, cards, expected)
+            gpus = hosts.cards[:, host].tolist()
+            before = _fragmentation(hosts, host, cpu, memory, gpus, expected)
             cases = []
-            for card in range(4):
-                then = list(cards)
+            for gpu in range(4):
+                then = list(gpus)
                 if need.gpu_thousandths >= 1000:
-                    whole = [place for place, left in enumerate(cards) if left == 1000]
+                    whole = [place for place, left in enumerate(gpus) if left == 1000]
                     for place in whole[: need.gpu_thousandths // 1000]:
                         then[place] = 0
-                elif cards[card] < need.gpu_thousandths:
+                elif gpus[gpu] < need.gpu_thousandths:
                     continue
                 else:
-                    then[card] -= need.gpu_thousandths
+                    then[gpu] -= need.gpu_thousandths
                 after = _fragmentation(hosts, host, cpu - need.millicores, memory - need.memory_bytes, then, expected)
                 cases.append(after - before)
             points[host] = int(100 / (1 + np.exp(min(cases))))
@@ -157,4 +157,4 @@ def test_fragmentation_gradient_descent_is_that_of_a_loop_over_hosts_cards_and_r
             assert chosen == -1
             continue
         assert chosen == min(host for host, found in points.items() if found == max(points.values()))
-        hosts.take(chosen, need, policy.card(hosts, chosen, need, 0.5) if 0 < need.gpu_thousandths < 1000 else None)
+        hosts.take(chosen, need, policy.gpu(hosts, chosen, need, 0.5) if 0 < need.gpu_thousandths < 1000 else None)

@@ -26,7 +26,7 @@ def _place(placer, count, need=_SMALL, group=None):
 
 
 @pytest.mark.parametrize(("oversubscription", "borne"), [(1, 8), (1.5, 12), (4, 32)])
-def test_processors_are_oversubscribed_and_memory_is_not(oversubscription, borne):
+def test_cpus_are_oversubscribed_and_memory_is_not(oversubscription, borne):
     placer = _placer(_hosts(1, oversubscription=oversubscription))
     assert sum(placed is not None for placed in _place(placer, 100)) == borne
     placer = _placer(_hosts(1, oversubscription=100))
@@ -35,8 +35,8 @@ def test_processors_are_oversubscribed_and_memory_is_not(oversubscription, borne
 
 def test_whole_cards_are_not_made_of_shares():
     hosts = _hosts(1)
-    for card in (0, 1):
-        hosts.take(0, Need(1, 1, 100), card)
+    for gpu in (0, 1):
+        hosts.take(0, Need(1, 1, 100), gpu)
     assert not hosts.can_bear(Need(1, 1, 1000)).any()
     assert hosts.can_bear(Need(1, 1, 900)).any()
 

@@ -26,18 +26,18 @@ class Judge:
         self.invariants = invariants
         self.now_ns = 0
 
-    def tell(self, *told: Fact) -> int:
+    def notify(self, *reported: Fact) -> int:
         """Returns how often the last invariant has judged."""
-        for fact in told:
+        for fact in reported:
             self.now_ns += _STEP_NS
             for invariant in self.invariants:
-                hear: Callable[[int, Any], None] | None = invariant.hears().get(fact.kind)
-                if hear is not None:
-                    hear(self.now_ns, fact)
+                subscribe: Callable[[int, Any], None] | None = invariant.subscriptions().get(fact.kind)
+                if subscribe is not None:
+                    subscribe(self.now_ns, fact)
         return self.invariants[-1].evaluated
 
 
-def began(instance: str, boot: int, host: str, **more: Any) -> Fact:
+def started(instance: str, boot: int, host: str, **more: Any) -> Fact:
     row = {"cores": 1, "memory_bytes": 64, "group": "", "per_host": 0, "per_rack": 0, **more}
     return facts.BootBegan(instance, boot, host, **row)
 
@@ -58,39 +58,46 @@ def resumed(host: str) -> Fact:
 
 
 def test_an_instance_boots_elsewhere_when_it_has_ended():
-    judge = Judge(instances.OneBootRuns())
-    assert judge.tell(began("i", 1, "r0/m0"), ended("i", 1, "r0/m0"), began("i", 2, "r1/m0"), began("j", 1, "r1/m0")) == 3
+    evaluate = Judge(instances.OneBootRuns())
+    assert (
+        evaluate.notify(
+            started("i", 1, "r0/m0"), ended("i", 1, "r0/m0"), started("i", 2, "r1/m0"), started("j", 1, "r1/m0")
+        )
+        == 3
+    )
 
 
 def test_two_boots_of_an_instance_run():
     with pytest.raises(InvariantViolated, match="boot 1 of i runs on r0/m0, and boot 2 on r1/m0"):
-        Judge(instances.OneBootRuns()).tell(began("i", 1, "r0/m0"), began("i", 2, "r1/m0"))
+        Judge(instances.OneBootRuns()).notify(started("i", 1, "r0/m0"), started("i", 2, "r1/m0"))
 
 
-def test_a_paused_host_runs_nothing_until_it_goes_on():
-    judge = Judge(instances.OneBootRuns())
-    judge.tell(began("i", 1, "r0/m0"), paused("r0/m0"), began("i", 2, "r1/m0"), resumed("r0/m0"))
+def test_a_paused_host_runs_nothing_until_it_continues():
+    evaluate = Judge(instances.OneBootRuns())
+    evaluate.notify(started("i", 1, "r0/m0"), paused("r0/m0"), started("i", 2, "r1/m0"), resumed("r0/m0"))
     acted = facts.DiskOpened("i#2/1", "d", False)
     with pytest.raises(InvariantViolated, match="boot 2 of i runs on r1/m0, and boot 1 on r0/m0"):
-        judge.tell(acted)
+        evaluate.notify(acted)
 
 
-def test_a_paused_host_ends_its_instances_as_soon_as_it_goes_on():
-    judge = Judge(instances.OneBootRuns())
-    judge.tell(began("i", 1, "r0/m0"), paused("r0/m0"), began("i", 2, "r1/m0"), resumed("r0/m0"), ended("i", 1, "r0/m0"))
-    assert judge.tell(facts.DiskOpened("i#2/1", "d", False)) == 2
+def test_a_paused_host_ends_its_instances_as_soon_as_it_continues():
+    evaluate = Judge(instances.OneBootRuns())
+    evaluate.notify(
+        started("i", 1, "r0/m0"), paused("r0/m0"), started("i", 2, "r1/m0"), resumed("r0/m0"), ended("i", 1, "r0/m0")
+    )
+    assert evaluate.notify(facts.DiskOpened("i#2/1", "d", False)) == 2
 
 
 # EC2
 
 
 def test_the_holder_of_before_cannot_write():
-    judge = Judge(instances.OneHostWrites())
+    evaluate = Judge(instances.OneHostWrites())
     first, second = (facts.DiskOpened(holder, "d", False) for holder in ("i#1/1", "j#1/1"))
     # A write that was under way when the other one came may still be acknowledged.
-    judge.tell(first, facts.DiskSent("i#1/1", "d", 1, 0, "a"), second, facts.DiskWritten("i#1/1", "d", 1))
+    evaluate.notify(first, facts.DiskSent("i#1/1", "d", 1, 0, "a"), second, facts.DiskWritten("i#1/1", "d", 1))
     with pytest.raises(InvariantViolated, match="i#1/1 wrote to d after j#1/1 had opened it"):
-        judge.tell(facts.DiskSent("i#1/1", "d", 2, 0, "b"), facts.DiskWritten("i#1/1", "d", 2))
+        evaluate.notify(facts.DiskSent("i#1/1", "d", 2, 0, "b"), facts.DiskWritten("i#1/1", "d", 2))
 
 
 # EC3
@@ -98,24 +105,24 @@ def test_the_holder_of_before_cannot_write():
 
 def hosts() -> Judge:
     boots = instances.OneBootRuns()
-    judge = Judge(boots, instances.HostsHoldWhatFits(boots))
-    judge.tell(*(facts.HostOpened(host, 3, 128) for host in ("r0/m0", "r0/m1", "r1/m0")))
-    return judge
+    evaluate = Judge(boots, instances.HostsHoldWhatFits(boots))
+    evaluate.notify(*(facts.HostOpened(host, 3, 128) for host in ("r0/m0", "r0/m1", "r1/m0")))
+    return evaluate
 
 
 @pytest.mark.parametrize("more", [{"cores": 3}, {"memory_bytes": 65}])
 def test_more_instances_than_a_host_can_bear(more: dict[str, int]):
-    judge = hosts()
-    judge.tell(began("i", 1, "r0/m0"), began("j", 1, "r0/m0"), ended("j", 1, "r0/m0"))
+    evaluate = hosts()
+    evaluate.notify(started("i", 1, "r0/m0"), started("j", 1, "r0/m0"), ended("j", 1, "r0/m0"))
     with pytest.raises(InvariantViolated, match="instances on r0/m0 have"):
-        judge.tell(began("k", 1, "r0/m0", **more))
+        evaluate.notify(started("k", 1, "r0/m0", **more))
 
 
 def test_a_host_that_gets_smaller_than_its_instances():
-    judge = hosts()
-    judge.tell(began("i", 1, "r0/m0"))
+    evaluate = hosts()
+    evaluate.notify(started("i", 1, "r0/m0"))
     with pytest.raises(InvariantViolated, match="it offers 0 and 0"):
-        judge.tell(facts.HostOpened("r0/m0", 0, 0))
+        evaluate.notify(facts.HostOpened("r0/m0", 0, 0))
 
 
 @pytest.mark.parametrize(
@@ -123,10 +130,10 @@ def test_a_host_that_gets_smaller_than_its_instances():
     [({"per_host": 1}, "r0/m0", "run in r0/m0"), ({"per_rack": 1}, "r0/m1", "run in r0, at most 1")],
 )
 def test_a_group_keeps_its_limits(rule: dict[str, int], host: str, words: str):
-    judge, of_group = hosts(), {"group": "web", **rule}
-    judge.tell(began("i", 1, "r0/m0", **of_group), began("j", 1, "r1/m0", **of_group))
+    evaluate, of_group = hosts(), {"group": "web", **rule}
+    evaluate.notify(started("i", 1, "r0/m0", **of_group), started("j", 1, "r1/m0", **of_group))
     with pytest.raises(InvariantViolated, match=words):
-        judge.tell(began("k", 1, host, **of_group))
+        evaluate.notify(started("k", 1, host, **of_group))
 
 
 # EC4 and EC5
@@ -141,66 +148,66 @@ def read(path: str, first: int, contents: str) -> Fact:
 
 
 def test_what_was_flushed_survives_a_crash():
-    judge = Judge(instances.DisksAreAsWritten())
-    judge.tell(facts.DiskOpened("i#1/1", "d", False), *written("i#1/1", 1, 0, "a"))
-    judge.tell(facts.DiskFlushed("i#1/1", "d", judge.now_ns), *written("i#1/1", 2, 0, "b"))
-    judge.tell(MachineCrashed("r0/m0", "?"), facts.DiskOpened("x#1/1", "d", False))
-    assert judge.tell(read("d", 0, "a")) == 3
+    evaluate = Judge(instances.DisksAreAsWritten())
+    evaluate.notify(facts.DiskOpened("i#1/1", "d", False), *written("i#1/1", 1, 0, "a"))
+    evaluate.notify(facts.DiskFlushed("i#1/1", "d", evaluate.now_ns), *written("i#1/1", 2, 0, "b"))
+    evaluate.notify(MachineCrashed("r0/m0", "?"), facts.DiskOpened("x#1/1", "d", False))
+    assert evaluate.notify(read("d", 0, "a")) == 3
     with pytest.raises(InvariantViolated, match=r"read .zeros. in block 0 of d, not a"):
-        judge.tell(read("d", 0, "(zeros)"))
+        evaluate.notify(read("d", 0, "(zeros)"))
 
 
 def copied() -> Judge:
     """Blocks 0 and 1 are written, then a snapshot is made while block 0 and then block 1 are written again."""
-    judge = Judge(instances.SnapshotsAreOfOneInstant())
-    judge.tell(*written("i#1/1", 1, 0, "a"), *written("i#1/1", 2, 1, "b"))
-    start_ns = judge.now_ns + 1
-    judge.tell(*written("i#1/1", 3, 0, "A"), *written("i#1/1", 4, 1, "B"))
-    judge.tell(facts.SnapshotTaken("s", "d", start_ns), facts.DiskMade("copy", "s"))
-    return judge
+    evaluate = Judge(instances.SnapshotsAreOfOneInstant())
+    evaluate.notify(*written("i#1/1", 1, 0, "a"), *written("i#1/1", 2, 1, "b"))
+    start_ns = evaluate.now_ns + 1
+    evaluate.notify(*written("i#1/1", 3, 0, "A"), *written("i#1/1", 4, 1, "B"))
+    evaluate.notify(facts.SnapshotTaken("s", "d", start_ns), facts.DiskMade("copy", "s"))
+    return evaluate
 
 
 @pytest.mark.parametrize("contents", ["a b", "A b", "A B"])
 def test_a_copy_has_the_blocks_of_one_instant(contents: str):
-    assert copied().tell(read("copy", 0, contents)) == 2
+    assert copied().notify(read("copy", 0, contents)) == 2
 
 
 def test_a_copy_has_blocks_of_two_instants():
     with pytest.raises(InvariantViolated, match="copy has B in block 1"):
-        copied().tell(read("copy", 0, "a B"))
+        copied().notify(read("copy", 0, "a B"))
 
 
 @pytest.mark.parametrize("contents", ["(zeros) b", "x b"])
 def test_a_copy_lacks_what_was_there_before(contents: str):
     with pytest.raises(InvariantViolated, match="in block 0"):
-        copied().tell(read("copy", 0, contents))
+        copied().notify(read("copy", 0, contents))
 
 
 # EC8
 
 
 def test_a_place_on_a_host_is_not_given_back():
-    judge = Judge(instances.PlacesAreGivenBack())
-    assert judge.tell(facts.HostTold("r0/m0", "i j", "i j"), facts.HostTold("r0/m1", "", "")) == 2
+    evaluate = Judge(instances.PlacesAreGivenBack())
+    assert evaluate.notify(facts.HostTold("r0/m0", "i j", "i j"), facts.HostTold("r0/m1", "", "")) == 2
     with pytest.raises(InvariantViolated, match="i j have places on r0/m1; to run or to move there are j"):
-        judge.tell(facts.HostTold("r0/m1", "i j", "j"))
+        evaluate.notify(facts.HostTold("r0/m1", "i j", "j"))
 
 
 # EC9 and EC10
 
 
 def test_a_boot_that_no_log_has():
-    judge = Judge(instances.BootsAreInTheLog())
-    assert judge.tell(facts.InstanceRecorded("i", 1, "r0/m0"), began("i", 1, "r0/m0")) == 1
+    evaluate = Judge(instances.BootsAreInTheLog())
+    assert evaluate.notify(facts.InstanceRecorded("i", 1, "r0/m0"), started("i", 1, "r0/m0")) == 1
     with pytest.raises(InvariantViolated, match="boot 1 of i runs on r1/m0, which no log has"):
-        judge.tell(began("i", 1, "r1/m0"))
+        evaluate.notify(started("i", 1, "r1/m0"))
 
 
 def test_a_disk_is_taken_from_an_instance_that_runs():
-    judge = Judge(instances.DisksStay())
-    judge.tell(*(facts.DiskFailed("i", 1, "r0/m0", code, "") for code in ("", "full")))
+    evaluate = Judge(instances.DisksStay())
+    evaluate.notify(*(facts.DiskFailed("i", 1, "r0/m0", code, "") for code in ("", "full")))
     with pytest.raises(InvariantViolated, match="boot 1 of i on r0/m0 has lost a disk: it is open for j"):
-        judge.tell(facts.DiskFailed("i", 1, "r0/m0", "fenced", "it is open for j"))
+        evaluate.notify(facts.DiskFailed("i", 1, "r0/m0", "fenced", "it is open for j"))
 
 
 # EC6 and EC7: healed after 1 s, with a bound of 2 s
@@ -212,37 +219,37 @@ def lively(made: Callable[..., Invariant]) -> Judge:
 
 
 def test_an_instance_that_is_to_run_does_nothing():
-    judge = lively(instances.InstancesRunAgain)
-    judge.tell(*(facts.InstanceWanted(name, True) for name in "ijk"), facts.InstanceWanted("j", False))
-    judge.tell(*(facts.DiskOpened(f"{name}#1/1", "d", False) for name in "ij"))
-    (invariant,) = judge.invariants
+    evaluate = lively(instances.InstancesRunAgain)
+    evaluate.notify(*(facts.InstanceWanted(name, True) for name in "ijk"), facts.InstanceWanted("j", False))
+    evaluate.notify(*(facts.DiskOpened(f"{name}#1/1", "d", False) for name in "ij"))
+    (invariant,) = evaluate.invariants
     assert not invariant.settled(2 * SECOND)
     invariant.at_end(2 * SECOND)
     with pytest.raises(InvariantViolated, match=r"i is to run, and has done nothing for 2\.0 s"):
         invariant.at_end(3 * SECOND)
-    judge.now_ns = 2 * SECOND
-    judge.tell(facts.DiskOpened("i#3/1", "d", False))
-    assert invariant.settled(judge.now_ns + 1)
+    evaluate.now_ns = 2 * SECOND
+    evaluate.notify(facts.DiskOpened("i#3/1", "d", False))
+    assert invariant.settled(evaluate.now_ns + 1)
     invariant.at_end(3 * SECOND)
 
 
 def test_a_request_that_does_not_end():
-    judge = lively(instances.InstanceRequestsEnd)
-    judge.tell(facts.OperationBegan("c", "migrate"))
-    (invariant,) = judge.invariants
+    evaluate = lively(instances.InstanceRequestsEnd)
+    evaluate.notify(facts.OperationBegan("c", "migrate"))
+    (invariant,) = evaluate.invariants
     invariant.at_end(2 * SECOND)
     with pytest.raises(InvariantViolated, match=r"migrate of c has waited 2\.0 s"):
         invariant.at_end(3 * SECOND)
-    judge.tell(facts.Operation("c", "", "migrate", _STEP_NS, "RequestTimeout"))
+    evaluate.notify(facts.Operation("c", "", "migrate", _STEP_NS, "RequestTimeout"))
     assert invariant.settled(3 * SECOND)
 
 
 def test_a_request_of_a_healthy_core_is_answered():
-    judge = lively(instances.InstanceRequestsEnd)
-    judge.now_ns = 4 * SECOND
-    began_ns = judge.now_ns + _STEP_NS
-    refused = facts.Operation("c", "", "stop", began_ns, "IncorrectInstanceStatus")
-    assert judge.tell(facts.OperationBegan("c", "stop"), refused) == 1
-    began_ns = judge.now_ns + _STEP_NS
+    evaluate = lively(instances.InstanceRequestsEnd)
+    evaluate.now_ns = 4 * SECOND
+    started_ns = evaluate.now_ns + _STEP_NS
+    rejected = facts.Operation("c", "", "stop", started_ns, "IncorrectInstanceStatus")
+    assert evaluate.notify(facts.OperationBegan("c", "stop"), rejected) == 1
+    started_ns = evaluate.now_ns + _STEP_NS
     with pytest.raises(InvariantViolated, match="stop of c, begun in a healthy core, was not answered in time"):
-        judge.tell(facts.OperationBegan("c", "stop"), facts.Operation("c", "", "stop", began_ns, "RequestTimeout"))
+        evaluate.notify(facts.OperationBegan("c", "stop"), facts.Operation("c", "", "stop", started_ns, "RequestTimeout"))

@@ -18,7 +18,7 @@ load: [{kind: ecs-instances, clients: 2, start: 5s, PROGRAM}]
 """
 
 
-def test_a_program_that_is_not_there_is_refused_before_the_run():
+def test_a_program_that_is_not_there_is_rejected_before_the_run():
     with pytest.raises(ScenarioError, match=r"no program 'lod' \(allowed: idle, load"):
         build(load_text(TEXT.replace("ECS", "").replace("PROGRAM", "program: lod")))
 
@@ -30,6 +30,6 @@ def test_a_program_that_is_not_there_is_refused_before_the_run():
         ("hosts: {count: 1, oversubscription: 1, resources: {cpu: 2, memory: 8GiB}}", "ecs.rejected_count"),
     ],
 )
-def test_a_client_that_is_refused_is_counted_and_asks_again_once_a_second(ecs: str, metric: str):
+def test_a_client_that_is_rejected_is_counted_and_retries_once_a_second(ecs: str, metric: str):
     ran = build(load_text(TEXT.replace("ECS", ecs).replace("PROGRAM", "program: idle"))).run()
     assert (ran.metrics["ecs.instances_count"], ran.metrics[metric]) == (1, 5)

@@ -108,7 +108,7 @@ def test_a_host_that_is_cut_off_stops_its_instances_before_they_start_elsewhere(
     assert bench.host_of(name) != machine.name
 
 
-def test_the_next_master_goes_on_with_all_instances():
+def test_the_next_master_continues_with_all_instances():
     bench = EcsBench()
     user = bench.user()
     names = bench.do(*(user.run("t-small") for _ in range(3)))
@@ -133,10 +133,10 @@ def test_a_security_group_decides_who_reaches_a_port(bench):
         held = issuer.issue(subject, ("pangu://cell/shop", *resources), ("read",))
         credential = Credential(subject, held.grant.expires_ns, lambda: (issuer.key_of(subject), (held,)))
         caller = bench.platform.kuafu.endpoint(bench.sim.owner(subject), machine, next(ports), credential)
-        heard = []
-        caller.call(port.address, Text("hello"), SECOND, heard.append, heard.append)
+        received = []
+        caller.call(port.address, Text("hello"), SECOND, received.append, received.append)
         bench.run(1)
-        return getattr(heard[0], "kind", "answered")
+        return getattr(received[0], "kind", "answered")
 
     assert answer_to("user:in-the-group", "ecs://cell/groups/database/3306") == "answered"
     assert answer_to("user:in-another", "ecs://cell/groups/web/3306") == "denied"
@@ -157,7 +157,7 @@ def test_a_security_group_decides_who_reaches_a_port(bench):
         ({"flavour": "t-small", "snapshot": "s-none"}, "InvalidSnapshotId.NotFound"),
     ],
 )
-def test_what_cannot_be_made_is_refused(bench, options, code):
+def test_what_cannot_be_made_is_rejected(bench, options, code):
     assert bench.do(bench.user().run(**options)) == [code]
 
 

@@ -56,13 +56,13 @@ def test_a_small_working_set_is_copied_again_and_again_but_only_once_a_round():
     assert (moved["rounds"], moved["sent_bytes"]) == (1, 4100 * MB)
 
 
-def test_the_instance_goes_on_computing_and_writing_where_it_was():
+def test_the_instance_continues_computing_and_writing_where_it_was():
     bench = EcsBench()
     user = bench.user()
     (name,) = bench.do(user.run("t-small"))
     guest, ended = bench.guest(name), []
     guest.compute(30 * 10**9, lambda: ended.append(bench.sim.now))
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.do(guest.disk("vda").write(0, 4096, (b"before",)))
     source = bench.host_of(name)
     (target,) = bench.do(user.migrate(name))
@@ -72,7 +72,7 @@ def test_the_instance_goes_on_computing_and_writing_where_it_was():
     assert bench.do(guest.disk("vda").read(0, 4096)) == [(b"before",)]
     bench.run(60)
     (moved,) = bench.facts("ecs.migrated")
-    assert (ended[0] - began_ns) / 1e9 == pytest.approx(30 + moved["downtime_s"], abs=0.01)
+    assert (ended[0] - started_ns) / 1e9 == pytest.approx(30 + moved["downtime_s"], abs=0.01)
 
 
 def test_a_migration_to_where_it_is_and_to_where_no_room_is():

@@ -56,7 +56,7 @@ def test_oversubscribed_hosts_bear_more(tmp_path: Path) -> None:
     assert packed(tmp_path, AZURE, oversubscription=2.5)["rejected_count"] == 0
 
 
-def test_nothing_leaves_while_requests_come_until_enough_was_asked_for(tmp_path: Path) -> None:
+def test_nothing_leaves_while_requests_come_until_enough_was_requested(tmp_path: Path) -> None:
     """A host of 4 cores bears one of 3; six requests of 3 cores ask for 90 % of 20 cores."""
     metrics = packed(tmp_path, AZURE, machines=5, demand="90%", order="shuffled")
     assert (metrics["placed_count"], metrics["rejected_count"]) == (5, 1)
@@ -74,15 +74,15 @@ def test_policies_are_compared_under_the_same_requests(tmp_path: Path) -> None:
     """What is drawn depends on the seed alone."""
     mixed = AZURE + "vm4,300,b4,1,1,100,100,0\n"
     found = [packed(tmp_path, mixed, 9, demand=2, policy=policy) for policy in ("best-fit", "random", "worst-fit")]
-    asked = [metrics["placed_count"] + metrics["rejected_count"] for metrics in found]
-    assert asked == [asked[0]] * 3
+    requested = [metrics["placed_count"] + metrics["rejected_count"] for metrics in found]
+    assert requested == [requested[0]] * 3
 
 
 @pytest.mark.parametrize(
     ("options", "words"),
     [({"order": "shuffled"}, "shuffled needs demand"), ({"policy": "bestfit"}, "did you mean 'best-fit'")],
 )
-def test_options_that_make_no_sense_are_refused(options: dict[str, Any], words: str) -> None:
+def test_options_that_make_no_sense_are_rejected(options: dict[str, Any], words: str) -> None:
     """With the remedy."""
     with pytest.raises(ValueError, match=words):
         PackingLoad.model_validate({"kind": "instance-packing", "format": "azure-vm", "file": "x", **options})

@@ -42,7 +42,7 @@ def test_with_a_core_for_each_computation_all_run_at_full_speed():
     assert bench.cores.stolen.total == 0
 
 
-def test_more_computations_than_virtual_processors_wait():
+def test_more_computations_than_virtual_cpus_wait():
     bench = Bench(4000)
     one = bench.instance("i", 2)
     for number in range(4):

@@ -85,7 +85,7 @@ def test_a_table_is_deleted_when_its_lifecycle_ends(folder: Path, monkeypatch: p
         ("CREATE TABLE sales (x BIGINT)", "ODPS-0110061", "there is a table sales already"),
     ],
 )
-def test_a_wrong_statement_is_refused_with_the_code_of_the_real_service(
+def test_a_wrong_statement_is_rejected_with_the_code_of_the_real_service(
     folder: Path, text: str, code: str, said: str
 ) -> None:
     bench = OdpsBench(folder, tables=[SALES])
@@ -118,16 +118,16 @@ def test_on_a_table_with_statistics_alone_queries_run_by_size(folder: Path) -> N
 def test_queries_share_the_quota_of_their_project(folder: Path) -> None:
     """With one query at a time the others wait in their order."""
     bench = OdpsBench(folder, tables=[SALES], projects={"default": {"queries": 1}})
-    several = [bench.begin("SELECT count(*) FROM sales") for _ in range(3)]
+    several = [bench.start("SELECT count(*) FROM sales") for _ in range(3)]
     bench.until(lambda: all(several))
     waited = [row["waited_s"] for row in bench.table("odps.query_begun")]
     assert waited[0] == 0 < waited[1] < waited[2]
-    begun = [row["time_s"] for row in bench.table("odps.query_begun")]
+    started = [row["time_s"] for row in bench.table("odps.query_begun")]
     ended = [row["time_s"] for row in bench.table("odps.query_ended")]
-    assert begun[1] >= ended[0]
+    assert started[1] >= ended[0]
 
 
-def test_a_project_over_its_quota_refuses_what_would_not_fit(folder: Path) -> None:
+def test_a_project_over_its_quota_rejects_what_would_not_fit(folder: Path) -> None:
     bench = OdpsBench(folder, tables=[SALES], projects={"default": {"storage": "40kB"}})
     bench.run("CREATE TABLE few AS SELECT shop FROM sales LIMIT 3")
     with pytest.raises(OdpsError, match="QuotaExceeded"):
@@ -137,7 +137,7 @@ def test_a_project_over_its_quota_refuses_what_would_not_fit(folder: Path) -> No
 
 def test_a_query_survives_its_master_its_job_master_and_its_workers(folder: Path) -> None:
     bench = OdpsBench(folder, tables=[SALES], costs={"start": "5s"})
-    answers = bench.begin("SELECT shop, sum(amount) AS total FROM sales GROUP BY shop ORDER BY shop")
+    answers = bench.start("SELECT shop, sum(amount) AS total FROM sales GROUP BY shop ORDER BY shop")
     bench.until(lambda: bool(bench.table("odps.query_begun")))
 
     def master() -> Any:
@@ -160,7 +160,7 @@ def test_a_query_survives_its_master_its_job_master_and_its_workers(folder: Path
 
 def test_a_statement_fails_when_its_answer_cannot_be_read(folder: Path) -> None:
     bench = OdpsBench(folder, tables=[SALES])
-    answers = bench.begin("SELECT count(*) AS sales FROM sales")
+    answers = bench.start("SELECT count(*) AS sales FROM sales")
 
     def stop_pangu(*_: object) -> None:
         for daemon in bench.pangu.daemons:
@@ -196,7 +196,7 @@ def test_explain_shows_stages_sizes_and_times(folder: Path) -> None:
     assert stages[-1][1].endswith("(gathered)")
 
 
-def test_a_table_whose_file_does_not_fit_is_refused(folder: Path) -> None:
+def test_a_table_whose_file_does_not_fit_is_rejected(folder: Path) -> None:
     with pytest.raises(ScenarioError, match="partitioned by month"):
         OdpsBench(folder, tables=[{**SALES, "partitioned_by": ["month"]}])
 
@@ -204,7 +204,7 @@ def test_a_table_whose_file_does_not_fit_is_refused(folder: Path) -> None:
 @pytest.mark.parametrize(
     ("content", "message"), [(b"a,A\n1,2\n", "more than one column 'a'"), (b"a,\xe9\n1,2\n", "not in UTF-8")]
 )
-def test_a_file_with_unusable_names_of_columns_is_refused(tmp_path: Path, content: bytes, message: str) -> None:
+def test_a_file_with_unusable_names_of_columns_is_rejected(tmp_path: Path, content: bytes, message: str) -> None:
     (tmp_path / "mine.csv").write_bytes(content)
     with pytest.raises(ScenarioError, match=message):
         first_table(TableConfig(name="mine", file="mine.csv"), tmp_path.joinpath)

@@ -61,7 +61,7 @@ def test_an_alarm_says_that_queries_wait_for_their_project():
         (b"SELECT '\xe9'", "not in UTF-8"),
     ],
 )
-def test_a_script_that_cannot_be_cut_into_statements_is_refused(tmp_path: Path, script: bytes, message: str):
+def test_a_script_that_cannot_be_cut_into_statements_is_rejected(tmp_path: Path, script: bytes, message: str):
     (tmp_path / "mine.sql").write_bytes(script)
     text = TEXT.replace("CLIENTS", "1").replace("queries: {count: SELECT count(*) FROM big}", "file: mine.sql")
     (tmp_path / "mine.yaml").write_text(text)

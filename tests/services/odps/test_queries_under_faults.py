@@ -69,24 +69,24 @@ def test_a_hundred_queries_answer_as_one_engine_does_while_machines_die(tmp_path
     bench = OdpsBench(tmp_path, tables=tables, split="300kB", exchange_split="40kB", costs={"start": "2s"})
     texts = [*queries_of_tpc_h(), *_own()]
     assert len(texts) >= 100
-    clients = [(texts[first::8], bench.begin(*texts[first::8])) for first in range(8)]
-    struck: list[str] = []
+    clients = [(texts[first::8], bench.start(*texts[first::8])) for first in range(8)]
+    affected: list[str] = []
 
-    def strike() -> None:
+    def inject() -> None:
         """Crash a machine on which an instance runs."""
         servers = list(bench.fuxi._kinds["job"].servers.values())  # type: ignore[attr-defined]
         places = [place for one in servers if one.core is not None for place in one.core.pool.machines()]
         if places:
-            machine = bench.datacenter.machines[places[len(struck) % len(places)]]
+            machine = bench.datacenter.machines[places[len(affected) % len(places)]]
             if machine.up:
-                struck.append(machine.name)
+                affected.append(machine.name)
                 machine.crash("test")
                 bench.sim.call_later(20 * SECOND, machine.restart)
-        bench.sim.call_later(30 * SECOND, strike)
+        bench.sim.call_later(30 * SECOND, inject)
 
-    bench.sim.call_later(5 * SECOND, strike)
+    bench.sim.call_later(5 * SECOND, inject)
     bench.until(lambda: all(len(answers) == len(mine) for mine, answers in clients), within_s=7200)
-    assert len(struck) > 5
+    assert len(affected) > 5
     assert any(not row["ok"] for row in bench.table("fuxi.instance_ended")), "no instance was hit"
     whole = {name: _read(tmp_path / f"{name}.parquet") for name in names}
     catalogue = tables_as_catalogue(whole)

@@ -120,9 +120,9 @@ def test_the_work_of_tpc_h_is_predicted_at_other_sizes(tmp_path: Path, data_dir:
     for one in _measured(data_dir):
         measured[one["size"]] += sum(stage["num_tasks"] * stage["mean_task_ms"] for stage in one["stages"]) / 1000
     texts = queries_of_tpc_h()
-    said = {size: _work_s(_tables(tmp_path, int(size[:-1])), texts) for size in measured}
+    reported = {size: _work_s(_tables(tmp_path, int(size[:-1])), texts) for size in measured}
     # Calibrated; work does not grow with the data, since each instance costs something by itself.
-    assert said["10g"] == pytest.approx(measured["10g"], rel=0.2)
+    assert reported["10g"] == pytest.approx(measured["10g"], rel=0.2)
     # Predicted.
-    assert said["2g"] == pytest.approx(measured["2g"], rel=0.25)
-    assert said["100g"] == pytest.approx(measured["100g"], rel=0.25)
+    assert reported["2g"] == pytest.approx(measured["2g"], rel=0.25)
+    assert reported["100g"] == pytest.approx(measured["100g"], rel=0.25)

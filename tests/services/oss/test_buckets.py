@@ -15,7 +15,7 @@ def bench():
 
 
 @pytest.mark.parametrize("name", ["ab", "x" * 64, "Photos", "my_photos", "-photos", "photos-", "a.b", "a/b", ""])
-def test_a_name_that_no_bucket_can_have_is_refused(bench, name):
+def test_a_name_that_no_bucket_can_have_is_rejected(bench, name):
     assert bench.do(code_of(bench.objects().create_bucket(name))) == ["InvalidBucketName"]
 
 

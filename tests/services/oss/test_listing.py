@@ -14,12 +14,12 @@ from feitian_sim.services.oss.object_rows import Version
 NAMES = st.text("ab/é", min_size=1, max_size=6)
 
 
-def listed(names, prefix, delimiter, most):
+def listed(names, prefix, delimiter, maximum):
     """The entries of all pages, each in its order, and the rows that were read."""
     rows = sorted(path_of("7", name) for name in names)
     pages, after, read = [], "", 0
     while True:
-        page = Page(partial(path_of, "7"), prefix, delimiter, after, most)
+        page = Page(partial(path_of, "7"), prefix, delimiter, after, maximum)
         while not page.is_full:
             wanted = page.wanted
             found = [path for path in rows if page.low <= path < page.high][:wanted]

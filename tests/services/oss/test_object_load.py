@@ -50,7 +50,7 @@ def test_objects_are_linearizable_while_servers_and_workers_die() -> None:
         "50s",
     )
     checker = LinearizableObjects()
-    for kind, handler in checker.hears().items():
+    for kind, handler in checker.subscriptions().items():
         running.sim.facts.subscribe(kind, handler)
     ran = running.run()
     checker.at_end(running.sim.now)
@@ -73,14 +73,14 @@ def test_a_log_of_requests_is_replayed_with_its_answers(tmp_path: Path) -> None:
     (tmp_path / "log.csv").write_text("\n".join(["unix_s,method,object,status,bytes", *rows]) + "\n")
     ran = platform("load: [{kind: object-trace, file: log.csv, time_scale: 0.1}]\n", "15s", tmp_path).run()
     found = ran.facts.columns("oss.operation")
-    began_s = found["start_s"][-7:]
+    started_s = found["start_s"][-7:]
     assert found["op"][-7:].tolist() == ["get", "head", "get", "get", "head", "get", "get"]
     assert found["error"][-7:].tolist() == ["", "", "NotModified", "NoSuchKey", "", "", ""]
     assert found["size_bytes"][[-7, -2, -1]].tolist() == [5000, 100, 3_000_000]
-    assert (began_s[[1, 3, 4, 5, 6]] - began_s[0]).round(6).tolist() == [1, 3, 4, 5, 6]
+    assert (started_s[[1, 3, 4, 5, 6]] - started_s[0]).round(6).tolist() == [1, 3, 4, 5, 6]
 
 
-def test_a_log_of_which_nothing_comes_in_the_run_is_refused(tmp_path: Path) -> None:
+def test_a_log_of_which_nothing_comes_in_the_run_is_rejected(tmp_path: Path) -> None:
     """With what would be right."""
     (tmp_path / "log.csv").write_text("unix_s,method,object,status,bytes\n100,GET,o1,200,5\n160,GET,o1,200,5\n")
     with pytest.raises(ScenarioError, match=r"comes in this run: .* Write offset: 0s"):

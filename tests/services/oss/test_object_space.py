@@ -24,13 +24,13 @@ class _Judge:
     def bucket(self, op: str, error: str = "") -> None:
         self.now_s += 1
         fact = Operation("client", "", f"{op}-bucket", "photos", 0, 0, error)
-        self.invariant.hears()["oss.operation"](self.now_s * SECOND, fact)
+        self.invariant.subscriptions()["oss.operation"](self.now_s * SECOND, fact)
 
     def file(self, op: str, path: str, other: str = "") -> None:
         self.records += 1
         for master in ("r0/m0", "r1/m0"):
             fact = RecordChosen(master, self.records, op, path, other, -1, -1)
-            self.invariant.hears()["pangu.record_chosen"](self.now_s * SECOND, fact)
+            self.invariant.subscriptions()["pangu.record_chosen"](self.now_s * SECOND, fact)
 
     def end(self, at_s: int) -> int:
         self.invariant.at_end(at_s * SECOND)
@@ -39,13 +39,13 @@ class _Judge:
 
 @pytest.fixture
 def judge() -> _Judge:
-    judge = _Judge()
-    judge.bucket("create")
-    judge.file("create", "/elsewhere")
-    judge.file("create", "/oss/objects/1")
-    judge.file("snapshot", "/oss/objects/1", "/oss/objects/2")
-    judge.file("delete", "/oss/objects/1")
-    return judge
+    evaluate = _Judge()
+    evaluate.bucket("create")
+    evaluate.file("create", "/elsewhere")
+    evaluate.file("create", "/oss/objects/1")
+    evaluate.file("snapshot", "/oss/objects/1", "/oss/objects/2")
+    evaluate.file("delete", "/oss/objects/1")
+    return evaluate
 
 
 def test_all_is_gone(judge: _Judge):

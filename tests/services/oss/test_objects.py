@@ -43,9 +43,9 @@ def test_an_object_that_goes_in_parts_is_one_operation(bench):
 def test_a_range_has_exactly_these_bytes(bench, size_bytes):
     client, content = bench.objects(), content_of("a", size_bytes)
     bench.do(client.put("photos", "a", content))
-    for begin, end in ((0, 1), (99_999, 100_000), (size_bytes // 3, size_bytes // 2), (size_bytes - 10, None)):
-        (got,) = bench.do(client.get("photos", "a", begin, end))
-        assert got.content == part_of(content, begin, end or size_bytes)
+    for start, end in ((0, 1), (99_999, 100_000), (size_bytes // 3, size_bytes // 2), (size_bytes - 10, None)):
+        (got,) = bench.do(client.get("photos", "a", start, end))
+        assert got.content == part_of(content, start, end or size_bytes)
     (tail,) = bench.do(client.get("photos", "a", -7))
     assert tail.content == part_of(content, size_bytes - 7, size_bytes)
     assert bench.do(code_of(client.get("photos", "a", size_bytes))) == ["InvalidRange"]
@@ -144,10 +144,10 @@ def test_pages_and_folders(bench):
     names = ["a", *(f"b/{number:02}" for number in range(30)), "b0", "c/d/e", "c/f"]
     bench.do(*(client.put("photos", name, content_of(name, 1)) for name in names))
 
-    def walk(**asked):
+    def walk(**requested):
         after, found = "", []
         while True:
-            page = yield from client.list("photos", after=after, **asked)
+            page = yield from client.list("photos", after=after, **requested)
             found += [sorted([*(one.key for one in page.objects), *page.prefixes])]
             after = page.next
             if not after:
@@ -196,7 +196,7 @@ def test_where_versions_are_suspended_a_write_replaces_the_null_version_alone(be
 
 
 @pytest.mark.parametrize("key", ["", "/a", "\\a", "x" * 1024])
-def test_a_name_that_no_object_can_have_is_refused(bench, key):
+def test_a_name_that_no_object_can_have_is_rejected(bench, key):
     assert bench.do(code_of(bench.objects().put("photos", key, content_of("a", 1)))) == ["InvalidObjectName"]
 
 
@@ -214,28 +214,28 @@ def test_a_request_that_comes_again_is_not_done_again(bench, size_bytes):
     owner, machine = bench.sim.owner("old"), bench.machines.machine("r4/m1")
     endpoint = bench.kuafu.endpoint(owner, machine, 999, bench.guard.user("old"))
 
-    def ask(server, message):
-        return (yield endpoint.ask(bench.servers[server].process.address, message, 10**10))
+    def request(server, message):
+        return (yield endpoint.query(bench.servers[server].process.address, message, 10**10))
 
     put = PutObject("photos", "a", content_of("old", size_bytes), request="r1")
     delete = DeleteObject("photos", "a", request="r2")
     insert = PutObject("photos", "b", content_of("old", size_bytes), Conditions(if_none_match="*"), request="r3")
-    refused = PutObject("photos", "b", content_of("no", size_bytes), Conditions(if_none_match="*"), request="r4")
-    (done,) = bench.do(ask(0, insert))
-    assert bench.do(ask(0, refused))[0].code == "PreconditionFailed"
+    rejected = PutObject("photos", "b", content_of("no", size_bytes), Conditions(if_none_match="*"), request="r4")
+    (done,) = bench.do(request(0, insert))
+    assert bench.do(request(0, rejected))[0].code == "PreconditionFailed"
     bench.do(bench.objects().put("photos", "b", content_of("new", size_bytes)))
-    assert bench.do(ask(1, insert))[0].etag == done.etag
-    assert bench.do(ask(1, refused))[0].code == "PreconditionFailed"
+    assert bench.do(request(1, insert))[0].etag == done.etag
+    assert bench.do(request(1, rejected))[0].code == "PreconditionFailed"
     # What was refused once is not done later, though it could be now.
     bench.do(bench.objects().delete("photos", "b"))
-    assert bench.do(ask(0, refused))[0].code == "OperationAborted"
+    assert bench.do(request(0, rejected))[0].code == "OperationAborted"
     assert bench.do(code_of(bench.objects().get("photos", "b"))) == ["NoSuchKey"]
-    (first,) = bench.do(ask(0, put))
-    assert bench.do(ask(1, put)) == [first]
+    (first,) = bench.do(request(0, put))
+    assert bench.do(request(1, put)) == [first]
     for message in (put, delete):
-        bench.do(ask(0, message))
+        bench.do(request(0, message))
         bench.do(bench.objects().put("photos", "a", content_of("new", size_bytes)))
-        bench.do(ask(1, message))
+        bench.do(request(1, message))
         assert bench.do(bench.objects().get("photos", "a"))[0].content == content_of("new", size_bytes)
     bench.run(3000)
     assert bench.do(bench.objects().get("photos", "a"))[0].content == content_of("new", size_bytes)

@@ -183,7 +183,7 @@ def test_a_table_whose_deletion_has_failed_can_be_deleted_again(bench: Bench) ->
     bench.do(client.create_table("orders", {"id": "binary"}))
 
 
-def test_of_two_clients_that_create_a_table_one_is_refused(bench: Bench) -> None:
+def test_of_two_clients_that_create_a_table_one_is_rejected(bench: Bench) -> None:
     """Also when both have found no such table."""
     key: dict[str, Any] = {"id": "binary"}
     codes: list[str] = []
@@ -262,6 +262,6 @@ def test_no_answer_and_no_permission(bench: Bench) -> None:
     assert bench.code(client.put("orders", ("a", 1), {})) == "OTSNoPermissionAccess"
     assert bench.code(client.scan("orders", (), ())) == "OTSNoPermissionAccess"
     bench.partitions.silent = True
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     assert bench.code(client.get("orders", ("a", 1))) == "OTSTimeout"
-    assert bench.sim.now - began_ns == 30 * SECOND
+    assert bench.sim.now - started_ns == 30 * SECOND

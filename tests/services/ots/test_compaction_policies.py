@@ -65,7 +65,7 @@ def test_levelled_takes_the_space_of_its_closed_form(memtables, published):
     assert sum(levels) / levels[-1] == pytest.approx(published, abs=0.006)
 
 
-def test_data_of_the_beginning_lies_in_the_first_level_that_has_room():
+def test_data_of_the_start_lies_in_the_first_level_that_has_room():
     """Where compactions would have brought it."""
     policy = LevelledCompaction(level0_files=1, level1="100B", factor=10)
     sizes = [100 * 10**level for level in range(4)]

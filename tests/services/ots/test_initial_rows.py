@@ -99,12 +99,12 @@ def test_each_partition_has_its_own_and_splits_them():
 def test_a_crash_while_the_files_are_taken_does_no_harm():
     for steps in range(0, 400, 40):
         bench = bench_with()
-        crashed = bench.begin()
+        crashed = bench.start()
         bench.steps(steps)
         crashed.context.owner.kill()
         assert len(bench.load().scan().rows) == len(ALL)
 
 
-def test_a_dataset_that_is_too_small_is_refused():
+def test_a_dataset_that_is_too_small_is_rejected():
     with pytest.raises(ScenarioError, match=r"400000 bytes of rows .* pangu.dataset has too few files"):
         InitialRows([Squares()], (b"",), [("/a", 100 * KIB)], KIB)

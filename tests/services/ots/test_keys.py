@@ -42,7 +42,7 @@ def test_keys_sort_as_their_columns(keys: tuple[tuple[Any, ...], tuple[Any, ...]
 
 @pytest.mark.slow
 @given(_SCHEMAS.flatmap(_two_keys))
-def test_a_key_tells_its_columns_and_its_table(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
+def test_a_key_reports_its_columns_and_its_table(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
     """Without a schema."""
     key = encoded_key(_TABLE, keys[0])
     assert decoded_key(key) == keys[0]

@@ -95,11 +95,11 @@ def when(write, **condition):
     return replace(write, condition=Condition(**condition))
 
 
-def test_a_condition_sees_the_writes_that_are_under_way_and_is_answered_after_them(bench):
+def test_a_condition_sees_the_writes_that_are_in_flight_and_is_answered_after_them(bench):
     served = bench.load()
-    first = served.ask(WriteRows("1", (put(1, a=1),)), write=True)
-    second = served.ask(WriteRows("2", (when(put(1, a=2), exists=False),)), write=True)
-    third = served.ask(WriteRows("3", (when(put(1, a=3), equals=(("a", 1),)),)), write=True)
+    first = served.query(WriteRows("1", (put(1, a=1),)), write=True)
+    second = served.query(WriteRows("2", (when(put(1, a=2), exists=False),)), write=True)
+    third = served.query(WriteRows("3", (when(put(1, a=3), equals=(("a", 1),)),)), write=True)
     assert (first, second, third) == ([], [], [])
     bench.run_until(lambda: second)
     assert first
@@ -121,7 +121,7 @@ def test_conditions_are_checked_against_rows_in_files():
     assert served.read(key_of(7), key_of(2000)) == ({"a": 8}, {"a": 1})
 
 
-def test_a_refusal_that_is_final_holds_for_the_next_owner(bench):
+def test_a_rejection_that_is_final_holds_for_the_next_owner(bench):
     """No repetition is done later, though the condition would hold by then. Any other refusal is forgotten."""
     served = bench.load()
     write = when(put(1, a=1), exists=True)
@@ -151,9 +151,9 @@ def test_a_partition_serves_its_own_rows_and_names_the_others(bench):
     assert served.write(*writes, request="1") == (ELSEWHERE, "", ELSEWHERE, "")
     again = served.answer(WriteRows("1", tuple(writes)), write=True)
     assert (again.errors, again.repeated) == ((ELSEWHERE, "", ELSEWHERE, ""), True)
-    refused = WriteRows("final", (put(9), when(put(15), exists=True)), final=True)
-    assert not served.answer(refused, write=True).repeated
-    assert served.answer(refused, write=True).repeated
+    rejected = WriteRows("final", (put(9), when(put(15), exists=True)), final=True)
+    assert not served.answer(rejected, write=True).repeated
+    assert served.answer(rejected, write=True).repeated
     assert served.answer(WriteRows("2", (put(10), put(9)), together=True), write=True) is None
     found = served.answer(ReadRows((key_of(19), key_of(20), key_of(11), key_of(10))))
     assert found == RowsRead(({"a": 2}, None, None, {"a": 1}), elsewhere=(1,))
@@ -163,7 +163,7 @@ def test_a_partition_serves_its_own_rows_and_names_the_others(bench):
     assert served.write(put(10)) == ("",)
 
 
-def test_a_scan_goes_on_where_it_ended(bench):
+def test_a_scan_continues_where_it_ended(bench):
     """Also in the next partition, and after a number of rows or bytes."""
     served = bench.load(high=key_of(500))
     served.write_all([put(number, a="x" * 20) for number in range(500)])
@@ -184,9 +184,9 @@ def test_a_scan_computes_for_the_rows_that_it_returns(bench):
     whole = ScanRows(b"", b"", 5000, 4 << 20)
     assert served.partition.compute_ns(Request("ots", 0, b"", False, whole)) == 0
     for low, rows in ((0, 30), (27, 3), (30, 0)):
-        began_ns = bench.cell.sim.now
+        started_ns = bench.cell.sim.now
         assert len(served.scan(key_of(low)).rows) == rows
-        assert bench.cell.sim.now - began_ns == rows * 130_000
+        assert bench.cell.sim.now - started_ns == rows * 130_000
 
 
 def test_nothing_is_decided_for_a_try_that_the_client_has_given_up(bench):
@@ -195,8 +195,8 @@ def test_nothing_is_decided_for_a_try_that_the_client_has_given_up(bench):
     served.write_all([put(number, pad="x" * 100) for number in range(200)])
     served.settle()
     late, in_time = (WriteRows(bench.new_id(), (when(put(number, n=1), exists=True),)) for number in (0, 100))
-    given_up = served.ask(late, write=True, within_ns=1000)
-    answered = served.ask(in_time, write=True)
+    given_up = served.query(late, write=True, within_ns=1000)
+    answered = served.query(in_time, write=True)
     bench.run_until(lambda: given_up and answered)
     assert (given_up[0].ok, answered[0].ok) == (False, True)
     assert ["n" in row for row in served.read(key_of(0), key_of(100))] == [False, True]
@@ -254,7 +254,7 @@ def test_no_write_is_lost_or_done_twice_by_crashes_at_any_time(seed):
     while not chains.have_ended:
         bench.steps(draw.randrange(6000))
         served.context.owner.kill()
-        crashed = bench.begin(machine=f"r{draw.randrange(5)}/m0")
+        crashed = bench.start(machine=f"r{draw.randrange(5)}/m0")
         bench.steps(draw.randrange(600))
         if crashed.partition is None:
             crashed.context.owner.kill()
@@ -285,13 +285,13 @@ def test_splits_and_merges_lose_and_double_no_row(seed):
         for low, high in ranges:
             number += 1
             heirs.append((number, {"low": low, "high": high, "parents": tuple(one.folder for one in parents)}))
-        crashed = [bench.begin(heir, **where) for heir, where in heirs]
+        crashed = [bench.start(heir, **where) for heir, where in heirs]
         bench.steps(draw.randrange(1500))
         for one in crashed:
             one.context.owner.kill()
-        begun = [bench.begin(heir, **where) for heir, where in heirs]
-        bench.run_until(lambda begun=begun: all(one.partition is not None for one in begun))
-        served = begun
+        launched = [bench.start(heir, **where) for heir, where in heirs]
+        bench.run_until(lambda started=launched: all(one.partition is not None for one in started))
+        served = launched
         for parent in parents:
             bench.delete(parent.folder)
         chains.serve(*served)
@@ -335,7 +335,7 @@ def test_the_space_of_deleted_rows_comes_back_without_other_writes():
 
 def used_bytes(bench):
     """Bytes on all disks."""
-    return sum(keeper.used_bytes for keeper in bench.cell.cell.keepers.values())
+    return sum(keeper.used_bytes for keeper in bench.cell.cell.local_replicas.values())
 
 
 def test_a_partition_has_no_files_that_it_does_not_need(bench):
@@ -382,7 +382,7 @@ def test_a_partition_with_one_first_column_has_no_middle():
     assert served.partition.middle() == b"01"
 
 
-def test_writes_go_on_while_a_memtable_is_written_to_a_file():
+def test_writes_continue_while_a_memtable_is_written_to_a_file():
     """They wait only when there are as many bytes in memory as in two full memtables."""
     bench = TableBench(memtable="1MiB", disk="hdd-2tb")
     served = bench.load()

@@ -123,7 +123,7 @@ def test_records_are_linearizable_while_workers_die() -> None:
         ("{name: usertable, records: 50}", "fieldcount: 3, ", "the records of table usertable have 10, not 3"),
     ],
 )
-def test_a_load_that_does_not_fit_its_table_is_refused(tables: str, load: str, message: str) -> None:
+def test_a_load_that_does_not_fit_its_table_is_rejected(tables: str, load: str, message: str) -> None:
     """With what would be right."""
     with pytest.raises(ScenarioError, match=message):
         platform(f"ots: {{tables: [{tables}]}}\nload: [{{kind: ycsb, {load}clients: 1}}]\n")

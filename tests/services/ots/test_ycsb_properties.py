@@ -55,7 +55,7 @@ def test_a_wrong_property_is_named_with_its_line(text: str, message: str) -> Non
 @pytest.mark.parametrize(
     "said", [{"workload": "g"}, {"workload": "a", "file": "x"}, {"readproportion": 0, "updateproportion": 0}]
 )
-def test_wrong_loads_are_refused(said: dict[str, Any]) -> None:
+def test_wrong_loads_are_rejected(said: dict[str, Any]) -> None:
     """When the scenario is read."""
     with pytest.raises(ValueError):
         _load(**said)

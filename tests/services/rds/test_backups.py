@@ -24,8 +24,8 @@ class Servers:
     def __init__(self, bench: OssBench) -> None:
         self._bench = bench
 
-    def follow(self, _: str, told: Any) -> None:
-        told(tuple(server.process.address for server in self._bench.servers))
+    def follow(self, _: str, reported: Any) -> None:
+        reported(tuple(server.process.address for server in self._bench.servers))
 
 
 def benches(**database: Any) -> RdsBench:
@@ -42,7 +42,7 @@ def benches(**database: Any) -> RdsBench:
     return RdsBench(beside=oss, program=program, **{"dataset": {"kind": "bank"}, "backup": backup, **database})
 
 
-def test_a_new_database_begins_with_the_state_of_the_instant():
+def test_a_new_database_starts_with_the_state_of_the_instant():
     bench = benches()
     client = bench.client()
     states: list[tuple[int, dict[Any, Any]]] = []
@@ -72,11 +72,11 @@ def test_a_new_database_begins_with_the_state_of_the_instant():
         assert dict(bench.do(copy.transaction(lambda t: t.select_range("accounts")))[0]) == state
 
 
-def test_an_instant_before_the_first_backup_is_refused_and_one_to_come_is_waited_for():
+def test_an_instant_before_the_first_backup_is_rejected_and_one_to_come_is_waited_for():
     bench = benches(standby=False)
     bench.run(60)
-    begun_ns = bench.facts("rds.backed_up")[0]["time_s"]
-    for name, at in (("early", f"{int(begun_ns * SECOND) - SECOND}ns"), ("late", "100s")):
+    started_ns = bench.facts("rds.backed_up")[0]["time_s"]
+    for name, at in (("early", f"{int(started_ns * SECOND) - SECOND}ns"), ("late", "100s")):
         bench.add(name=name, restore={"database": "db", "at": at}, standby=False)
         bench.run(20)
     assert [fact["error"] for fact in bench.facts("rds.restore_failed")] == [INVALID_RESTORE_TIME]

@@ -46,10 +46,10 @@ def test_a_standby_takes_over_with_all_that_has_committed():
     client = bench.client()
     bench.do(*(client.transaction(put(one, one)) for one in range(20)))
     bench.crash("db-1")
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.do(client.transaction(put(20, 20)))
     assert bench.primary == "db-2"
-    assert 3 * SECOND < bench.sim.now - began_ns < 8 * SECOND
+    assert 3 * SECOND < bench.sim.now - started_ns < 8 * SECOND
     assert bench.do(client.transaction(read_all)) == [{one: one for one in range(21)}]
 
 
@@ -96,13 +96,13 @@ def test_a_primary_waits_for_a_silent_standby_if_it_has_to():
     assert not bench.facts("rds.standby_left")
 
 
-def test_a_primary_goes_on_alone_and_says_so_and_the_standby_catches_up():
+def test_a_primary_continues_alone_and_says_so_and_the_standby_catches_up():
     bench = RdsBench(replication={"standby_timeout": "4s"})
     client = bench.client()
     silence_standby(bench)
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.do(client.transaction(put(1, 1)))
-    assert 4 * SECOND <= bench.sim.now - began_ns < 5 * SECOND
+    assert 4 * SECOND <= bench.sim.now - started_ns < 5 * SECOND
     bench.do(*(client.transaction(put(one, one)) for one in range(2, 10)))
     assert [fact["is_alone"] for fact in bench.facts("rds.transaction")] == [True] * 9
     assert len(bench.facts("rds.standby_left")) == 1
@@ -162,7 +162,7 @@ def test_a_standby_catches_up_with_more_redo_than_its_log_has_room_for():
     assert bench.do(client.transaction(read_all)) == [{one: one for one in range(500)}]
 
 
-def test_a_client_whose_commit_was_not_answered_learns_its_fate_and_does_it_once():
+def test_a_client_whose_commit_was_not_answered_learns_its_outcome_and_does_it_once():
     """The primary dies at every moment of a transaction; the sum says how often it was done."""
     for after_us in range(0, 4000, 300):
         bench = RdsBench(replication={"session": "3s"}, seed=after_us)
@@ -180,12 +180,12 @@ def test_a_primary_that_is_stopped_hands_over_before():
     bench = RdsBench()
     client = bench.client()
     bench.do(client.transaction(put(1, 1)))
-    began_ns, done = bench.sim.now, []
+    started_ns, done = bench.sim.now, []
     bench.program.prepare_stop(bench.instances["db-1"], lambda: done.append(bench.sim.now))  # type: ignore[arg-type]
     bench.do(client.transaction(put(2, 2)))
     assert bench.primary == "db-2"
     assert done
-    assert bench.sim.now - began_ns < SECOND
+    assert bench.sim.now - started_ns < SECOND
     bench.crash("db-1")
     assert bench.do(client.transaction(read_all)) == [{1: 1, 2: 2}]
 
@@ -217,7 +217,7 @@ def test_the_same_seed_gives_the_same_facts():
     assert digests[0] == digests[1]
 
 
-def test_redo_of_an_older_primary_is_refused():
+def test_redo_of_an_older_primary_is_rejected():
     bench = RdsBench()
     bench.do(bench.client().transaction(put(1, 1)))
     bench.crash("db-1")
@@ -229,16 +229,16 @@ def test_redo_of_an_older_primary_is_refused():
     follower = bench.member("db-1")
     lsn = follower.storage.log.last_lsn
     record = Redo(lsn + 1, old, 0, 100, (), 0)
-    (reply,) = bench.do(ask(bench, follower.address, AppendRedo("db", old, lsn, (record,), lsn + 1, 0)))
+    (reply,) = bench.do(request(bench, follower.address, AppendRedo("db", old, lsn, (record,), lsn + 1, 0)))
     assert isinstance(reply, Refused)
     assert follower.storage.log.last_lsn == lsn
 
 
-def ask(bench: RdsBench, address: str, message: Any) -> Any:
+def request(bench: RdsBench, address: str, message: Any) -> Any:
     """Send a message as another process would."""
     owner, machine = bench.sim.owner("stranger"), bench.datacenter.machine("r4/m1")
     endpoint = bench.kuafu.endpoint(owner, machine, 9999, bench.guard.user("stranger"))
-    return (yield endpoint.ask(address, message, SECOND))
+    return (yield endpoint.query(address, message, SECOND))
 
 
 def test_each_message_needs_a_permission_on_its_database():
@@ -251,7 +251,7 @@ def test_each_message_needs_a_permission_on_its_database():
     assert bench.do(client.transaction(put(1, 2))) == [ACCESS_DENIED]
 
 
-def test_a_replica_shows_states_that_were_and_tells_its_lag():
+def test_a_replica_shows_states_that_were_and_reports_its_lag():
     bench = RdsBench(replicas=1, dataset={"kind": "bank"}, replication={"apply_cpu": "5ms", "appliers": 1})
     client = bench.client()
     draw = random.Random(1)

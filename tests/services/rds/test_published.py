@@ -53,7 +53,7 @@ def test_commits_to_a_distant_standby_are_pipelined():
 
 
 @pytest.mark.slow
-def test_a_fail_over_takes_the_rest_of_the_lease_and_little_else():
+def test_a_failover_takes_the_rest_of_the_lease_and_little_else():
     """Patroni's arithmetic for a time to live of 30 s, renewed every 10 s: the lease ends 20 to 30 s after the crash.
 
     There a replica notices it 0 to 10 s later, since it asks; here Nuwa tells it.
@@ -92,9 +92,9 @@ def lagging(appliers: int) -> tuple[float, float, float]:
         yield from client.transaction(lambda t: t.insert("t", (number,), {"v": 0}))
 
     steps = [bench.sim.process(write(number)) for number in range(3200)]
-    began_lsn = member.storage.applied_lsn
+    started_lsn = member.storage.applied_lsn
     bench.run(8)
-    lag_s, applied = member.lag_ns / SECOND, member.storage.applied_lsn - began_lsn
+    lag_s, applied = member.lag_ns / SECOND, member.storage.applied_lsn - started_lsn
     assert all(one.processed for one in steps[:-5])
     ended_s = bench.sim.now / SECOND
     while member.lag_ns > 0.2 * SECOND:

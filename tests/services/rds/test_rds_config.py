@@ -46,12 +46,12 @@ def test_a_database_needs_an_instance_for_each_member_on_different_racks():
         ([{"name": "A b"}], "pattern"),
     ],
 )
-def test_what_cannot_be_is_refused_with_a_reason(databases, message):
+def test_what_cannot_be_is_rejected_with_a_reason(databases, message):
     with pytest.raises(ValidationError, match=message):
         config(*databases)
 
 
-def test_metrics_tell_a_fail_over_part_by_part_and_the_longest_pause():
+def test_metrics_tell_a_failover_part_by_part_and_the_longest_pause():
     bench = RdsBench(replicas=1, replication={"session": "6s"}, dataset={"kind": "bank"})
     client = bench.client()
 

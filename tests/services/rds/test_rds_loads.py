@@ -54,7 +54,7 @@ def test_tpcc_gives_12_86_new_orders_a_minute_and_warehouse():
         assert [key for key, _ in rows] == [last]
 
 
-def test_the_mix_of_a_benchbase_configuration_is_kept_and_the_rest_is_told():
+def test_the_mix_of_a_benchbase_configuration_is_kept_and_the_rest_is_reported():
     weights, account = read_mix("x.xml", XML)
     assert weights == {"NewOrder": 45.0, "Payment": 55.0}
     assert (account.rows, account.kept, account.dropped) == (3, 2, {"analytical query": 1})
@@ -99,7 +99,7 @@ def test_other_mixes_run_on_plain_records(tmp_path):
     assert not any(fact["error"] for fact in done)
 
 
-def test_a_load_without_its_dataset_is_refused():
+def test_a_load_without_its_dataset_is_rejected():
     bench = RdsBench()
     with pytest.raises(ScenarioError, match="needs the dataset"):
         oltp(bench, clients=1)

@@ -13,9 +13,9 @@ def test_a_time_without_customers_is_no_pause_of_commits():
     """Commits at 10, 20 and 31 s. Nobody waits until 19 s, but for the answer that is on its way at 10 s; then one client
     waits from 25 s for an error, and another one from 26 s."""
     commits = {"time_s": np.array([10.0, 20.0, 31.0]), "database": np.array(["d"] * 3)}
-    begun_s, ended_s = np.array([9.9, 19.0, 25.0, 26.0]), np.array([10.01, 20.0, 27.0, 31.01])
-    asked = {"time_s": ended_s, "start_s": begun_s, "database": np.array(["d"] * 4), "load": np.array(["l"] * 4)}
-    asked["error"] = np.array(["", "", SERVER_LOST, ""])
-    facts = {"rds.commit_answered": commits, "rds.transaction": asked}
+    started_s, ended_s = np.array([9.9, 19.0, 25.0, 26.0]), np.array([10.01, 20.0, 27.0, 31.01])
+    requested = {"time_s": ended_s, "start_s": started_s, "database": np.array(["d"] * 4), "load": np.array(["l"] * 4)}
+    requested["error"] = np.array(["", "", SERVER_LOST, ""])
+    facts = {"rds.commit_answered": commits, "rds.transaction": requested}
     (metric,) = (one for one in METRICS if one.id == "rds.longest_commit_pause_s")
     assert metric.compute(Tables(lambda kind: facts.get(kind, {}), duration_s=40.0)) == 6.0

@@ -69,7 +69,7 @@ class StorageBench:
             low = (*part[-1][0], 0)
 
 
-def test_rows_of_the_beginning_are_there_without_being_written():
+def test_rows_of_the_start_are_there_without_being_written():
     bench = StorageBench(5000)
     assert bench.rows() == {(one,): {"v": one * one} for one in range(5000)}
     assert list(bench.file.blocks) == [1], "only the header of the first boot is written"

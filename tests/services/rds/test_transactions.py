@@ -46,7 +46,7 @@ class TransactionBench:
 
     def do(self, *statements: Any, pause_ns: int = 0, commit: bool = True) -> Any:
         """A transaction with a pause after each statement; the results."""
-        transaction, results = self.transactions.begin(), []
+        transaction, results = self.transactions.start(), []
         try:
             for statement in statements:
                 results.append((yield from self.transactions.execute(transaction, statement)))
@@ -111,7 +111,7 @@ def test_a_writer_waits_for_readers_and_readers_for_a_writer():
         ends[name] = bench.sim.now
         return result
 
-    began_ns, pause_ns = bench.sim.now, SECOND
+    started_ns, pause_ns = bench.sim.now, SECOND
     read, write = Select("t", (1,)), Update("t", (1,), add={"v": 1})
     results = bench.run(
         timed("one", bench.do(read, pause_ns=pause_ns), 0),
@@ -120,7 +120,7 @@ def test_a_writer_waits_for_readers_and_readers_for_a_writer():
         # It would fit beside the first two, but must not starve the writer.
         timed("late", bench.do(read, pause_ns=pause_ns), 3),
     )
-    seconds = {name: round((end_ns - began_ns) / SECOND) for name, end_ns in ends.items()}
+    seconds = {name: round((end_ns - started_ns) / SECOND) for name, end_ns in ends.items()}
     assert seconds == {"one": 1, "two": 1, "writer": 2, "late": 3}
     assert [result[0]["v"] for result in results] == [0, 0, 1, 1]
 
@@ -150,21 +150,21 @@ def test_two_readers_that_both_want_to_write_are_a_deadlock():
 def test_a_lock_is_waited_for_no_longer_than_the_limit():
     bench = TransactionBench(lock_wait="2s", idle="1h")
     bench.run(bench.do(Insert("t", (1,), {"v": 0})))
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     slow = bench.sim.process(bench.do(Select("t", (1,), True), pause_ns=10 * SECOND))
     assert bench.run(bench.do(Update("t", (1,), {"v": 1}))) == [errors.LOCK_WAIT_TIMEOUT]
-    assert bench.sim.now - began_ns == 2 * SECOND
+    assert bench.sim.now - started_ns == 2 * SECOND
     bench.sim.run(until=slow)
 
 
 def test_a_transaction_whose_client_is_gone_does_not_block_others():
     bench = TransactionBench(idle="3s")
     bench.run(bench.do(Insert("t", (1,), {"v": 0})))
-    gone = bench.transactions.begin()
+    gone = bench.transactions.start()
     bench.run(bench.transactions.execute(gone, Update("t", (1,), {"v": 7})))
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     assert bench.run(bench.do(Update("t", (1,), add={"v": 1}))) == [[{"v": 1}]]
-    assert 3 * SECOND <= bench.sim.now - began_ns < 7 * SECOND
+    assert 3 * SECOND <= bench.sim.now - started_ns < 7 * SECOND
     assert gone.error == errors.IDLE_TIMEOUT
 
 
@@ -210,8 +210,8 @@ def test_without_group_commit_threads_gain_nothing(threads):
     )
 
 
-def test_a_commit_takes_microseconds_of_processor_beside_its_flush():
+def test_a_commit_takes_microseconds_of_cpu_beside_its_flush():
     bench = TransactionBench()
-    began_ns = bench.sim.now
+    started_ns = bench.sim.now
     bench.run(bench.do(Insert("t", (1,), {"v": 0})))
-    assert bench.sim.now - began_ns < 2 * bench.file.flush_ns + 200 * MICROSECOND
+    assert bench.sim.now - started_ns < 2 * bench.file.flush_ns + 200 * MICROSECOND

@@ -43,7 +43,7 @@ def test_a_standby_is_upgraded_before_its_primary_which_hands_over_in_no_time():
     assert ran.metrics["rds.longest_commit_pause_s"] < 2
 
 
-def test_a_primary_that_has_handed_over_stays_stopped_until_its_agent_begins_anew():
+def test_a_primary_that_has_handed_over_stays_stopped_until_its_agent_restarts():
     operator = "load: [{kind: maintenance, role: rds.agent, start: 15s, stop: 30s, think: 1s, duration: 2s}]\n"
     platform = build(load_text(TEXT.partition("load:")[0] + operator))
     stopped, recovered = [], []
@@ -52,8 +52,8 @@ def test_a_primary_that_has_handed_over_stays_stopped_until_its_agent_begins_ane
     platform.run()
     assert stopped
     for member, stopped_ns in stopped:
-        began_ns = next(start_ns for name, start_ns in recovered if name == member and start_ns >= stopped_ns)
-        assert 2 * SECOND <= began_ns - stopped_ns < 3 * SECOND
+        started_ns = next(start_ns for name, start_ns in recovered if name == member and start_ns >= stopped_ns)
+        assert 2 * SECOND <= started_ns - stopped_ns < 3 * SECOND
 
 
 def test_a_primary_that_is_deposed_while_it_hands_over_stops_too(monkeypatch: pytest.MonkeyPatch):

@@ -29,8 +29,8 @@ class SpreadChoice(MachineChoice):
         """As many units as bring the machine down to the next level."""
         free, capacity = cluster.index.free(machine), cluster.index.capacity(machine)
         floor = cluster.index.level(machine)
-        most = fit
+        maximum = fit
         for dimension, amount in shape.needs:
             above = free[dimension] - capacity[dimension] * floor // LEVELS
-            most = min(most, above // amount + 1)
-        return max(1, most)
+            maximum = min(maximum, above // amount + 1)
+        return max(1, maximum)

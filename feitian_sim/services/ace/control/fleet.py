@@ -67,7 +67,7 @@ class Fleet:
         # Instances that are in the list.
         self._listed: dict[str, str] = {}
 
-    def begin(self, instance: AppInstance) -> None:
+    def start(self, instance: AppInstance) -> None:
         """Create an instance, or resume managing one that an earlier control server has created."""
         self._leaving[instance.name] = self._sim.event()
         if instance.address:
@@ -75,7 +75,7 @@ class Fleet:
             self.enlist(instance.name, instance.address)
         if instance.is_leaving:
             self.leave(instance.name)
-        self._owner.process(self._life(instance))
+        self._owner.process(self._incarnation(instance))
 
     def leave(self, name: str) -> None:
         """Drain and delete an instance."""
@@ -103,9 +103,9 @@ class Fleet:
     def _path(self, name: str) -> str:
         return f"{directory_of(pool_of(self._config.name))}{name}"
 
-    def _life(self, instance: AppInstance) -> Steps:
+    def _incarnation(self, instance: AppInstance) -> Steps:
         name = instance.name
-        if instance.is_made or (yield from self._order(instance)):
+        if instance.is_made or (yield from self._request_instance(instance)):
             yield self._leaving[name]
             if self._listed.pop(name, ""):
                 yield self._nuwa.wait(self._nuwa.delete, self._path(name))
@@ -115,9 +115,9 @@ class Fleet:
         self._sim.emit(InstanceGone(self._config.name, name, instance.version))
         self._gone(name)
 
-    def _order(self, instance: AppInstance) -> Generator[Any, Any, bool]:
+    def _request_instance(self, instance: AppInstance) -> Generator[Any, Any, bool]:
         """Request an instance from ECS; False if it is removed before there is capacity for it."""
-        application, is_refused = self._config.name, False
+        application, is_rejected = self._config.name, False
         while True:
             try:
                 yield from self._ecs.run(
@@ -131,8 +131,8 @@ class Fleet:
                     token=instance.name,
                 )
             except EcsError as error:
-                if not is_refused:
-                    is_refused = True
+                if not is_rejected:
+                    is_rejected = True
                     self._sim.emit(InstanceRefused(application, instance.name, str(error)))
                 if error.code == NO_STOCK and self._leaving[instance.name].triggered:
                     return False

@@ -1,7 +1,7 @@
 """Rollback decision: whether a release finishes, rolls back or stays open. Pure.
 
 A release rolls back if its error rate exceeds that of the last good version by too much, or if it misses its progress
-deadline. :mod:`.keeper` carries out the decision.
+deadline. :mod:`.reconciler` carries out the decision.
 """
 
 from __future__ import annotations
@@ -26,9 +26,9 @@ class Answers:
         return self.errors / self.requests if self.requests else 0.0
 
 
-def fault_of(new: Answers, old: Answers, most: float, min_requests: int = MIN_REQUESTS) -> str:
-    """Why a new version's error rate is too high; empty if it is not. ``most``: the maximum increase."""
-    if new.requests < min_requests or new.errors_ratio <= old.errors_ratio + most:
+def fault_of(new: Answers, old: Answers, maximum: float, min_requests: int = MIN_REQUESTS) -> str:
+    """Why a new version's error rate is too high; empty if it is not. ``maximum``: the maximum increase."""
+    if new.requests < min_requests or new.errors_ratio <= old.errors_ratio + maximum:
         return ""
     return f"{new.errors} of its {new.requests} requests ended with an error"
 

@@ -17,7 +17,7 @@ from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.fleet import Fleet, Instances
-from feitian_sim.services.ace.control.keeper import Keeper
+from feitian_sim.services.ace.control.reconciler import Reconciler
 from feitian_sim.services.ace.control.records import Application, unpacked
 from feitian_sim.services.ace.errors import NOT_FOUND
 from feitian_sim.services.ace.permissions import ENGINE, RELEASE
@@ -28,7 +28,7 @@ RECORDS = "/ace/applications/"
 
 
 @dataclass(frozen=True, slots=True)
-class ControlParts:
+class ControlContext:
     """Context that all control servers share."""
 
     kuafu: Kuafu
@@ -50,13 +50,13 @@ class Term:
         self.epoch = epoch
         #: Owns all work of the term, which ends with it.
         self.owner = owner
-        self.keepers: dict[str, Keeper] = {}
+        self.reconcilers: dict[str, Reconciler] = {}
 
 
 class ControlServer(ElectedServer[Term]):
     """A process of the control server."""
 
-    def __init__(self, sim: Simulation, machine: Machine, parts: ControlParts) -> None:
+    def __init__(self, sim: Simulation, machine: Machine, parts: ControlContext) -> None:
         process = ServerProcess(parts.kuafu, parts.identities, machine, CONTROL_ROLE, CONTROL_PORT)
         super().__init__(process, parts.election, "not the elected control server of ACE")
         self._sim = sim
@@ -71,9 +71,9 @@ class ControlServer(ElectedServer[Term]):
         epoch = self.epoch
         term = Term(epoch, self.process.owner.part(f"term {epoch}"))
         self._elected_term = term
-        self._parts.when_ready(lambda: term.owner.process(self._begin(term)))
+        self._parts.when_ready(lambda: term.owner.process(self._start(term)))
 
-    def _begin(self, term: Term) -> Generator[Any, Any, None]:
+    def _start(self, term: Term) -> Generator[Any, Any, None]:
         parts, client = self._parts, self.client
         ecs = parts.ecs(self.process)
         for config in parts.applications:
@@ -86,10 +86,10 @@ class ControlServer(ElectedServer[Term]):
                 return
             first = config.versions[0].version
             record = unpacked(answer.value) if answer.ok else Application(config.name, first, first, config.instances)
-            keeper = Keeper(self._sim, term.owner, config, record, file, parts.report_ns, self.step_down)
-            fleet = Fleet(self._sim, term.owner, ecs, client, config, parts.image, keeper.made, keeper.gone)
-            term.keepers[config.name] = keeper
-            keeper.begin(fleet)
+            reconciler = Reconciler(self._sim, term.owner, config, record, file, parts.report_ns, self.step_down)
+            fleet = Fleet(self._sim, term.owner, ecs, client, config, parts.image, reconciler.made, reconciler.gone)
+            term.reconcilers[config.name] = reconciler
+            reconciler.start(fleet)
         self.term = term
         self.announce()
 
@@ -101,20 +101,20 @@ class ControlServer(ElectedServer[Term]):
 
 def _started(term: Term, call: IncomingCall) -> None:
     message: m.Started = call.message
-    term.keepers[message.application].started(message, lambda: call.reply(m.Done()))
+    term.reconcilers[message.application].started(message, lambda: call.reply(m.Done()))
 
 
 def _reported(term: Term, call: IncomingCall) -> None:
     report: m.Report = call.message
     for pool in report.pools:
-        term.keepers[pool.application].reported(report.router, pool)
+        term.reconcilers[pool.application].reported(report.router, pool)
     call.reply(m.Done())
 
 
 def _release(term: Term, call: IncomingCall) -> None:
     message: m.ReleaseVersion = call.message
-    keeper = term.keepers.get(message.application)
-    if keeper is None or not keeper.has_version(message.version):
+    reconciler = term.reconcilers.get(message.application)
+    if reconciler is None or not reconciler.has_version(message.version):
         call.reply(m.Answer(NOT_FOUND))
     else:
-        keeper.release(message.version, lambda: call.reply(m.Done()))
+        reconciler.release(message.version, lambda: call.reply(m.Done()))

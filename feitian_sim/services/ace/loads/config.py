@@ -31,8 +31,8 @@ class DayConfig(FileOrKeys):
         default=tuple(map(float, _FACTORS.split())),
         min_length=1,
         description="Factors of the rate, spread evenly over the day, between which it changes steadily (ratio). They "
-        "are scaled so that their mean is 1. Default: 24, lowest at night, four times as high in the evening. Source: own "
-        "assumption.",
+        "are scaled so that their mean is 1. Default: 24, lowest at night, four times as high in the evening. "
+        "Source: own assumption.",
     )
     file: str | None = Field(
         default=None,

@@ -59,31 +59,31 @@ class AceTenant(Tenant):
 
     def requests(self) -> Iterator[WrongRequest]:
         """See :class:`Tenant`."""
-        name, versions, ask, user = self._application.name, self._application.versions, self._ask, self._user
+        name, versions, request, user = self._application.name, self._application.versions, self._request, self._user
         release = m.ReleaseVersion(name, versions[-1].version)
         yield from (
-            wrong("visit a missing application", _NOT_FOUND, ask, user, self._visit("missing", self._page)),
-            wrong("release a missing application", _NOT_FOUND, ask, user, replace(release, application="missing")),
-            wrong("release a missing version", _NOT_FOUND, ask, user, replace(release, version="missing")),
-            wrong("release without the right", _DENIED, ask, self._operator, release),
+            wrong("visit a missing application", _NOT_FOUND, request, user, self._visit("missing", self._page)),
+            wrong("release a missing application", _NOT_FOUND, request, user, replace(release, application="missing")),
+            wrong("release a missing version", _NOT_FOUND, request, user, replace(release, version="missing")),
+            wrong("release without the right", _DENIED, request, self._operator, release),
         )
         for application in self._cell.config.applications:
             if not any(version.errors for version in application.versions):
                 yield wrong(
                     f"visit a missing page of {application.name}",
                     _NOT_FOUND,
-                    ask,
+                    request,
                     user,
                     self._visit(application.name, "missing"),
                 )
         if versions[0].errors == 1:
-            yield wrong("visit a page that fails", str(errors.PAGE_FAILED), ask, user, self._visit(name, self._page))
+            yield wrong("visit a page that fails", str(errors.PAGE_FAILED), request, user, self._visit(name, self._page))
 
     def _visit(self, application: str, page: str) -> m.Visit:
         return m.Visit(application, page, self.new_name())
 
-    def _ask(self, caller: ServiceCaller, message: object) -> Steps:
-        for code in m.refusals_in((yield from self._answer(caller, message))):
+    def _request(self, caller: ServiceCaller, message: object) -> Steps:
+        for code in m.error_codes_in((yield from self._answer(caller, message))):
             raise ServiceError(code)
 
     def _answer(self, caller: ServiceCaller, message: object) -> Steps:

@@ -68,7 +68,7 @@ class WebVisitors:
             points = day_points(self._factors(context, config.day), config.day.length, until_ns)
         self._curve = RateCurve(with_crowds(points, config.crowds))
         self._visits = 0
-        self._sim.final_probes.append(self._tell)
+        self._sim.final_probes.append(self._emit)
 
     def _factors(self, context: LoadContext, day: DayConfig) -> tuple[float, ...]:
         if day.file is None:
@@ -84,7 +84,7 @@ class WebVisitors:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, f"application {self.config.application}", self._begin)
+        start = awaiting(self._sim, self.name, f"application {self.config.application}", self._start)
         self._sim.call_at(self.config.start, self._cell.when_ready, self.config.application, start)
 
     def check(self) -> list[str]:
@@ -100,14 +100,14 @@ class WebVisitors:
     def _is_over(self) -> bool:
         return self.config.stop is not None and self._sim.now >= self.config.stop
 
-    def _tell(self) -> None:
+    def _emit(self) -> None:
         self._sim.emit(LoadAccount(self.name, self.begun, self.ended, self._lasted_ns, 0))
         if self._is_over:
             self._sim.emit(LoadComplete(self.name))
 
     # Visits
 
-    def _begin(self) -> None:
+    def _start(self) -> None:
         self._time_ns = self._sim.now
         self._await_next()
 
@@ -135,11 +135,11 @@ class WebVisitors:
     def _drawn(self) -> list[_View]:
         """The pages of a visit."""
         draws, config, views = self._draws, self.config, []
-        goes_on = 1 - 1 / config.visit
+        continues = 1 - 1 / config.visit
         while True:
             page = self._pages[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
             item = self._chooser.position(draws.uniform(), config.items)
-            if goes_on == 0 or draws.uniform() >= goes_on:
+            if continues == 0 or draws.uniform() >= continues:
                 views.append(_View(page, item, 0))
                 return views
             views.append(_View(page, item, config.think.sample(draws)))

@@ -29,7 +29,7 @@ class Health:
         self._turn(ok)
         return True
 
-    def refused(self) -> bool:
+    def rejected(self) -> bool:
         """Record that the instance rejected a request; returns whether the state changed."""
         if not self._config.mark_down_on_error or not self.is_healthy:
             return False

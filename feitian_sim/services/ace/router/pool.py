@@ -21,9 +21,9 @@ from feitian_sim.services.ace.facts import HealthChecked, RequestReturned, Reque
 from feitian_sim.services.ace.router.health import Health
 
 #: Maximum balance of the retry budget. Source: own assumption; Finagle's RetryBudget instead adds 10 every second.
-_MOST_RETRIES = 10.0
+_MAX_RETRIES = 10.0
 #: Errors after which the instance has certainly not started the request.
-_NOT_BEGUN = ("refused", "unavailable", "denied", "too-large")
+_NOT_STARTED = ("refused", "unavailable", "denied", "too-large")
 
 
 class WindowedRate:
@@ -108,7 +108,7 @@ class Pool:
         self._writing = config.writing
         self._targets: dict[str, Target] = {}
         self._turn = 0
-        self._retries = _MOST_RETRIES
+        self._retries = _MAX_RETRIES
         self._waiting: deque[Request] = deque()
         self._news: tuple[str, ...] | None = None
         #: Requests received, requests answered, and those answered with a server error.
@@ -163,7 +163,7 @@ class Pool:
     def serve(self, call: IncomingCall) -> None:
         """Handle a user's request for a page."""
         self.begun += 1
-        self._retries = min(_MOST_RETRIES, self._retries + self._routing.retry_budget)
+        self._retries = min(_MAX_RETRIES, self._retries + self._routing.retry_budget)
         self._place(Request(call))
         if self._at_once:
             self._changed()
@@ -192,8 +192,8 @@ class Pool:
         if not free:
             return None
         if self._routing.balance == "least-outstanding":
-            least = min([target.in_flight for target in free])
-            free = [target for target in free if target.in_flight == least]
+            minimum = min([target.in_flight for target in free])
+            free = [target for target in free if target.in_flight == minimum]
         self._turn += 1
         return free[self._turn % len(free)]
 
@@ -211,7 +211,7 @@ class Pool:
     def _answered(self, request: Request, target: Target, reply: Any) -> None:
         self._sim.trace(RequestReturned, self._endpoint.address, target.address)
         if type(reply) is m.Closed:
-            self._refused(request, target)
+            self._rejected(request, target)
             return
         target.requests += 1
         target.errors += reply.status >= PAGE_FAILED
@@ -221,17 +221,17 @@ class Pool:
 
     def _failed(self, request: Request, target: Target, error: CallError) -> None:
         self._sim.trace(RequestReturned, self._endpoint.address, target.address)
-        if error.kind in _NOT_BEGUN:
-            self._refused(request, target)
+        if error.kind in _NOT_STARTED:
+            self._rejected(request, target)
             return
         target.requests += 1
         target.errors += 1
         may_repeat = request.visit.page not in self._writing
         self._again(request, target, GATEWAY_TIMEOUT if error.kind == "deadline" else BAD_GATEWAY, may_repeat)
 
-    def _refused(self, request: Request, target: Target) -> None:
+    def _rejected(self, request: Request, target: Target) -> None:
         """Handle a request that the instance did not start because it is gone or stopping."""
-        if target.health.refused():
+        if target.health.rejected():
             self._changed()
         self._again(request, target, BAD_GATEWAY, may_repeat=True)
 

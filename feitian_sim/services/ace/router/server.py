@@ -26,7 +26,7 @@ from feitian_sim.services.ace.router.pool import Pool
 
 _CALL_NS = 2 * SECOND
 #: Interval at which a draining router checks whether all requests have ended.
-_LOOK_NS = SECOND // 10
+_CHECK_NS = SECOND // 10
 
 
 class Router:
@@ -62,13 +62,13 @@ class Router:
         process.serve(m.Visit, self._serve, VISIT, once=True)
         process.serve(m.DrainRouter, self._drain, OPERATE)
         process.on_start.append(self._start)
-        self.daemon.give("ace.waiting_count", lambda: sum([pool.in_flight for pool in self.pools.values()]))
-        self.daemon.give("ace.errors_ratio", self._errors_ratio)
+        self.daemon.export("ace.waiting_count", lambda: sum([pool.in_flight for pool in self.pools.values()]))
+        self.daemon.export("ace.errors_ratio", self._errors_ratio)
 
     def _start(self) -> None:
         process = self.process
         self._finder = LeaderFinder(process.endpoint, self._control, lambda _: self._report())
-        self._is_reporting = self._has_news = False
+        self._is_reporting = self._has_updates = False
         self._answered = self._failed = 0
         self.pools = {
             application.name: Pool(
@@ -112,25 +112,25 @@ class Router:
     def _report(self) -> None:
         """Report now, or as soon as the last report is answered."""
         if self._is_reporting:
-            self._has_news = True
+            self._has_updates = True
             return
-        self._is_reporting, self._has_news = True, False
+        self._is_reporting, self._has_updates = True, False
         report = m.Report(self.process.machine.name, tuple([pool.report() for pool in self.pools.values()]))
         self._finder.call(report, _CALL_NS, self._reported, self._reported)
 
     def _reported(self, _: object) -> None:
         self._is_reporting = False
-        if self._has_news:
+        if self._has_updates:
             self._report()
 
     # The operator
 
     def _drain(self, call: IncomingCall) -> None:
         self._withdraw(self.process)
-        self.process.later(SECOND, self._look_if_idle, partial(call.reply, m.Done()))
+        self.process.later(SECOND, self._check_if_idle, partial(call.reply, m.Done()))
 
-    def _look_if_idle(self, done: Callable[[], object]) -> None:
+    def _check_if_idle(self, done: Callable[[], object]) -> None:
         if any(pool.in_flight for pool in self.pools.values()):
-            self.process.later(_LOOK_NS, self._look_if_idle, done)
+            self.process.later(_CHECK_NS, self._check_if_idle, done)
         else:
             done()

@@ -77,7 +77,7 @@ class LayeredDisk:
         self._files: list[ThinFile] = []
         self._layers: list[Layer] = []
         self._pangu: PanguClient | None = None
-        self._under_way = 0
+        self._in_flight = 0
         # Operations that wait while the files are closed.
         self._held: list[Steps] | None = []
         self._idle: CallEvent | None = None
@@ -105,7 +105,7 @@ class LayeredDisk:
             files.append((yield from self._file(pangu, path)))
         self._layers = yield from self._open_layers(pangu, self.record)
         self._files = files
-        self._go_on()
+        self._advance()
 
     def _open_layers(self, pangu: PanguClient, record: Disk) -> Generator[Any, Any, list[Layer]]:
         known, found = {layer.path: layer for layer in self._layers}, list[Layer]()
@@ -156,11 +156,11 @@ class LayeredDisk:
         """Quiesce: hold new operations, and wait until none is in flight."""
         if self._held is None:
             self._held = []
-        while self._under_way:
+        while self._in_flight:
             self._idle = self._idle or CallEvent(self._sim)
             yield self._idle
 
-    def _go_on(self) -> None:
+    def _advance(self) -> None:
         """Execute the operations that were held."""
         held, self._held = self._held, None
         for steps in held or ():
@@ -171,36 +171,36 @@ class LayeredDisk:
     def read(self, offset: int = 0, length: int | None = None) -> Generator[Any, Any, tuple[bytes, ...]]:
         """The values of whole blocks, one for each; empty where nothing was written."""
         length = self.size_bytes - offset if length is None else length
-        values: tuple[bytes, ...] = yield self._begin(self._read(offset, length))
+        values: tuple[bytes, ...] = yield self._start(self._read(offset, length))
         return values
 
     def write(self, offset: int, length: int, values: Sequence[bytes] = ()) -> Steps:
         """Write whole blocks. ``values``: the content of each; by default a placeholder."""
         count = length // BLOCK_BYTES
         given = [value or WRITTEN for value in values] if values else [WRITTEN] * count
-        yield self._begin(self._files_write(offset, length, given))
+        yield self._start(self._files_write(offset, length, given))
 
     def preload(self, offset: int, length: int) -> Steps:
         """See :meth:`~feitian_sim.services.ecs.program.BlockDevice.preload`."""
-        yield self._begin(self._preload(offset, length), is_setup=True)
+        yield self._start(self._preload(offset, length), is_setup=True)
 
     def flush(self) -> Steps:
         """Make every write durable that was acknowledged before."""
-        yield self._begin(self._flush())
+        yield self._start(self._flush())
 
-    def _begin(self, steps: Steps, *, is_setup: bool = False) -> CallEvent:
+    def _start(self, steps: Steps, *, is_setup: bool = False) -> CallEvent:
         ended = CallEvent(self._sim)
         if self._stalls is not None and not is_setup:
             self._stalls.start(ended)
-        running = self._carry_out(steps, ended)
+        running = self._execute(steps, ended)
         if self._held is None:
             self.run(running)
         else:
             self._held.append(running)
         return ended
 
-    def _carry_out(self, steps: Steps, ended: CallEvent) -> Steps:
-        self._under_way += 1
+    def _execute(self, steps: Steps, ended: CallEvent) -> Steps:
+        self._in_flight += 1
         try:
             result = yield from steps
         except SimulatedError as error:
@@ -215,8 +215,8 @@ class LayeredDisk:
     def _ended(self, operation: CallEvent) -> None:
         if self._stalls is not None:
             self._stalls.end(operation)
-        self._under_way -= 1
-        if not self._under_way and self._idle is not None:
+        self._in_flight -= 1
+        if not self._in_flight and self._idle is not None:
             idle, self._idle = self._idle, None
             idle.arrived(None)
 
@@ -287,11 +287,11 @@ class LayeredDisk:
             for file in self._files:
                 yield from file.flush()
         except SimulatedError:
-            self._go_on()
+            self._advance()
             raise
         self._files = [*self._files, top]
         self.record = record
-        self._go_on()
+        self._advance()
 
     def copy_below(self, layer: str) -> Generator[Any, Any, int]:
         """Copy the blocks of the files below the topmost into a new layer; returns its bytes, 0 if there are none."""
@@ -322,7 +322,7 @@ class LayeredDisk:
         yield from self._quiet()
         self._layers, self._files = layers, self._files[paths.index(record.files[0]) :]
         self.record = record
-        self._go_on()
+        self._advance()
 
 
 def _runs(places: Sequence[int]) -> list[tuple[int, int]]:

@@ -38,17 +38,17 @@ class PreCopy:
     def run(self) -> Steps:
         """Send the memory, and pause the instance for the rest. Raises :class:`MigrationFailed`."""
         guest, config = self._guest, self._config
-        most_bytes = config.max_transfer_ratio * guest.memory.size_bytes
+        max_bytes = config.max_transfer_ratio * guest.memory.size_bytes
         guest.memory.copied()
         left_bytes = guest.memory.size_bytes
         while True:
-            began_ns = self._sim.now
+            started_ns = self._sim.now
             yield from self._send(left_bytes)
-            took_ns, self._rounds = max(1, self._sim.now - began_ns), self._rounds + 1
+            took_ns, self._rounds = max(1, self._sim.now - started_ns), self._rounds + 1
             dirty_bytes = guest.memory.dirty_bytes
-            self._sim.emit(MigrationRound(guest.id, self._rounds, began_ns, left_bytes, dirty_bytes))
+            self._sim.emit(MigrationRound(guest.id, self._rounds, started_ns, left_bytes, dirty_bytes))
             is_short = dirty_bytes * took_ns <= config.downtime * max(1, left_bytes)
-            if is_short or self._rounds >= config.rounds or self._sent_bytes >= most_bytes:
+            if is_short or self._rounds >= config.rounds or self._sent_bytes >= max_bytes:
                 break
             left_bytes = guest.memory.copied()
         self._paused_ns = self._sim.now
@@ -74,7 +74,7 @@ class PreCopy:
         if failure:
             raise MigrationFailed(failure)
 
-    def tell(self, source: str, error: str = "") -> None:
+    def notify(self, source: str, error: str = "") -> None:
         """Emit the outcome of the migration."""
         down_ns = self._sim.now - self._paused_ns if self._paused_ns else 0
         row = source, self._target.name, self._start_ns, self._rounds, self._sent_bytes, down_ns, error

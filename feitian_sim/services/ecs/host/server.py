@@ -46,7 +46,7 @@ _NEVER = 1 << 62
 
 
 @dataclass(frozen=True, slots=True)
-class HostParts:
+class HostContext:
     """Context that all hosts share."""
 
     datacenter: DataCenter
@@ -64,7 +64,7 @@ class HostParts:
 class EcsHost:
     """Host of one machine."""
 
-    def __init__(self, sim: Simulation, machine: Machine, parts: HostParts) -> None:
+    def __init__(self, sim: Simulation, machine: Machine, parts: HostContext) -> None:
         self._sim = sim
         self.machine = machine
         self._parts = parts
@@ -78,7 +78,7 @@ class EcsHost:
         self.process = ServerProcess(parts.kuafu, parts.identities, machine, HOST_ROLE, HOST_PORT)
         self.daemon = self.process.daemon
         self.daemon.holds = lambda: sum([guest.record.memory_bytes for guest in self.guests.values()])
-        self.daemon.give("ecs.stolen_ratio", self._stolen_ratio)
+        self.daemon.export("ecs.stolen_ratio", self._stolen_ratio)
         self.process.on_start.append(self._start)
         self.process.on_death.append(self._died)
         orders: dict[type, Callable[[IncomingCall], object]] = {
@@ -151,7 +151,7 @@ class EcsHost:
             directory = parts.directory(self.machine)
             self._registration = WorkerRegistration(self.process, self, directory, parts.leader, self.hearts, _CALL_NS)
             self._registration.on_elide = self._elided
-            self._registration.begin()
+            self._registration.start()
         else:
             self._registration.register()
 
@@ -159,13 +159,13 @@ class EcsHost:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
         # Commands that arrive before the reply were issued without knowledge of this message.
         self._session = 0
-        self._told = self.held
+        self._reported = self.held
         running = tuple([(guest.id, guest.boot, guest.is_up) for guest in self.guests.values()])
-        return m.HelloHost(self.machine.name, self._incarnation, self._sim.now, *self._told, running)
+        return m.HelloHost(self.machine.name, self._incarnation, self._sim.now, *self._reported, running)
 
     def registered(self, reply: m.Welcome) -> int:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
-        if self._told != self.held:
+        if self._reported != self.held:
             # Fuxi granted or revoked resources while the registration was in flight.
             self._register()
             return 0
@@ -205,9 +205,9 @@ class EcsHost:
             if self._lease is not None:
                 self._lease.cancel()
 
-    def _end_all(self, why: str) -> None:
+    def _end_all(self, reason: str) -> None:
         for guest in list(self.guests.values()):
-            self._over(guest, why)
+            self._over(guest, reason)
 
     # Instances
 
@@ -225,22 +225,22 @@ class EcsHost:
             call.fail("Fuxi holds nothing for this host")
             return
         if there is None:
-            self._begin(record, order.disks)
+            self._start_instance(record, order.disks)
         elif there.boot != record.boot:
             call.fail(f"boot {there.boot} of {record.id} runs here")
             return
         elif there.is_up:
-            self._tell_up(there)
+            self._emit_up(there)
         call.reply(m.Done())
 
-    def _begin(self, record: Instance, disks: Iterable[tuple[str, Disk]]) -> None:
+    def _start_instance(self, record: Instance, disks: Iterable[tuple[str, Disk]]) -> None:
         owner = self.process.owner.part(f"{record.id}#{record.boot}")
         program = self._parts.program(record.program)
         guest = Guest(self._sim, record, owner, self.machine, program, self._parts.network)
         for device, disk in disks:
             guest.disks[device] = self._disk(guest, disk)
         self._enter(guest)
-        self._tell_began(guest)
+        self._emit_started(guest)
         self._cores.join(guest.cores)
         owner.process(self._come_up(guest))
 
@@ -263,7 +263,7 @@ class EcsHost:
         guest.io = self.process.owner.part(f"disks of {guest.id}#{guest.boot}")
         guest.owner.on_death(partial(self._leave, guest))
 
-    def _tell_began(self, guest: Guest) -> None:
+    def _emit_started(self, guest: Guest) -> None:
         record = guest.record
         if self._sim.facts.wants(facts.BootBegan):
             group = PlacementGroup(*record.group) if record.group else PlacementGroup("")
@@ -297,32 +297,32 @@ class EcsHost:
             return
         guest.is_up = True
         self._sim.emit(facts.InstanceRunning(guest.id, guest.boot, self.machine.name, start_ns))
-        guest.program.begin(guest)
-        self._tell_up(guest)
+        guest.program.start(guest)
+        self._emit_up(guest)
 
     def _run(self, steps: Steps) -> object:
         return self.process.owner.process(steps)
 
-    def _tell_up(self, guest: Guest) -> None:
-        def heard(reply: m.Wanted) -> None:
+    def _emit_up(self, guest: Guest) -> None:
+        def record_contact(reply: m.Wanted) -> None:
             if not reply.is_wanted and not guest.is_moving:
                 self._over(guest, "stopped")
 
-        self._tell_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot), guest, heard)
+        self._notify_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot), guest, record_contact)
 
-    def _tell_master(self, message: object, guest: Guest, heard: Callable[[Any], object] = lambda _: None) -> None:
+    def _notify_master(self, message: object, guest: Guest, received: Callable[[Any], object] = lambda _: None) -> None:
         registration = self._registration
         assert registration is not None, "a host with instances is registered"
         call = partial(registration.finder.call, message, _CALL_NS)
-        send_until_answered(self.process.owner, call, _RETRY_NS, heard)
+        send_until_answered(self.process.owner, call, _RETRY_NS, received)
 
-    def _over(self, guest: Guest, why: str) -> None:
+    def _over(self, guest: Guest, reason: str) -> None:
         """Stop an instance without a command from the master, and notify the master."""
         if self.guests.get(guest.id) is guest:
-            self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, why))
+            self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, reason))
             guest.owner.kill()
             guest.io.kill()
-            self._tell_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, why), guest)
+            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, reason), guest)
 
     def _died(self) -> None:
         for guest in list(self.guests.values()):
@@ -338,10 +338,10 @@ class EcsHost:
         else:
             self._run(self._shut_down(guest, call, order.why))
 
-    def _shut_down(self, guest: Guest, call: IncomingCall, why: str) -> Steps:
+    def _shut_down(self, guest: Guest, call: IncomingCall, reason: str) -> Steps:
         """Shut an instance down cleanly: stop its computation, then flush and release its disks."""
         if self.guests.get(guest.id) is guest:
-            self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, why))
+            self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, reason))
             guest.is_moving = True
             guest.owner.kill()
             try:
@@ -383,16 +383,16 @@ class EcsHost:
         )
         host, error, io = source, "", guest.io
         unfinished = self._sim.unfinished
-        number: int | None = unfinished.begin(self._sim.now, facts.InstanceMigrated.kind, "migrate")
+        number: int | None = unfinished.start(self._sim.now, facts.InstanceMigrated.kind, "migrate")
 
-        def tell(why: str) -> None:
+        def notify(reason: str) -> None:
             nonlocal number
             if number is not None:
-                copy.tell(source, why)
+                copy.notify(source, reason)
                 unfinished.end(number)
                 number = None
 
-        io.on_death(lambda: tell("the instance has ended"))
+        io.on_death(lambda: notify("the instance has ended"))
         try:
             yield from copy.run()
         except (MigrationFailed, SimulatedError) as failure:
@@ -400,19 +400,19 @@ class EcsHost:
         else:
             # It is paused, and its disks are closed. Only the master decides where it resumes.
             self._sim.trace(facts.BootEnded, guest.id, guest.boot, source)
-            host = (yield self._ask_master(m.SwitchHost(guest.id, guest.boot, source, target))).host
+            host = (yield self._query_master(m.SwitchHost(guest.id, guest.boot, source, target))).host
             error = "" if host == target else "the master wants it to stay"
             if host == source:
-                self._tell_began(guest)
+                self._emit_started(guest)
         if host == target:
             error = yield from self._hand_over(guest, target)
             # Its operations belong to the target from now on. The command is answered first.
             self.process.later(0, io.kill)
         elif host == source:
-            yield from self._go_on(guest)
+            yield from self._advance(guest)
         else:
             self._over(guest, "stopped")
-        tell(error)
+        notify(error)
         return m.Refused(INSTANCE_STATUS, error) if error else m.Done()
 
     def _hand_over(self, guest: Guest, target: str) -> Generator[Any, Any, str]:
@@ -421,7 +421,7 @@ class EcsHost:
         until_ns = self._sim.now + self._parts.config.hosts.timeout
         while guest.owner.alive and guest.machine is self.machine:
             try:
-                yield self.process.endpoint.ask(host_at(target), m.TakeInstance(self.machine.name, guest), _TAKE_NS)
+                yield self.process.endpoint.query(host_at(target), m.TakeInstance(self.machine.name, guest), _TAKE_NS)
             except CallFailed as failure:
                 if self._sim.now >= until_ns and guest.machine is self.machine:
                     # The master reboots it.
@@ -430,7 +430,7 @@ class EcsHost:
                 yield self._sim.timeout(_RETRY_NS)
         return ""
 
-    def _ask_master(self, message: object) -> Any:
+    def _query_master(self, message: object) -> Any:
         answered: Any = self._sim.event()
         registration = self._registration
         assert registration is not None, "a host with instances is registered"
@@ -438,7 +438,7 @@ class EcsHost:
         send_until_answered(self.process.owner, call, _RETRY_NS // 10, answered.succeed)
         return answered
 
-    def _go_on(self, guest: Guest) -> Steps:
+    def _advance(self, guest: Guest) -> Steps:
         """Open the disks of a paused instance and resume it here."""
         try:
             for disk in tuple(guest.disks.values()):
@@ -467,7 +467,7 @@ class EcsHost:
             whole.hand_over(guest.owner, self.process.owner)
             guest.machine = self.machine
             if guest.id in self.guests or not self._held:
-                self._refuse(guest)
+                self._reject(guest)
             else:
                 for disk in tuple(guest.disks.values()):
                     disk.on_failure = partial(self._disk_failed, guest)
@@ -475,20 +475,20 @@ class EcsHost:
                 guest.io.process(self._arrive(guest))
         call.reply(m.Taken())
 
-    def _refuse(self, guest: Guest) -> None:
+    def _reject(self, guest: Guest) -> None:
         """Stop an arriving instance that this host can no longer run. The master reboots it."""
         self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, "host-closed"))
         guest.owner.kill()
         # If the host has not registered since it started, the master detects that by timeout.
         if self._registration is not None:
-            self._tell_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, "host-closed"), guest)
+            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, "host-closed"), guest)
 
     def _arrive(self, guest: Guest) -> Steps:
         """Resume an instance that migrated here, unless the master no longer wants it."""
-        wanted = yield self._ask_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot))
+        wanted = yield self._query_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot))
         if wanted.is_wanted:
-            self._tell_began(guest)
-            yield from self._go_on(guest)
+            self._emit_started(guest)
+            yield from self._advance(guest)
         else:
             self._over(guest, "stopped")
 

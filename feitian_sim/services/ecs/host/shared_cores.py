@@ -39,7 +39,7 @@ class _Computation:
 class VirtualCores:
     """The vCPUs of one instance, with their running and queued computations. They migrate with the instance."""
 
-    __slots__ = ("_steady", "_under_way", "_waiting", "cores", "count", "owner", "share")
+    __slots__ = ("_in_flight", "_steady", "_waiting", "cores", "count", "owner", "share")
 
     def __init__(self, owner: Owner, count: int) -> None:
         self.owner = owner
@@ -49,13 +49,13 @@ class VirtualCores:
         #: Fraction of its CPU demand that it gets.
         self.share = 1.0
         self._steady = 0
-        self._under_way: dict[_Computation, None] = {}
+        self._in_flight: dict[_Computation, None] = {}
         self._waiting: deque[_Computation] = deque()
 
     @property
     def wanted(self) -> int:
         """Its current CPU demand in millicores."""
-        return min(self.count * MILLICORES, len(self._under_way) * MILLICORES + self._steady)
+        return min(self.count * MILLICORES, len(self._in_flight) * MILLICORES + self._steady)
 
     def keep_busy(self, millicores: int) -> None:
         """Set the steady background load, in millicores."""
@@ -69,11 +69,11 @@ class VirtualCores:
     def compute(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
         """Compute as soon as a vCPU is free, then call ``then``."""
         computation = _Computation(duration_ns, then, args)
-        if len(self._under_way) >= self.count:
+        if len(self._in_flight) >= self.count:
             self._waiting.append(computation)
             return
         before = self.wanted
-        self._under_way[computation] = None
+        self._in_flight[computation] = None
         self._changed(before)
         if self.cores is not None and not computation.parts:
             self._go(computation)
@@ -104,30 +104,30 @@ class VirtualCores:
         if parts != computation.parts or not self.owner.alive:
             return
         before = self.wanted
-        del self._under_way[computation]
+        del self._in_flight[computation]
         if self._waiting:
             following = self._waiting.popleft()
-            self._under_way[following] = None
+            self._in_flight[following] = None
             self._go(following)
         self._changed(before)
         self.owner.run(computation.then, *computation.args)
 
     def pace_changed(self) -> None:
         """Reschedule the running computations at the new speed."""
-        for computation in self._under_way:
+        for computation in self._in_flight:
             self._settle(computation)
             self._go(computation)
 
     def pause(self) -> None:
         """Stop computing, until :meth:`SharedCores.join`."""
         if self.cores is not None:
-            for computation in self._under_way:
+            for computation in self._in_flight:
                 self._settle(computation)
             self.cores.leave(self)
 
-    def go_on(self) -> None:
+    def advance(self) -> None:
         """Resume computing on the host that it has joined."""
-        for computation in self._under_way:
+        for computation in self._in_flight:
             self._go(computation)
 
 
@@ -173,7 +173,7 @@ class SharedCores:
         """Add an instance's vCPUs to this host."""
         self._members[member] = None
         member.cores, member.share = self, 1.0
-        member.go_on()
+        member.advance()
         self.wants(member.wanted)
 
     def leave(self, member: VirtualCores) -> None:

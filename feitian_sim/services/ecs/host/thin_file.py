@@ -37,8 +37,8 @@ class ThinFile:
         """List the existing segments. Raises :class:`PanguError`."""
         try:
             names = yield from self._pangu.list(self.path)
-        except PanguRefused as refused:
-            if refused.code != "no-node":
+        except PanguRefused as rejected:
+            if rejected.code != "no-node":
                 raise
             return
         self._has_folder = True
@@ -75,8 +75,8 @@ class ThinFile:
                 self._has_folder = True
             try:
                 return (yield from self._pangu.create_blocks(path, self._segment_bytes, self._block_bytes))
-            except PanguRefused as refused:
-                if refused.code != "exists":
+            except PanguRefused as rejected:
+                if rejected.code != "exists":
                     raise
         return (yield from self._pangu.open_blocks(path, takes_over=True))
 

@@ -6,7 +6,7 @@ from bisect import bisect_right
 from itertools import accumulate
 from typing import Any
 
-from feitian_sim.fuxi.loads.jobs import tell_account
+from feitian_sim.fuxi.loads.jobs import emit_account
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Steps, Stream
 from feitian_sim.services.ecs.client import InstanceClient
@@ -16,14 +16,14 @@ from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.records import Instance
 from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.traces import InstanceRequest, Selection, read_requests
 
 _GIB = 1 << 30
 #: Backoff of a client without ``think`` after a capacity or quota error. Source: own assumption.
-_REFUSED_NS = SECOND
+_REJECTED_NS = SECOND
 
 
 class InstanceUsers:
@@ -54,21 +54,21 @@ class InstanceUsers:
         # Data disks of each instance, and those that no instance has.
         self._disks: dict[str, list[str]] = {}
         self._free: list[str] = []
-        self._pace = Pace.of(context, self.name, self._begin, config)
-        self._sim.final_probes.append(self._pace.tell_account)
+        self._driver = LoadDriver.of(context, self.name, self._start, config)
+        self._sim.final_probes.append(self._driver.emit_account)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "ECS", self._pace.start)
+        start = awaiting(self._sim, self.name, "ECS", self._driver.start)
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
-    def _begin(self, number: int, ended: Ended) -> None:
+    def _start(self, number: int, ended: Ended) -> None:
         """Create an instance. Its lifecycle is drawn from its own stream."""
-        draws = self._context.stream(self.name, f"instance-{self._pace.begun}", "life")
+        draws = self._context.stream(self.name, f"instance-{self._driver.begun}", "life")
         self._sim.process(self._live(draws, ended))
 
     def _live(self, draws: Stream, ended: Ended) -> Steps:
@@ -83,7 +83,7 @@ class InstanceUsers:
             )
         except EcsError as error:
             if error.code in (NO_STOCK, QUOTA) and config.arrival is None and config.think is None:
-                yield self._sim.timeout(_REFUSED_NS)
+                yield self._sim.timeout(_REJECTED_NS)
             ended(False)
             return
         until_ns = self._sim.now + lifetime_ns
@@ -149,7 +149,7 @@ class InstanceTrace:
     def __init__(self, config: InstanceTraceLoad, name: str) -> None:
         self.config = config
         self.name = name
-        self._begun = self._ended = 0
+        self._started = self._ended = 0
 
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
@@ -173,7 +173,7 @@ class InstanceTrace:
             else:
                 self._arrivals.append((request, flavour))
         if not self._arrivals:
-            reasons = ", ".join(f"{count} {why}" for why, count in sorted(account.dropped.items()))
+            reasons = ", ".join(f"{count} {reason}" for reason, count in sorted(account.dropped.items()))
             raise ScenarioError(f"load {self.name}: no instance of {config.file} comes in this run ({reasons})")
         self._client: InstanceClient = self._cell.client(
             context.client_machine(0), config.user, name=f"{config.user}.{self.name}", load=self.name
@@ -193,7 +193,7 @@ class InstanceTrace:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        tell_account(self._sim, self.name, self._account)
+        emit_account(self._sim, self.name, self._account)
         start = awaiting(self._sim, self.name, "ECS", lambda: self._next(0, self._sim.now))
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
@@ -206,7 +206,7 @@ class InstanceTrace:
             self._sim.final_probes.append(lambda: self._sim.emit(LoadComplete(self.name)))
 
     def _arrive(self, number: int, start_ns: int) -> None:
-        self._begun += 1
+        self._started += 1
         self._sim.process(self._live(*self._arrivals[number]))
         self._next(number + 1, start_ns)
 

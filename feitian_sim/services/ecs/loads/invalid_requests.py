@@ -28,7 +28,7 @@ class EcsTenant(Tenant):
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
         self._cell = cell = context.cell(EcsCell)
-        self._ask = cell.client_of(self.endpoint(name), name, name=name).ask
+        self._request = cell.client_of(self.endpoint(name), name, name=name).query
         self._operator = cell.client_of(self.operator_endpoint(), name, name=f"{name}-operator")
         flavours = cell.config.flavours
         self._smallest = min(flavours, key=lambda flavour: (flavours[flavour].cores, flavours[flavour].memory))
@@ -52,11 +52,11 @@ class EcsTenant(Tenant):
     def make(self) -> Generator[Any, Any, str]:
         """See :class:`Tenant`."""
         user, (first, second, third) = self.name, self._tokens
-        self._running: str = (yield from self._ask(self._run(first))).id
-        self._stopped: str = (yield from self._ask(self._run(second))).id
-        yield from self._ask(m.ChangeInstance(user, self._stopped, "stop"))
-        self._disk: str = (yield from self._ask(m.CreateDisk(third, user, GIB))).id
-        stopped = yield from self._ask(m.Describe(user, self._stopped, "stopped"))
+        self._running: str = (yield from self._request(self._run(first))).id
+        self._stopped: str = (yield from self._request(self._run(second))).id
+        yield from self._request(m.ChangeInstance(user, self._stopped, "stop"))
+        self._disk: str = (yield from self._request(m.CreateDisk(third, user, GIB))).id
+        stopped = yield from self._request(m.Describe(user, self._stopped, "stopped"))
         self._system_disk: str = stopped.found.disks[0][1]
         return str([("running", self._smallest, 1), ("stopped", self._smallest, 1), "available", "in-use"])
 
@@ -64,7 +64,7 @@ class EcsTenant(Tenant):
         """See :class:`Tenant`."""
         states: list[object] = []
         for name in (self._running, self._stopped, self._disk, self._system_disk):
-            described: m.Described = yield from self._ask(m.Describe(self.name, name))
+            described: m.Described = yield from self._request(m.Describe(self.name, name))
             found = described.found
             states.append(
                 (found.goal, found.flavour, len(found.disks)) if isinstance(found, Instance) else described.state
@@ -105,9 +105,9 @@ class EcsTenant(Tenant):
             **self._too_large(),
         }
         for expected, messages in table.items():
-            yield from (wrong(name, expected, self._ask, message) for name, message in messages.items())
+            yield from (wrong(name, expected, self._request, message) for name, message in messages.items())
         delete = m.ChangeInstance(user, running, "delete")
-        yield wrong("delete an instance without the right", errors.FORBIDDEN, self._operator.ask, delete)
+        yield wrong("delete an instance without the right", errors.FORBIDDEN, self._operator.query, delete)
         yield wrong("await the instance of another user", errors.NO_INSTANCE, self._see, other)
         # A new master knows neither the hosts nor what runs there.
         yield wrong(
@@ -132,7 +132,7 @@ class EcsTenant(Tenant):
 
     def _see(self, user: str) -> Steps:
         """To another user the instance must appear not to exist."""
-        described: m.Described = yield from self._ask(m.Describe(user, self._stopped, "stopped"))
+        described: m.Described = yield from self._request(m.Describe(user, self._stopped, "stopped"))
         if described.found is None:
             raise EcsError(errors.NO_INSTANCE)
 
@@ -141,7 +141,7 @@ class EcsTenant(Tenant):
         hosts = self._hosts[self._running]
         error = None
         if len(hosts) == 1:
-            error = yield from error_of(self._ask(m.MigrateInstance(self.name, self._running, next(iter(hosts)))))
+            error = yield from error_of(self._request(m.MigrateInstance(self.name, self._running, next(iter(hosts)))))
         if len(hosts) > 1:
             raise EcsError(OVERTAKEN)
         if error is not None:

@@ -94,17 +94,17 @@ class InstancePacking:
         requests = iter(self._requests)
         if config.demand is not None:
             requests = _endless(self._requests, self._draws, is_shuffled=config.order == "shuffled")
-        asked = tenths = 0
+        requested = tenths = 0
         for request in requests:
             need = need_of(request)
             self._place(request, need)
-            asked += need.gpu_thousandths if row == GPU else need.millicores
-            if 10 * asked >= (tenths + 1) * whole:
-                tenths = 10 * asked // whole
-                self._tell(10 * tenths)
-            if config.demand is not None and asked >= config.demand * whole:
+            requested += need.gpu_thousandths if row == GPU else need.millicores
+            if 10 * requested >= (tenths + 1) * whole:
+                tenths = 10 * requested // whole
+                self._emit(10 * tenths)
+            if config.demand is not None and requested >= config.demand * whole:
                 break
-        self._tell(100 * asked // whole, is_end=True)
+        self._emit(100 * requested // whole, is_end=True)
         self._sim.emit(LoadComplete(self.name))
 
     def _place(self, request: InstanceRequest, need: Need) -> None:
@@ -127,13 +127,13 @@ class InstancePacking:
         if self.config.demand is None and request.lifetime_ns is not None:
             heappush(leaving, (request.arrive_ns + request.lifetime_ns, self.placed, found))
 
-    def _tell(self, asked_percent: int, *, is_end: bool = False) -> None:
+    def _emit(self, requested_percent: int, *, is_end: bool = False) -> None:
         hosts = self._hosts
         capacity = hosts.capacity.sum(axis=1).tolist()
         sold = (hosts.capacity - hosts.free).sum(axis=1).tolist()
         self._sim.emit(
             HostsPacked(
-                self.name, asked_percent, is_end, self.placed, self.refused, len(hosts), self._used, self._most_used,
+                self.name, requested_percent, is_end, self.placed, self.refused, len(hosts), self._used, self._most_used,
                 capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU], *stranded(hosts),
             )
         )  # fmt: skip

@@ -24,7 +24,7 @@ from feitian_sim.services.ecs import facts
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.errors import INSTANCE_STATUS, NO_STOCK, SAME_HOST, EcsError
-from feitian_sim.services.ecs.master.roster import Host, Roster
+from feitian_sim.services.ecs.master.host_registry import Host, HostRegistry
 from feitian_sim.services.ecs.ports import host_at
 from feitian_sim.services.ecs.records import Disk, Instance
 
@@ -57,7 +57,7 @@ class Controller:
         process: ServerProcess,
         epoch: int,
         log: RecordLog,
-        roster: Roster,
+        registry: HostRegistry,
         config: EcsConfig,
         programs: Programs,
     ) -> None:
@@ -65,7 +65,7 @@ class Controller:
         self._sim = process.machine.sim
         self.epoch = epoch
         self.log = log
-        self.roster = roster
+        self.roster = registry
         self.config = config
         self._programs = programs
         self.instances = log.all(Instance)
@@ -73,11 +73,11 @@ class Controller:
         #: Called with the disks of an instance that are gone with it.
         self.on_removed: Callable[[tuple[Disk, ...]], object] = lambda _: None
         self._is_over = False
-        self._look: Timer | None = None
+        self._check: Timer | None = None
         #: Instances whose latest boot has started to serve.
         self.booted: dict[str, int] = {}
         # Pending instances: they should run, but no host has room.
-        self._homeless: dict[str, str] = {}
+        self._pending: dict[str, str] = {}
         # When each instance that should run went down.
         self._down_ns: dict[str, int] = {}
         # For instances that end by themselves: the backoff before the next boot, and when it expires.
@@ -87,14 +87,14 @@ class Controller:
         # Callbacks for changes of an instance; each returns whether it is done.
         self._watchers: dict[str, list[Callable[[], bool]]] = {}
 
-    def begin(self) -> None:
+    def start(self) -> None:
         """Resume from the records. What is running is known once the hosts have registered."""
         for instance in self.instances.values():
             if instance.host:
                 self.roster.restore(instance, instance.host)
             elif instance.goal == "running":
-                self._homeless[instance.id] = "host-lost"
-        self.look()
+                self._pending[instance.id] = "host-lost"
+        self.check()
 
     def end(self) -> None:
         """End the term: another master leads, or may."""
@@ -102,18 +102,18 @@ class Controller:
 
     # Hosts
 
-    def look(self) -> None:
+    def check(self) -> None:
         """Check for dead hosts, and schedule the next check."""
         if self._is_over:
             return
         for host in self.roster.silent(self._sim.now):
             self.host_lost(host)
-        next_ns = self.roster.next_look_ns(self._sim.now)
-        if self._look is not None:
-            self._look.cancel()
-            self._look = None
+        next_ns = self.roster.next_check_ns(self._sim.now)
+        if self._check is not None:
+            self._check.cancel()
+            self._check = None
         if next_ns is not None:
-            self._look = self._process.later(next_ns - self._sim.now, self.look)
+            self._check = self._process.later(next_ns - self._sim.now, self.check)
 
     @property
     def is_over(self) -> bool:
@@ -138,16 +138,16 @@ class Controller:
                 self._ended(instance, "host-died" if hello.millicores else "host-closed")
             elif is_up:
                 self._is_up(instance)
-            self._pursue(self.instances.get(name))
+            self._reconcile(self.instances.get(name))
             # Resend the commands of the previous registration.
-            self._tell(name)
+            self._emit(name)
         for name, (boot, _) in running.items():
             now = self.instances.get(name)
             # An instance that has just migrated away is still being handed over to its new host.
             if now is None or now.boot != boot or self.booted.get(name) == boot:
                 self._order_end(host, name, boot, gentle=False)
-        self._house_the_homeless()
-        self.look()
+        self._place_pending()
+        self.check()
 
     def host_lost(self, host: Host) -> None:
         """Handle a dead host: restart its instances elsewhere."""
@@ -156,9 +156,9 @@ class Controller:
         for instance in here:
             self._ended(instance, "host-lost")
         for instance in here:
-            self._pursue(self.instances.get(instance.id))
+            self._reconcile(self.instances.get(instance.id))
 
-    def _ended(self, instance: Instance, why: str) -> None:
+    def _ended(self, instance: Instance, reason: str) -> None:
         """Record that the boot of an instance has certainly ended, and free its allocation on the host."""
         self.booted.pop(instance.id, None)
         target = self._moving.pop(instance.id, "")
@@ -167,7 +167,7 @@ class Controller:
         self._down_ns.setdefault(instance.id, self._sim.now)
         self._replace(instance, host="")
         if instance.goal == "running":
-            self._homeless[instance.id] = why
+            self._pending[instance.id] = reason
 
     # Instances
 
@@ -179,7 +179,7 @@ class Controller:
     @property
     def waiting(self) -> int:
         """Number of pending instances: they should run, but no host has room."""
-        found = [self.instances.get(name) for name in self._homeless]
+        found = [self.instances.get(name) for name in self._pending]
         return len(
             [instance for instance in found if instance is not None and instance.goal == "running" and not instance.host]
         )
@@ -188,16 +188,16 @@ class Controller:
         """Update the current record of an instance."""
         changed = replace(self.instances[instance.id], **changes)
         self.log.write((changed,), then)
-        self._tell(instance.id)
+        self._emit(instance.id)
         return changed
 
-    def _pursue(self, instance: Instance | None) -> None:
+    def _reconcile(self, instance: Instance | None) -> None:
         """Reconcile an instance: take the next step towards its goal."""
         if instance is None or self._is_over:
             return
         if instance.goal == "running":
             if not instance.host:
-                self._house(instance)
+                self._place(instance)
             elif self.booted.get(instance.id) != instance.boot and instance.id not in self._moving:
                 self._order_boot(instance)
         elif instance.host:
@@ -215,34 +215,34 @@ class Controller:
         self._placed(placed, "created")
         self._order_boot(placed)
 
-    def _placed(self, instance: Instance, why: str) -> None:
+    def _placed(self, instance: Instance, reason: str) -> None:
         amounts = instance.cores, instance.memory_bytes
-        self._sim.emit(facts.InstancePlaced(instance.id, instance.boot, instance.host, *amounts, why))
+        self._sim.emit(facts.InstancePlaced(instance.id, instance.boot, instance.host, *amounts, reason))
 
-    def _house(self, instance: Instance) -> None:
+    def _place(self, instance: Instance) -> None:
         """Place an instance on a host. If none fits, it stays pending."""
-        why = self._homeless.pop(instance.id, "started")
+        reason = self._pending.pop(instance.id, "started")
         is_paused = self._sim.now < self._pauses.get(instance.id, (0, 0))[1]
         host = "" if is_paused else self.roster.place(instance)
         if not host:
-            self._homeless[instance.id] = why
+            self._pending[instance.id] = reason
             return
         housed = self._replace(instance, host=host, boot=instance.boot + 1)
-        self._placed(housed, why)
+        self._placed(housed, reason)
         self._order_boot(housed)
 
-    def _pursue_again(self, instance: str) -> None:
-        self._pursue(self.instances.get(instance))
+    def _reconcile_again(self, instance: str) -> None:
+        self._reconcile(self.instances.get(instance))
 
-    def _house_the_homeless(self) -> None:
-        for name in list(self._homeless):
+    def _place_pending(self) -> None:
+        for name in list(self._pending):
             instance = self.instances.get(name)
             if instance is None or instance.goal != "running" or instance.host:
-                self._homeless.pop(name, None)
+                self._pending.pop(name, None)
             else:
-                self._pursue(instance)
+                self._reconcile(instance)
 
-    def _order(
+    def _send_command(
         self,
         host: Host,
         make: Callable[[int], object],
@@ -278,7 +278,7 @@ class Controller:
         def durable() -> None:
             host = self.roster.hosts[instance.host]
             if host.is_alive and self._is_boot(instance):
-                self._order(host, order, partial(self._is_boot, instance))
+                self._send_command(host, order, partial(self._is_boot, instance))
 
         self.log.write((), durable)
 
@@ -299,10 +299,10 @@ class Controller:
             if now is not None and (now.boot, now.host) == (boot, host.name):
                 self._ended(now, "stopped")
                 self._down_ns.pop(instance, None)
-                self._pursue(self.instances.get(instance))
-                self._house_the_homeless()
+                self._reconcile(self.instances.get(instance))
+                self._place_pending()
 
-        self._order(host, lambda session: m.EndInstance(session, instance, boot, gentle), is_there, over, _LONG_NS)
+        self._send_command(host, lambda session: m.EndInstance(session, instance, boot, gentle), is_there, over, _LONG_NS)
 
     def _remove(self, instance: Instance) -> None:
         """Delete an instance that has ended: its system disk goes with it, the others are free."""
@@ -311,16 +311,16 @@ class Controller:
         changes: list[Change] = [(Instance, instance.id), *((Disk, disk.id) for disk in removed)]
         changes += [replace(disk, instance="") for disk in disks if not disk.is_system]
         self.log.write(changes, partial(self.on_removed, removed))
-        for table in (self._homeless, self._down_ns, self._pauses, self.booted):
+        for table in (self._pending, self._down_ns, self._pauses, self.booted):
             table.pop(instance.id, None)
         self._sim.emit(facts.InstanceDeleted(instance.id))
-        self._tell(instance.id)
+        self._emit(instance.id)
 
     def set_goal(self, instance: Instance, goal: Any, then: Callable[[], object]) -> None:
         """Set the desired state of an instance; ``then()`` when that is in the log."""
         if goal == "running":
-            self._homeless[instance.id] = "started"
-        self._pursue(self._replace(instance, then, goal=goal))
+            self._pending[instance.id] = "started"
+        self._reconcile(self._replace(instance, then, goal=goal))
 
     def reboot(self, instance: Instance, then: Callable[[], object]) -> None:
         """End an instance and boot it on its host again."""
@@ -337,7 +337,7 @@ class Controller:
             return not is_boot()
 
         self._watch(instance.id, rebooted)
-        self._order(
+        self._send_command(
             self.roster.hosts[instance.host],
             lambda session: m.EndInstance(session, instance.id, instance.boot),
             is_boot,
@@ -349,9 +349,9 @@ class Controller:
 
     def booted_there(self, call: IncomingCall) -> None:
         """Handle a host's report that the program of an instance is running."""
-        said: m.InstanceBooted = call.message
-        instance = self.instances.get(said.instance)
-        is_wanted = instance is not None and (instance.boot, instance.host) == (said.boot, said.machine)
+        reported: m.InstanceBooted = call.message
+        instance = self.instances.get(reported.instance)
+        is_wanted = instance is not None and (instance.boot, instance.host) == (reported.boot, reported.machine)
         call.reply(m.Wanted(is_wanted))
         if instance is not None and is_wanted:
             self._is_up(instance)
@@ -363,13 +363,13 @@ class Controller:
         down_ns = self._down_ns.pop(instance.id, -1)
         if down_ns >= 0:
             self._sim.emit(facts.InstanceRecovered(instance.id, instance.boot, instance.host, down_ns))
-        self._tell(instance.id)
+        self._emit(instance.id)
 
     def ended_there(self, call: IncomingCall) -> None:
         """Handle a host's report that an instance ended unexpectedly."""
-        said: m.InstanceEnded = call.message
-        instance = self.instances.get(said.instance)
-        is_wanted = instance is not None and (instance.boot, instance.host) == (said.boot, said.machine)
+        reported: m.InstanceEnded = call.message
+        instance = self.instances.get(reported.instance)
+        is_wanted = instance is not None and (instance.boot, instance.host) == (reported.boot, reported.machine)
         call.reply(m.Wanted(is_wanted))
         if instance is None or not is_wanted:
             return
@@ -380,8 +380,8 @@ class Controller:
         else:
             pause_ns = min(2 * self._pauses.get(instance.id, (_AGAIN_NS // 2, 0))[0], _LONGEST_AGAIN_NS)
             self._pauses[instance.id] = pause_ns, self._sim.now + pause_ns
-            self._process.later(pause_ns, self._pursue_again, instance.id)
-        self._pursue(self.instances.get(instance.id))
+            self._process.later(pause_ns, self._reconcile_again, instance.id)
+        self._reconcile(self.instances.get(instance.id))
 
     # Migration
 
@@ -425,12 +425,12 @@ class Controller:
             name = session, instance.id, instance.boot
             return m.SendInstance(*name, found) if is_live else m.EndInstance(*name, why="moved")
 
-        self._order(source, order, is_moving, over, _LONG_NS)
+        self._send_command(source, order, is_moving, over, _LONG_NS)
 
     def _stays(self, instance: Instance, target: str) -> None:
         del self._moving[instance.id]
         self.roster.free(instance.id, target)
-        self._tell(instance.id)
+        self._emit(instance.id)
 
     def _moved(self, instance: Instance, target: str, boot: int) -> None:
         del self._moving[instance.id]
@@ -440,21 +440,21 @@ class Controller:
 
     def switch(self, call: IncomingCall) -> None:
         """Switch a paused instance to the target, which has all its memory. The log entry commits the switch."""
-        said: m.SwitchHost = call.message
-        instance = self.instances.get(said.instance)
-        if instance is None or instance.boot != said.boot or instance.goal != "running":
+        reported: m.SwitchHost = call.message
+        instance = self.instances.get(reported.instance)
+        if instance is None or instance.boot != reported.boot or instance.goal != "running":
             call.reply(m.RunsOn(""))
             return
-        if self._may_switch(instance, said):
-            self._moved(instance, said.target, instance.boot)
-            self._process.later(self.config.hosts.timeout, self._arrived, instance.id, instance.boot, said.target)
+        if self._may_switch(instance, reported):
+            self._moved(instance, reported.target, instance.boot)
+            self._process.later(self.config.hosts.timeout, self._arrived, instance.id, instance.boot, reported.target)
         # Also if an earlier reply was lost.
         host = self.instances[instance.id].host
         self.log.write((), partial(call.reply, m.RunsOn(host)))
 
-    def _may_switch(self, instance: Instance, said: m.SwitchHost) -> bool:
-        is_moving = instance.host == said.source and self._moving.get(instance.id) == said.target
-        return is_moving and self.roster.hosts[said.target].is_alive
+    def _may_switch(self, instance: Instance, reported: m.SwitchHost) -> bool:
+        is_moving = instance.host == reported.source and self._moving.get(instance.id) == reported.target
+        return is_moving and self.roster.hosts[reported.target].is_alive
 
     def _arrived(self, name: str, boot: int, target: str) -> None:
         """Migration deadline: reboot the instance if it has not resumed on the target."""
@@ -476,39 +476,41 @@ class Controller:
             return host if host.is_alive and self.booted.get(instance.id) == instance.boot else None
         return next((host for host in self.roster.hosts.values() if host.is_alive), None)
 
-    def ask_host_of(self, name: str, make: Callable[[int, Instance], object], then: Callable[[], object]) -> None:
+    def command_host_of(self, name: str, make: Callable[[int, Instance], object], then: Callable[[], object]) -> None:
         """Send a command to the host of an instance, then call ``then``.
 
         If the instance migrates or reboots first, its next host gets the command; if it has no host, nothing is left to
         do.
         """
-        asked: list[object] = [None]
+        requested: list[object] = [None]
 
         def done(_: object) -> None:
-            asked[0] = "done"
+            requested[0] = "done"
             then()
 
-        def look() -> bool:
+        def check() -> bool:
             instance = self.instances.get(name)
-            if asked[0] == "done":
+            if requested[0] == "done":
                 return True
             if instance is None or not instance.host:
                 done(None)
                 return True
             host = self.roster.hosts[instance.host]
             place = instance.boot, host.name, host.session
-            if asked[0] != place:
-                asked[0] = place
-                self._order(host, lambda session: make(session, instance), lambda: asked[0] == place, done, _LONG_NS)
+            if requested[0] != place:
+                requested[0] = place
+                self._send_command(
+                    host, lambda session: make(session, instance), lambda: requested[0] == place, done, _LONG_NS
+                )
             return False
 
-        self._watch(name, look)
+        self._watch(name, check)
 
     def vacate(self, name: str, is_back: bool, then: Callable[[], object]) -> None:
         """Drain all instances from a host, or return it to service; ``then()`` when that is done."""
         host = self.roster.vacate(name, not is_back)
         if is_back:
-            self._house_the_homeless()
+            self._place_pending()
             then()
         else:
             self._move_next(host, self._sim.now + self.config.hosts.evacuation_timeout, then)
@@ -517,19 +519,21 @@ class Controller:
         """Move the instances one after the other, so that each has the whole network."""
         if self._is_over or not host.is_vacated:
             return
-        go_on = partial(self._move_next, host, until_ns, then)
+        advance = partial(self._move_next, host, until_ns, then)
         for name in list(host.instances):
             instance = self.instances[name]
             if instance.host != host.name or name in self._moving:
                 continue
             try:
-                self.migrate(instance, "", lambda error: self._process.owner.call_later(_RETRY_NS if error else 0, go_on))
+                self.migrate(
+                    instance, "", lambda error: self._process.owner.call_later(_RETRY_NS if error else 0, advance)
+                )
             except EcsError:
                 continue
             return
         if host.instances and self._sim.now < until_ns:
             # The remaining instances are booting, or no other host has room yet.
-            self._process.later(_RETRY_NS, go_on)
+            self._process.later(_RETRY_NS, advance)
         else:
             then()
 
@@ -554,11 +558,11 @@ class Controller:
 
         self._watch(name, reached)
 
-    def _watch(self, name: str, look: Callable[[], bool]) -> None:
-        if not look():
-            self._watchers.setdefault(name, []).append(look)
+    def _watch(self, name: str, check: Callable[[], bool]) -> None:
+        if not check():
+            self._watchers.setdefault(name, []).append(check)
 
-    def _tell(self, name: str) -> None:
-        for look in self._watchers.pop(name, ()):
+    def _emit(self, name: str) -> None:
+        for check in self._watchers.pop(name, ()):
             # Each may change the instance again.
-            self._process.owner.call_later(0, self._watch, name, look)
+            self._process.owner.call_later(0, self._watch, name, check)

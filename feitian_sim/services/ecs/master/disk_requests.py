@@ -94,18 +94,20 @@ class DiskRequests:
 
     def create(self, call: IncomingCall) -> None:
         """Make a disk."""
-        asked: m.CreateDisk = call.message
-        name = f"d-{asked.token}"
-        check_token(self._disks.get(name), asked.user)
+        requested: m.CreateDisk = call.message
+        name = f"d-{requested.token}"
+        check_token(self._disks.get(name), requested.user)
         # A repeated request makes the same record again, unless the disk is in use already.
-        changes = () if name in self._disks else (self.made(name, asked.user, asked.size_bytes, asked.snapshot),)
+        changes = (
+            () if name in self._disks else (self.made(name, requested.user, requested.size_bytes, requested.snapshot),)
+        )
         self._log.write(changes, lambda: call.reply(m.Created(name)))
 
     def change(self, call: IncomingCall) -> None:
         """Attach a disk, detach it, or delete it."""
-        asked: m.ChangeDisk = call.message
-        if asked.change == "delete":
-            disk = self.free(asked.user, asked.disk)
+        requested: m.ChangeDisk = call.message
+        if requested.change == "delete":
+            disk = self.free(requested.user, requested.disk)
 
             def deleted() -> None:
                 call.reply(m.Done())
@@ -113,11 +115,11 @@ class DiskRequests:
 
             self._log.write(((Disk, disk.id),), deleted)
             return
-        disk = self._disk(asked.user, asked.disk)
-        attaches = asked.change == "attach"
-        instance = self._controller.instances.get(asked.instance if attaches else disk.instance)
-        if instance is None or instance.user != asked.user:
-            raise EcsError(errors.NO_INSTANCE, f"{disk.id} is attached to none, or {asked.instance} is not there")
+        disk = self._disk(requested.user, requested.disk)
+        attaches = requested.change == "attach"
+        instance = self._controller.instances.get(requested.instance if attaches else disk.instance)
+        if instance is None or instance.user != requested.user:
+            raise EcsError(errors.NO_INSTANCE, f"{disk.id} is attached to none, or {requested.instance} is not there")
         self._check_is_whole(disk)
         if disk.id in self._leaving:
             raise EcsError(errors.DISK_STATUS, f"{disk.id} is just being detached")
@@ -140,7 +142,7 @@ class DiskRequests:
             changes = replace(instance, disks=(*instance.disks, (device, disk.id))), replace(disk, instance=instance.id)
 
         def attached() -> None:
-            self._controller.ask_host_of(instance.id, partial(self._plug, device), lambda: call.reply(m.Done()))
+            self._controller.command_host_of(instance.id, partial(self._plug, device), lambda: call.reply(m.Done()))
 
         self._log.write(changes, attached)
 
@@ -157,7 +159,7 @@ class DiskRequests:
                 changes = [replace(now, disks=left), replace(self._disks[disk.id], instance="")]
             self._log.write(changes, lambda: call.reply(m.Done()))
 
-        self._controller.ask_host_of(instance.id, partial(self._plug, device), detached)
+        self._controller.command_host_of(instance.id, partial(self._plug, device), detached)
 
     def _plug(self, device: str, session: int, instance: Instance) -> m.PlugDisk:
         """The command that sets a device of an instance to its currently desired disk, or to none.
@@ -191,24 +193,24 @@ class DiskRequests:
 
     def take_snapshot(self, call: IncomingCall) -> None:
         """Start a snapshot of a disk."""
-        asked: m.CreateSnapshot = call.message
-        name = f"s-{asked.token}"
+        requested: m.CreateSnapshot = call.message
+        name = f"s-{requested.token}"
         if name in self._snapshots:
-            check_token(self._snapshots[name], asked.user)
+            check_token(self._snapshots[name], requested.user)
             self._log.write((), lambda: call.reply(m.Created(name)))
             return
-        disk = self._disk(asked.user, asked.disk)
+        disk = self._disk(requested.user, requested.disk)
         if len(disk.files) > 1:
             raise EcsError(errors.DISK_STATUS, f"another snapshot of {disk.id} is just being made")
         number = int(disk.files[-1].strip("/").rpartition(".")[2]) + 1
         grown = replace(disk, files=(*disk.files, disk_path(disk.id, number)))
-        made = Snapshot(name, asked.user, disk.id, disk.size_bytes, disk.layers)
+        made = Snapshot(name, requested.user, disk.id, disk.size_bytes, disk.layers)
 
-        def begun() -> None:
+        def started() -> None:
             call.reply(m.Created(name))
             self._process.owner.process(self._copy(name))
 
-        self._log.write((grown, made), begun)
+        self._log.write((grown, made), started)
 
     def _copy(self, name: str) -> Steps:
         """Have a host copy the older file of a disk into a layer; retry if the host fails."""
@@ -229,7 +231,7 @@ class DiskRequests:
                 layer = layer_path(f"{name}.{self._controller.epoch}.{tries}")
                 order = m.CopyDisk(host.session, disk, layer)
                 try:
-                    copied = yield self._process.endpoint.ask(host_at(host.name), order, _COPY_NS)
+                    copied = yield self._process.endpoint.query(host_at(host.name), order, _COPY_NS)
                 except CallFailed:
                     copied = None
                 if copied is not None and disk.id in self._disks and self._controller.host_for(disk) is host:
@@ -246,7 +248,7 @@ class DiskRequests:
 
         def durable() -> None:
             self._sim.emit(SnapshotReady(snapshot.id, disk.id, size_bytes, start_ns))
-            self._controller.ask_host_of(disk.instance, drop, dropped)
+            self._controller.command_host_of(disk.instance, drop, dropped)
 
         def drop(session: int, instance: Instance) -> m.DropFiles:
             return m.DropFiles(session, instance.id, instance.boot, self._disks.get(disk.id, settled))
@@ -258,10 +260,10 @@ class DiskRequests:
 
     def delete_snapshot(self, call: IncomingCall) -> None:
         """Delete a snapshot; its layers stay as long as a disk has them."""
-        asked: m.DeleteSnapshot = call.message
-        snapshot = self._snapshots.get(asked.snapshot)
-        if snapshot is None or snapshot.user != asked.user:
-            raise EcsError(errors.NO_SNAPSHOT, f"{asked.user} has no snapshot {asked.snapshot}")
+        requested: m.DeleteSnapshot = call.message
+        snapshot = self._snapshots.get(requested.snapshot)
+        if snapshot is None or snapshot.user != requested.user:
+            raise EcsError(errors.NO_SNAPSHOT, f"{requested.user} has no snapshot {requested.snapshot}")
         if not snapshot.is_ready:
             raise EcsError(errors.DISK_STATUS, f"{snapshot.id} is just being made")
 
@@ -273,10 +275,10 @@ class DiskRequests:
 
     def describe(self, call: IncomingCall, found: Any) -> None:
         """Reply with the state of a disk or a snapshot, optionally waiting until it is ready."""
-        asked: m.Describe = call.message
+        requested: m.Describe = call.message
         if isinstance(found, Snapshot):
             state = "ready" if found.is_ready else "progressing"
-            if asked.until and state != asked.until:
+            if requested.until and state != requested.until:
                 self._process.later(_RETRY_NS, self._describe_again, call)
                 return
         else:

@@ -94,100 +94,100 @@ class InstanceRequests:
     # Instances
 
     def _run(self, call: IncomingCall) -> None:
-        asked: m.RunInstance = call.message
-        made = self._made.get(asked.token)
+        requested: m.RunInstance = call.message
+        made = self._made.get(requested.token)
         if made is not None:
-            check_token(self._controller.instances.get(made), asked.user)
+            check_token(self._controller.instances.get(made), requested.user)
             # It may not be durable yet.
             self._controller.log.write((), lambda: call.reply(m.Created(made)))
             return
-        flavour = self._flavour(asked.flavour)
-        self._check_quota(asked.user, 1, flavour.cores)
-        if asked.program not in self._programs():
+        flavour = self._flavour(requested.flavour)
+        self._check_quota(requested.user, 1, flavour.cores)
+        if requested.program not in self._programs():
             raise EcsError(
-                errors.PARAMETER, f"there is no program {asked.program}; there are {', '.join(self._programs())}"
+                errors.PARAMETER, f"there is no program {requested.program}; there are {', '.join(self._programs())}"
             )
-        name = f"i-{asked.token}"
-        new, attached = self._new_disks(asked, name)
+        name = f"i-{requested.token}"
+        new, attached = self._new_disks(requested, name)
         instance = Instance(
             name,
-            asked.user,
-            asked.flavour,
+            requested.user,
+            requested.flavour,
             flavour.cores,
             flavour.memory,
-            asked.image,
-            asked.program,
-            asked.settings,
+            requested.image,
+            requested.program,
+            requested.settings,
             attached,
             "running",
-            group=() if asked.group is None else _columns(asked.group),
-            security_group=asked.security_group,
-            token=asked.token,
+            group=() if requested.group is None else _columns(requested.group),
+            security_group=requested.security_group,
+            token=requested.token,
         )
         self._controller.add(instance, new, lambda: call.reply(m.Created(name)))
-        self._made[asked.token] = name
-        self._count(asked.user, 1, flavour.cores)
+        self._made[requested.token] = name
+        self._count(requested.user, 1, flavour.cores)
 
-    def _new_disks(self, asked: m.RunInstance, name: str) -> tuple[tuple[Disk, ...], tuple[tuple[str, str], ...]]:
+    def _new_disks(self, requested: m.RunInstance, name: str) -> tuple[tuple[Disk, ...], tuple[tuple[str, str], ...]]:
         """The disks of a new instance: their records, and which device each is."""
         config, disks = self._config, self._disks
-        if asked.snapshot:
-            system = disks.made(f"d-{asked.token}", asked.user, 0, asked.snapshot)
+        if requested.snapshot:
+            system = disks.made(f"d-{requested.token}", requested.user, 0, requested.snapshot)
         else:
-            if asked.image not in config.images:
+            if requested.image not in config.images:
                 known = ", ".join(config.images)
-                raise EcsError(errors.NO_IMAGE, f"there is no image {asked.image}; there are {known}")
-            system = disks.made(f"d-{asked.token}", asked.user, config.system_disk, "")
-            system = replace(system, layers=(image_path(asked.image),))
+                raise EcsError(errors.NO_IMAGE, f"there is no image {requested.image}; there are {known}")
+            system = disks.made(f"d-{requested.token}", requested.user, config.system_disk, "")
+            system = replace(system, layers=(image_path(requested.image),))
         found = [replace(system, instance=name, is_system=True)]
-        for number, (size_bytes, snapshot) in enumerate(asked.disks, 1):
+        for number, (size_bytes, snapshot) in enumerate(requested.disks, 1):
             found.append(
-                replace(disks.made(f"d-{asked.token}-{number}", asked.user, size_bytes, snapshot), instance=name)
+                replace(disks.made(f"d-{requested.token}-{number}", requested.user, size_bytes, snapshot), instance=name)
             )
-        if len(dict.fromkeys(asked.existing)) < len(asked.existing):
+        if len(dict.fromkeys(requested.existing)) < len(requested.existing):
             raise EcsError(errors.PARAMETER, "a disk is named twice")
-        found += [replace(disks.attachable(asked.user, disk), instance=name) for disk in asked.existing]
+        found += [replace(disks.attachable(requested.user, disk), instance=name) for disk in requested.existing]
         if len(found) > 1 + len(DATA_DEVICES):
             raise EcsError(errors.PARAMETER, f"an instance has at most {len(DATA_DEVICES)} data disks")
         return tuple(found), tuple(zip((SYSTEM_DEVICE, *DATA_DEVICES), [disk.id for disk in found], strict=False))
 
     def _change(self, call: IncomingCall) -> None:
-        asked: m.ChangeInstance = call.message
-        instance, controller = self._instance(asked.user, asked.instance), self._controller
+        requested: m.ChangeInstance = call.message
+        instance, controller = self._instance(requested.user, requested.instance), self._controller
         done = partial(call.reply, m.Done())
         state = controller.state_of(instance)
-        if asked.change == "reboot":
+        if requested.change == "reboot":
             if state != "running":
                 raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is {state}: only one that runs can be rebooted")
             controller.reboot(instance, done)
             return
-        if asked.change == "start" and state == "stopping":
+        if requested.change == "start" and state == "stopping":
             raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is just being stopped")
-        if instance.goal == _GOALS[asked.change]:
+        if instance.goal == _GOALS[requested.change]:
             # The goal may not be durable yet.
             controller.log.write((), done)
             return
-        if asked.change == "delete":
-            self._count(asked.user, -1, -instance.cores)
+        if requested.change == "delete":
+            self._count(requested.user, -1, -instance.cores)
             self._made.pop(instance.token, None)
-        controller.set_goal(instance, _GOALS[asked.change], done)
+        controller.set_goal(instance, _GOALS[requested.change], done)
 
     def _resize(self, call: IncomingCall) -> None:
-        asked: m.ResizeInstance = call.message
-        instance, flavour = self._instance(asked.user, asked.instance), self._flavour(asked.flavour)
+        requested: m.ResizeInstance = call.message
+        instance, flavour = self._instance(requested.user, requested.instance), self._flavour(requested.flavour)
         state = self._controller.state_of(instance)
         if state != "stopped":
             raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is {state}: only a stopped instance can be resized")
-        self._check_quota(asked.user, 0, flavour.cores - instance.cores)
-        self._count(asked.user, 0, flavour.cores - instance.cores)
-        changed = replace(instance, flavour=asked.flavour, cores=flavour.cores, memory_bytes=flavour.memory)
+        self._check_quota(requested.user, 0, flavour.cores - instance.cores)
+        self._count(requested.user, 0, flavour.cores - instance.cores)
+        changed = replace(instance, flavour=requested.flavour, cores=flavour.cores, memory_bytes=flavour.memory)
         self._controller.log.write((changed,), lambda: call.reply(m.Done()))
 
     def _migrate(self, call: IncomingCall) -> None:
-        asked: m.MigrateInstance = call.message
-        instance = self._instance(asked.user, asked.instance)
-        if asked.host and asked.host not in self._controller.roster.hosts:
-            raise EcsError(errors.NO_HOST, f"there is no host {asked.host}")
+        requested: m.MigrateInstance = call.message
+        instance = self._instance(requested.user, requested.instance)
+        if requested.host and requested.host not in self._controller.roster.hosts:
+            raise EcsError(errors.NO_HOST, f"there is no host {requested.host}")
 
         def over(error: str) -> None:
             if error:
@@ -195,22 +195,26 @@ class InstanceRequests:
             else:
                 call.reply(m.Migrated(self._controller.instances[instance.id].host))
 
-        self._controller.migrate(instance, asked.host, over)
+        self._controller.migrate(instance, requested.host, over)
 
     # States
 
     def _describe(self, call: IncomingCall) -> None:
-        asked: m.Describe = call.message
+        requested: m.Describe = call.message
         controller = self._controller
-        kind: type[Any] = Snapshot if asked.id.startswith("s-") else Disk if asked.id.startswith("d-") else Instance
-        found = controller.log.all(kind).get(asked.id)
-        if found is not None and found.user != asked.user:
+        kind: type[Any] = (
+            Snapshot if requested.id.startswith("s-") else Disk if requested.id.startswith("d-") else Instance
+        )
+        found = controller.log.all(kind).get(requested.id)
+        if found is not None and found.user != requested.user:
             call.reply(m.Described(None, "gone"))
         elif kind is not Instance:
             self._disks.describe(call, found)
-        elif asked.until:
+        elif requested.until:
             controller.await_state(
-                asked.id, asked.until, lambda: call.reply(m.Described(controller.instances.get(asked.id), asked.until))
+                requested.id,
+                requested.until,
+                lambda: call.reply(m.Described(controller.instances.get(requested.id), requested.until)),
             )
         else:
             call.reply(m.Described(found, controller.state_of(found)))

@@ -22,8 +22,8 @@ from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.facts import InstanceRecorded
 from feitian_sim.services.ecs.master.controller import Controller, Programs
 from feitian_sim.services.ecs.master.disk_requests import DiskRequests
+from feitian_sim.services.ecs.master.host_registry import HostRegistry
 from feitian_sim.services.ecs.master.requests import InstanceRequests
-from feitian_sim.services.ecs.master.roster import Roster
 from feitian_sim.services.ecs.permissions import BE_HOST, NEEDS, OPERATE
 from feitian_sim.services.ecs.placement import HostPolicy
 from feitian_sim.services.ecs.ports import MASTER_PORT, MASTER_ROLE
@@ -36,7 +36,7 @@ FOLDER = "/ecs/master/"
 
 
 @dataclass(frozen=True, slots=True)
-class MasterParts:
+class MasterContext:
     """Context that all masters share."""
 
     kuafu: Kuafu
@@ -67,12 +67,12 @@ class Term:
 class EcsMaster(ElectedServer[Term]):
     """A process of the master."""
 
-    def __init__(self, sim: Simulation, machine: Machine, parts: MasterParts) -> None:
+    def __init__(self, sim: Simulation, machine: Machine, parts: MasterContext) -> None:
         process = ServerProcess(parts.kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT)
         super().__init__(process, parts.election, "not the elected master of ECS")
         self._sim = sim
         self._parts = parts
-        process.daemon.give("ecs.instances_waiting_count", self._instances_waiting)
+        process.daemon.export("ecs.instances_waiting_count", self._instances_waiting)
         for message_class, need in NEEDS.items():
             self.serve(message_class, _request, need)
         self.serve(m.VacateHost, _vacate, OPERATE)
@@ -87,26 +87,26 @@ class EcsMaster(ElectedServer[Term]):
 
     def elected(self) -> None:
         """Read the records, then serve."""
-        self.process.owner.process(self._begin(self.epoch))
+        self.process.owner.process(self._start(self.epoch))
 
-    def _begin(self, epoch: int) -> Steps:
+    def _start(self, epoch: int) -> Steps:
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"ecs.master.{epoch}")
-        log = RecordLog(sim, process.owner, pangu, FOLDER, epoch, KINDS, lambda: self._lost(epoch), self._tell_recorded)
+        log = RecordLog(sim, process.owner, pangu, FOLDER, epoch, KINDS, lambda: self._lost(epoch), self._emit_recorded)
         if not (yield from log.open_as_leader(lambda: self.is_elected and self.epoch == epoch)):
             return
         stream = parts.stream(f"term {epoch}")
-        roster = Roster(parts.config.hosts, parts.policy, stream, parts.machines, sim.now, epoch)
-        roster.on_change = parts.on_hosts_change
-        controller = Controller(process, epoch, log, roster, parts.config, parts.programs)
+        registry = HostRegistry(parts.config.hosts, parts.policy, stream, parts.machines, sim.now, epoch)
+        registry.on_change = parts.on_hosts_change
+        controller = Controller(process, epoch, log, registry, parts.config, parts.programs)
         disks = DiskRequests(sim, process, controller, pangu)
         requests = InstanceRequests(sim, controller, disks, parts.config, parts.programs.names)
         self.term = Term(epoch, controller, requests)
-        controller.begin()
+        controller.start()
         self.announce()
         parts.on_turn()
 
-    def _tell_recorded(self, records: Sequence[Change]) -> None:
+    def _emit_recorded(self, records: Sequence[Change]) -> None:
         """Emit the instance records of the log, for checkers."""
         if self._sim.facts.wants(InstanceRecorded):
             for change in records:
@@ -129,7 +129,7 @@ class EcsMaster(ElectedServer[Term]):
         if host is None or host.session != beat.session or not host.is_alive:
             call.reply(m.Heard(0, beat.sent_ns))
         else:
-            term.controller.roster.heard(beat.machine, self._sim.now)
+            term.controller.roster.record_contact(beat.machine, self._sim.now)
             call.reply(m.Heard(term.epoch, beat.sent_ns))
 
 

@@ -12,7 +12,7 @@ from feitian_sim.services.ecs.placement.hosts import (
     CPU,
     GPU,
     MEMORY,
-    WHOLE_CARD,
+    WHOLE_GPU,
     Floats,
     HostTable,
     Integers,
@@ -55,7 +55,7 @@ class FragmentationGradientDescent(HostPolicy):
 
         return lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
 
-    def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
+    def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """The GPU with which the fragmentation grows least."""
         return int(self._growth(hosts, need, np.array([host]))[:, 0].argmin())
 
@@ -70,37 +70,37 @@ class FragmentationGradientDescent(HostPolicy):
 
 
 def _growth_of_few(hosts: HostTable, need: Need, some: Integers, usual: FrequentNeeds) -> Floats:
-    free, cards = hosts.free[:, some], hosts.cards[:, some]
-    if 0 < need.gpu_thousandths < WHOLE_CARD:
-        has_room = cards >= need.gpu_thousandths
+    free, gpus = hosts.free[:, some], hosts.cards[:, some]
+    if 0 < need.gpu_thousandths < WHOLE_GPU:
+        has_room = gpus >= need.gpu_thousandths
         # Case n puts the share on GPU n.
-        then = cards[:, None] - need.gpu_thousandths * np.eye(len(cards), dtype=np.int64)[:, :, None]
+        then = gpus[:, None] - need.gpu_thousandths * np.eye(len(gpus), dtype=np.int64)[:, :, None]
     else:
         has_room = np.ones((1, len(some)), dtype=np.bool_)
-        is_whole = cards == WHOLE_CARD
-        is_taken = is_whole & (is_whole.cumsum(axis=0) * WHOLE_CARD <= need.gpu_thousandths)
-        then = np.where(is_taken, 0, cards)[:, None]
+        is_whole = gpus == WHOLE_GPU
+        is_taken = is_whole & (is_whole.cumsum(axis=0) * WHOLE_GPU <= need.gpu_thousandths)
+        then = np.where(is_taken, 0, gpus)[:, None]
     left = free - np.array([need.millicores, need.memory_bytes, need.gpu_thousandths])[:, None]
     # The first case is the state before the placement.
     free = np.stack([free] + [left] * then.shape[1], axis=1)
-    useless = _useless_gpus(hosts, some, free, np.concatenate([cards[:, None], then], axis=1), usual)
-    return np.where(has_room, (useless[1:] - useless[0]) / (usual.requests * WHOLE_CARD), np.inf)
+    useless = _useless_gpus(hosts, some, free, np.concatenate([gpus[:, None], then], axis=1), usual)
+    return np.where(has_room, (useless[1:] - useless[0]) / (usual.requests * WHOLE_GPU), np.inf)
 
 
-def _useless_gpus(hosts: HostTable, some: Integers, free: Integers, cards: Integers, usual: FrequentNeeds) -> Integers:
+def _useless_gpus(hosts: HostTable, some: Integers, free: Integers, gpus: Integers, usual: FrequentNeeds) -> Integers:
     """The thousandths of GPUs of some hosts that a request cannot use, summed over the usual requests.
 
-    ``free`` and ``cards`` are as in the host table, with several cases for each host: their dimensions are the resource
+    ``free`` and ``gpus`` are as in the host table, with several cases for each host: their dimensions are the resource
     or card, the case, the host.
     """
     cpu, memory, gpu, counts = usual.rows[:, :, None, None]
-    share = np.minimum(gpu, WHOLE_CARD)
-    is_usable = cards >= share[:, None]
+    share = np.minimum(gpu, WHOLE_GPU)
+    is_usable = gpus >= share[:, None]
     has_room = (is_usable.sum(axis=1) * share >= gpu) & (free[CPU] >= cpu) & (free[MEMORY] >= memory) & (gpu > 0)
     for number, need in enumerate(usual.needs):
         if need.gpu_models:
             has_room[number] &= hosts.has_model(need.gpu_models)[some]
-    usable = np.where(has_room, (cards * is_usable).sum(axis=1), 0)
+    usable = np.where(has_room, (gpus * is_usable).sum(axis=1), 0)
     useless: Integers = (counts * (free[GPU] - usable)).sum(axis=0)
     return useless
 

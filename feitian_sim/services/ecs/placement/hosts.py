@@ -23,14 +23,14 @@ Mask = npt.NDArray[np.bool_]
 #: GPUs.
 CPU, MEMORY, GPU = range(3)
 #: A whole GPU in thousandths.
-WHOLE_CARD = 1000
+WHOLE_GPU = 1000
 #: Rows of the table before those of the individual GPUs.
-_RACK, _MODEL, _OPEN, _LARGEST, _WHOLE, _CHANGED, _RANK, _CARDS = range(6, 14)
+_RACK, _MODEL, _OPEN, _LARGEST, _WHOLE, _CHANGED, _RANK, _GPUS = range(6, 14)
 _FEWEST_COLUMNS = 64
 #: Number of distinct values of a uniform draw.
 _RANKS = 1 << 53
 #: Maximum number of cached score arrays, each for all hosts.
-_MOST_SCORES = 512
+_MAX_SCORES = 512
 
 
 @record
@@ -69,7 +69,7 @@ class HostTable:
         self._changes = 0
         #: Scores by key, and the number of the last change when each was computed.
         self._scores: dict[Hashable, Floats] = {}
-        self._table: Integers = np.zeros((_CARDS, _FEWEST_COLUMNS), dtype=np.int64)
+        self._table: Integers = np.zeros((_GPUS, _FEWEST_COLUMNS), dtype=np.int64)
         self._show()
 
     def __len__(self) -> int:
@@ -84,10 +84,10 @@ class HostTable:
         #: Position of the rack in ``racks``.
         self.rack: Integers = shown[_RACK]
         #: Free thousandths of each GPU; a row for each GPU number, 0 where a host has no such GPU.
-        self.cards: Integers = shown[_CARDS:]
+        self.cards: Integers = shown[_GPUS:]
         #: Free thousandths of the emptiest GPU, and number of GPUs that are wholly free.
         self.largest_share: Integers = shown[_LARGEST]
-        self.whole_cards: Integers = shown[_WHOLE]
+        self.whole_gpus: Integers = shown[_WHOLE]
         #: Of hosts with equal scores, policies take the one with the lowest rank.
         self.rank: Integers = shown[_RANK]
         self._model: Integers = shown[_MODEL]
@@ -103,8 +103,8 @@ class HostTable:
             raise ValueError(f"there is a host {name} already: restore it")
         index = self._index[name] = len(self.names)
         rows, columns = self._table.shape
-        if index == columns or rows < _CARDS + capacity.gpus:
-            wider = np.zeros((max(rows, _CARDS + capacity.gpus), max(columns, 2 * index)), dtype=np.int64)
+        if index == columns or rows < _GPUS + capacity.gpus:
+            wider = np.zeros((max(rows, _GPUS + capacity.gpus), max(columns, 2 * index)), dtype=np.int64)
             wider[:rows, :columns] = self._table
             self._table = wider
         self.names.append(name)
@@ -114,15 +114,15 @@ class HostTable:
         amounts = (
             round(capacity.millicores * self.oversubscription),
             capacity.memory_bytes,
-            capacity.gpus * WHOLE_CARD,
+            capacity.gpus * WHOLE_GPU,
         )
         self.free[:, index] = self.capacity[:, index] = amounts
-        self.cards[: capacity.gpus, index] = WHOLE_CARD
+        self.cards[: capacity.gpus, index] = WHOLE_GPU
         self.rack[index] = self.racks.index(rack)
         self.rank[index] = index if self._ties is None else self._ties.child(identity or name).integer(_RANKS)
         self._model[index] = self._models.setdefault(capacity.gpu_model, len(self._models))
         self.restore(index)
-        self._count_cards(index)
+        self._count_gpus(index)
         return index
 
     def index(self, name: str) -> int:
@@ -162,10 +162,10 @@ class HostTable:
         mask &= self.free[MEMORY] >= need.memory_bytes
         mask &= self._open > 0
         if need.gpu_thousandths:
-            if need.gpu_thousandths < WHOLE_CARD:
+            if need.gpu_thousandths < WHOLE_GPU:
                 mask &= self.largest_share >= need.gpu_thousandths
             else:
-                mask &= self.whole_cards * WHOLE_CARD >= need.gpu_thousandths
+                mask &= self.whole_gpus * WHOLE_GPU >= need.gpu_thousandths
             if need.gpu_models:
                 mask &= self.has_model(need.gpu_models)
         return mask
@@ -175,23 +175,23 @@ class HostTable:
         mask: Mask = np.isin(self._model, [self._models.get(model, -1) for model in models])
         return mask
 
-    def fullest_card(self, index: int, thousandths: int) -> int:
+    def fullest_gpu(self, index: int, thousandths: int) -> int:
         """The fullest GPU of a host that has ``thousandths`` free. Raises ValueError when none has."""
         free = self.cards[:, index].tolist()
-        return min((left, card) for card, left in enumerate(free) if left >= thousandths)[1]
+        return min((left, gpu) for gpu, left in enumerate(free) if left >= thousandths)[1]
 
-    def take(self, index: int, need: Need, card: int | None = None) -> Taken:
+    def take(self, index: int, need: Need, gpu: int | None = None) -> Taken:
         """Allocate an instance's need on a host.
 
-        ``card``: the GPU for a fractional request; by default the fullest one that has room.
+        ``gpu``: the GPU for a fractional request; by default the fullest one that has room.
         """
-        cards: tuple[int, ...] = ()
-        if 0 < need.gpu_thousandths < WHOLE_CARD:
-            cards = (self.fullest_card(index, need.gpu_thousandths) if card is None else card,)
+        gpus: tuple[int, ...] = ()
+        if 0 < need.gpu_thousandths < WHOLE_GPU:
+            gpus = (self.fullest_gpu(index, need.gpu_thousandths) if gpu is None else gpu,)
         elif need.gpu_thousandths:
-            free = np.flatnonzero(self.cards[:, index] == WHOLE_CARD)
-            cards = tuple(free[: need.gpu_thousandths // WHOLE_CARD].tolist())
-        taken = Taken(need, cards)
+            free = np.flatnonzero(self.cards[:, index] == WHOLE_GPU)
+            gpus = tuple(free[: need.gpu_thousandths // WHOLE_GPU].tolist())
+        taken = Taken(need, gpus)
         self.take_again(index, taken)
         return taken
 
@@ -199,7 +199,7 @@ class HostTable:
         """Restore a known allocation on a host, for example after a failover."""
         self._change(index, taken, -1)
 
-    def give_back(self, index: int, taken: Taken) -> None:
+    def release(self, index: int, taken: Taken) -> None:
         """Free the allocation of an instance."""
         self._change(index, taken, 1)
 
@@ -210,16 +210,16 @@ class HostTable:
         free[MEMORY, index] += sign * need.memory_bytes
         if need.gpu_thousandths:
             free[GPU, index] += sign * need.gpu_thousandths
-            for card in taken.cards:
-                self.cards[card, index] += sign * min(need.gpu_thousandths, WHOLE_CARD)
-            self._count_cards(index)
+            for gpu in taken.cards:
+                self.cards[gpu, index] += sign * min(need.gpu_thousandths, WHOLE_GPU)
+            self._count_gpus(index)
         self._changes += 1
         self._changed[index] = self._changes
 
-    def _count_cards(self, index: int) -> None:
+    def _count_gpus(self, index: int) -> None:
         free = self.cards[:, index].tolist()
         self.largest_share[index] = max(free, default=0)
-        self.whole_cards[index] = free.count(WHOLE_CARD)
+        self.whole_gpus[index] = free.count(WHOLE_GPU)
 
     # Policies that look ahead
 
@@ -239,7 +239,7 @@ class HostTable:
         if kept is None or kept.shape[1] < len(self.names):
             kept = np.full((2, len(self.names)), -1.0)
         self._scores[key] = kept
-        if len(self._scores) > _MOST_SCORES:
+        if len(self._scores) > _MAX_SCORES:
             del self._scores[next(iter(self._scores))]
         scores, scored_at = kept
         stale = np.flatnonzero(allowed & (self._changed > scored_at))

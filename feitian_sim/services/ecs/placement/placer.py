@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from feitian_sim.kernel import Stream, record
 from feitian_sim.services.ecs.placement.groups import GroupCounts, PlacementGroup
-from feitian_sim.services.ecs.placement.hosts import WHOLE_CARD, HostTable, Taken
+from feitian_sim.services.ecs.placement.hosts import WHOLE_GPU, HostTable, Taken
 from feitian_sim.services.ecs.placement.needs import Need
 from feitian_sim.services.ecs.placement.policy import HostPolicy, chosen
 
@@ -31,7 +31,7 @@ class Placer:
         self.policy = policy
         self.groups = GroupCounts(hosts)
         self._stream = stream
-        self._asked: dict[Need, int] = {}
+        self._requested: dict[Need, int] = {}
         self._count = 0
         self._next_lesson = 1
 
@@ -51,11 +51,11 @@ class Placer:
         host = chosen(self.policy, hosts, need, allowed, uniform)
         if host < 0:
             return None
-        shares_card = 0 < need.gpu_thousandths < WHOLE_CARD
-        card = self.policy.card(hosts, host, need, uniform) if shares_card else None
+        shares_gpu = 0 < need.gpu_thousandths < WHOLE_GPU
+        gpu = self.policy.gpu(hosts, host, need, uniform) if shares_gpu else None
         if group is not None:
             self.groups.enter(group.name, host)
-        return Placed(host, hosts.take(host, need, card), group.name if group is not None else "")
+        return Placed(host, hosts.take(host, need, gpu), group.name if group is not None else "")
 
     def restore(self, placed: Placed) -> None:
         """Restore a known placement: after a failover, or on a host that was specified."""
@@ -65,7 +65,7 @@ class Placer:
 
     def free(self, placed: Placed) -> None:
         """Free the allocation of an instance."""
-        self.hosts.give_back(placed.host, placed.taken)
+        self.hosts.release(placed.host, placed.taken)
         if placed.group:
             self.groups.leave(placed.group, placed.host)
 
@@ -76,8 +76,8 @@ class Placer:
 
     def _learn(self, need: Need) -> None:
         """Count the request, and update the host table each time the number of requests has doubled."""
-        self._asked[need] = self._asked.get(need, 0) + 1
+        self._requested[need] = self._requested.get(need, 0) + 1
         self._count += 1
         if self._count == self._next_lesson:
             self._next_lesson *= 2
-            self.hosts.expect(self._asked)
+            self.hosts.expect(self._requested)

@@ -26,9 +26,9 @@ class HostPolicy(StrictModel):
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """The index of one of the ``allowed`` hosts, which all have room; -1 when none is."""
 
-    def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
+    def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """The GPU of the chosen host for a fractional request: the fullest one that has room."""
-        return hosts.fullest_card(host, need.gpu_thousandths)
+        return hosts.fullest_gpu(host, need.gpu_thousandths)
 
 
 class ResourcePolicy(HostPolicy):
@@ -49,8 +49,8 @@ class ResourcePolicy(HostPolicy):
         total: Floats = np.zeros(len(hosts))
         for resource in self.resources:
             row = _ROWS[resource]
-            most = max(1, int(hosts.capacity[row].max(initial=0)))
-            total += hosts.free[row] * ((1 if needs is None else needs[row] / most) / most)
+            maximum = max(1, int(hosts.capacity[row].max(initial=0)))
+            total += hosts.free[row] * ((1 if needs is None else needs[row] / maximum) / maximum)
         return total
 
 

@@ -27,7 +27,7 @@ class RandomFit(HostPolicy):
         place = int(uniform * len(candidates))
         return int(candidates[np.argpartition(hosts.rank[candidates], place)[place]])
 
-    def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
+    def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """Any GPU that has room. The draw chose the host by its leading digits; the next ones choose the GPU."""
         candidates = np.flatnonzero(hosts.cards[:, host] >= need.gpu_thousandths)
         return int(candidates[int(uniform * _ENOUGH % 1 * len(candidates))])

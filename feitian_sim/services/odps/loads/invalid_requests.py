@@ -15,7 +15,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
 
 #: A write above the quota is tried only for a quota below this.
-_MOST_BYTES = MIB
+_MAX_BYTES = MIB
 #: Faults can end any job with these.
 _JOB_FAILED = (errors.FAILED, errors.RUNTIME)
 
@@ -40,7 +40,7 @@ class OdpsTenant(Tenant):
     def _run(self, text: str, project: str = "", client: OdpsClient | None = None) -> Generator[Any, Any, Answer]:
         """Run a statement without emitting the facts that the invariants of valid statements check."""
         request = m.RunStatement(self.new_name(), self.name, project or self._project, text)
-        return (client or self._client).carry_out(request)
+        return (client or self._client).execute(request)
 
     def _without_rows(self, project: str) -> Table:
         name = f"{self._table}_unknown"
@@ -64,7 +64,7 @@ class OdpsTenant(Tenant):
 
     def requests(self) -> Iterator[WrongRequest]:
         """See :class:`Tenant`."""
-        table, run, ask = self._table, self._run, self._client.ask
+        table, run, request = self._table, self._run, self._client.query
         drop, insert = f"DROP TABLE {table}", f"INSERT INTO TABLE {table} PARTITION (p='2')"
         elsewhere = m.UploadTable("missing", self._without_rows("missing"), ())
         foreign, deadline_ns = m.AskQuery(self.name, "other", self._query), self._cell.config.deadline
@@ -75,14 +75,14 @@ class OdpsTenant(Tenant):
             wrong("create a table that exists", errors.DDL, run, f"CREATE TABLE {table} (other BIGINT)"),
             wrong("drop a missing partition", errors.DDL, run, f"ALTER TABLE {table} DROP PARTITION (p='2')"),
             wrong("drop a table in a missing project", errors.NO_PROJECT, run, drop, "missing"),
-            wrong("upload a table to a missing project", errors.NO_PROJECT, ask, elsewhere, deadline_ns),
+            wrong("upload a table to a missing project", errors.NO_PROJECT, request, elsewhere, deadline_ns),
             wrong("drop a table without the right", errors.FORBIDDEN, run, drop, "", self._operator),
             wrong("ask for rows that are not known", errors.NO_ROWS, run, f"SELECT n FROM {table}_unknown"),
-            wrong("ask for the query of another project", errors.FAILED, ask, foreign, deadline_ns),
+            wrong("ask for the query of another project", errors.FAILED, request, foreign, deadline_ns),
         )
         overflow = f"{insert} SELECT CAST({2**63 - 1} + length('text') AS STRING)"
         yield wrong("compute too large a number", errors.RUNTIME, run, overflow, undecided=_JOB_FAILED)
-        most_bytes = self._cell.config.projects[self._project].storage
-        if most_bytes is not None and most_bytes < _MOST_BYTES:
-            too_much = f"{insert} SELECT repeat('x', {2 * most_bytes})"
+        max_bytes = self._cell.config.projects[self._project].storage
+        if max_bytes is not None and max_bytes < _MAX_BYTES:
+            too_much = f"{insert} SELECT repeat('x', {2 * max_bytes})"
             yield wrong("write above the quota", errors.QUOTA, run, too_much, undecided=_JOB_FAILED)

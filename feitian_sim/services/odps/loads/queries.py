@@ -16,7 +16,7 @@ from feitian_sim.services.odps.sql import SqlError
 from feitian_sim.services.odps.sql.statements import tokens_of
 from feitian_sim.services.odps.wiring import OdpsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.readiness import awaiting
 
 _USER = "odps-queries"
@@ -33,10 +33,10 @@ def statements_of(text: str) -> Iterator[tuple[str, str]]:
     except SqlError as error:
         before = text.split("\n")[: error.line]
         tokens, is_open = tokens_of("\n".join([*before[:-1], before[-1][: error.column - 1]])), True
-    begin = number = 0
+    start = number = 0
     ends = [token.start for token in tokens if token.token_type.name == "SEMICOLON"]
     for end in (*ends, len(text)):
-        piece, begin = text[begin:end], end + 1
+        piece, start = text[start:end], end + 1
         if (is_open and end == len(text)) or tokens_of(piece):
             number += 1
             named = _NAME.search(piece)
@@ -80,7 +80,7 @@ class QueryClients:
         # Statements whose answer is kept already.
         self._kept: dict[str, None] = {}
         self._number = 0
-        self._pace = Pace.of(context, self.name, self._begin, config)
+        self._driver = LoadDriver.of(context, self.name, self._start, config)
 
     def _read(self, context: LoadContext, file: str) -> list[tuple[str, str]]:
         try:
@@ -90,12 +90,12 @@ class QueryClients:
         except UnicodeDecodeError:
             raise ScenarioError(f"load {self.name}: {file} is not in UTF-8; save it in that encoding") from None
         names = [name for name, _ in found]
-        begin = 0
+        start = 0
         for name, text in found:
-            begin = script.index(text, begin)
-            line = script.count("\n", 0, begin) + 1
+            start = script.index(text, start)
+            line = script.count("\n", 0, start) + 1
             self._places[name] = f" (line 1 of the statement is line {line} of {file})"
-            begin += len(text)
+            start += len(text)
         for name in self.config.only:
             if name not in names:
                 raise ScenarioError(f"load {self.name}: {file} has no statement {name} (it has {', '.join(names)})")
@@ -106,14 +106,14 @@ class QueryClients:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "ODPS", self._pace.start)
+        start = awaiting(self._sim, self.name, "ODPS", self._driver.start)
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         if self.config.order == "round-robin":
             number, self._number = self._number, self._number + 1
         else:

@@ -19,7 +19,7 @@ from sqlglot.optimizer.scope import traverse_scope
 from sqlglot.schema import MappingSchema
 
 from feitian_sim.services.odps.sql.dialect import MaxCompute
-from feitian_sim.services.odps.sql.errors import NO_TABLE, refusal, suggestion
+from feitian_sim.services.odps.sql.errors import NO_TABLE, rejection_reason, suggestion
 from feitian_sim.services.odps.sql.functions import RANDOM, for_engine
 from feitian_sim.services.odps.sql.rows import column
 
@@ -55,7 +55,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
         name = str(error).rpartition(" ")[2]
         nodes = (node for node in written.find_all(exp.Identifier, exp.Literal) if node.name.lower() == name)
         aliases = {relation.alias_or_name.lower() for relation in written.find_all(exp.Table, exp.Subquery)} - {name}
-        raise refusal(f"{error}{suggestion(name, aliases)}", next(nodes, None)) from None
+        raise rejection_reason(f"{error}{suggestion(name, aliases)}", next(nodes, None)) from None
     _make_aliases_unique(bound)
     for select in bound.find_all(exp.Select):
         _name_outputs(select)
@@ -97,7 +97,7 @@ def _read_hints(select: exp.Select) -> None:
     names = tuple(table.name.lower() for call in hint.expressions for table in call.expressions)
     for name in names:
         if name not in known:
-            raise refusal(f"the hint names no table or alias {name}{suggestion(name, known)}", select)
+            raise rejection_reason(f"the hint names no table or alias {name}{suggestion(name, known)}", select)
     select.meta["mapjoin"] = names
     select.set("hint", None)
 
@@ -118,7 +118,7 @@ def _unify_distribution(select: exp.Select) -> None:
         select.set(part, None)
     if clause and clause.find(*RANDOM):
         if used := clause.find(exp.Column):
-            raise refusal("a distribution by rand() cannot also use columns", used)
+            raise rejection_reason("a distribution by rand() cannot also use columns", used)
         select.meta["distribute_evenly"] = True
     elif clause:
         keys = [key if isinstance(key, exp.Ordered) else exp.Ordered(this=key) for key in clause.expressions]
@@ -133,7 +133,7 @@ def _check_join_columns(query: exp.Query, schema: MappingSchema) -> None:
             known |= {alias.alias.lower() for alias in query.find_all(exp.Alias)}
             known |= {c.name.lower() for alias in query.find_all(exp.TableAlias) for c in alias.columns}
             if name.name.lower() not in known:
-                raise refusal(f"no column {name.name} to join by{suggestion(name.name, known)}", name)
+                raise rejection_reason(f"no column {name.name} to join by{suggestion(name.name, known)}", name)
 
 
 def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
@@ -146,7 +146,7 @@ def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
         if found is None and name in defined:
             continue
         if found is None:
-            raise refusal(f"no table {name}{suggestion(name, {*catalogue.names(), *defined})}", table, NO_TABLE)
+            raise rejection_reason(f"no table {name}{suggestion(name, {*catalogue.names(), *defined})}", table, NO_TABLE)
         if table.db:
             table.set("alias", table.args.get("alias") or exp.TableAlias(this=exp.to_identifier(table.name)))
             table.set("this", exp.to_identifier(name, quoted=True))
@@ -171,17 +171,19 @@ def _check_columns(bound: exp.Query, schema: MappingSchema) -> None:
         for found in scope.columns:
             if found.table:
                 if found.table not in reach:
-                    raise refusal(f"no table or alias {found.table}{suggestion(found.table, reach)}", found)
+                    raise rejection_reason(f"no table or alias {found.table}{suggestion(found.table, reach)}", found)
                 there = reach[found.table]
                 if there and found.name not in there:
-                    raise refusal(f"no column {found.name} in {found.table}{suggestion(found.name, there)}", found)
+                    raise rejection_reason(
+                        f"no column {found.name} in {found.table}{suggestion(found.name, there)}", found
+                    )
             elif found.name not in outputs or not found.find_ancestor(exp.Order, exp.Having, exp.Qualify):
                 names = [name for there in reach.values() for name in there]
                 if names.count(found.name) > 1:
                     places = " and ".join(sorted(t for t, there in reach.items() if found.name in there))
-                    raise refusal(f"column {found.name} is ambiguous: it is in {places}", found)
+                    raise rejection_reason(f"column {found.name} is ambiguous: it is in {places}", found)
                 tables = ", ".join(reach) or "a query without FROM"
-                raise refusal(f"no column {found.name} in {tables}{suggestion(found.name, names)}", found)
+                raise rejection_reason(f"no column {found.name} in {tables}{suggestion(found.name, names)}", found)
 
 
 def _columns_of(source: Any, schema: MappingSchema) -> list[str]:
@@ -270,7 +272,7 @@ def _write_out_sets(group: exp.Group) -> None:
 
 def _check_set_count(count: int, group: exp.Group) -> None:
     if count > MAX_GROUPING_SETS:
-        raise refusal(f"GROUP BY has {count} grouping sets; the maximum is {MAX_GROUPING_SETS}", group)
+        raise rejection_reason(f"GROUP BY has {count} grouping sets; the maximum is {MAX_GROUPING_SETS}", group)
 
 
 def _members(item: exp.Expr) -> list[exp.Expr]:

@@ -25,7 +25,7 @@ from sqlglot import exp
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
 from feitian_sim.services.odps.sql.conditions import conjuncts, equal_pairs, family, has_query, tables_of
 from feitian_sim.services.odps.sql.engine import matching
-from feitian_sim.services.odps.sql.errors import refusal
+from feitian_sim.services.odps.sql.errors import rejection_reason
 from feitian_sim.services.odps.sql.estimates import (
     NOTHING,
     UNKNOWN_ROWS,
@@ -173,7 +173,7 @@ class _Cutter:
             if table.name in defined:
                 continue
             if any(value and part not in ("this", "alias", "joins") for part, value in table.args.items()):
-                raise refusal(f"{table.name} cannot be read in this way", table)
+                raise rejection_reason(f"{table.name} cannot be read in this way", table)
             alias = table.alias_or_name
             used: list[Expr] = list(dict.fromkeys(c for c in query.find_all(exp.Column) if c.table == alias))
             common = self._common.get(table.name)

@@ -29,7 +29,7 @@ class SqlError(Exception):
         super().__init__(f"line {line}, column {column}: {message}" if line else message)
 
 
-def refusal(message: str, node: Expr | None = None, code: str = SEMANTIC) -> SqlError:
+def rejection_reason(message: str, node: Expr | None = None, code: str = SEMANTIC) -> SqlError:
     """The error for a part of a parsed statement, with its place in the text."""
     for part in node.walk() if node is not None else ():
         if line := part.meta.get("line"):

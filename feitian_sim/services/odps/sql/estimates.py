@@ -158,11 +158,11 @@ def _limit(statistics: dict[Expr, ColumnStatistics], column: Expr, low: Expr | N
     if known.low is None or known.high is None:
         return
     given = [None if bound is None else number_of(bound) for bound in (low, high)]
-    least = known.low if given[0] is None else max(known.low, given[0])
-    most = known.high if given[1] is None else min(known.high, given[1])
-    share = (most - least) / (known.high - known.low) if known.high > known.low else 1.0
+    minimum = known.low if given[0] is None else max(known.low, given[0])
+    maximum = known.high if given[1] is None else min(known.high, given[1])
+    share = (maximum - minimum) / (known.high - known.low) if known.high > known.low else 1.0
     distinct = None if known.distinct is None else max(1.0, known.distinct * share)
-    statistics[column] = replace(known, low=least, high=max(least, most), distinct=distinct)
+    statistics[column] = replace(known, low=minimum, high=max(minimum, maximum), distinct=distinct)
 
 
 @lru_cache(maxsize=1000)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from sqlglot import exp
 
 from feitian_sim.services.odps.sql.conditions import family
-from feitian_sim.services.odps.sql.errors import refusal
+from feitian_sim.services.odps.sql.errors import rejection_reason
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -86,7 +86,7 @@ def _changed(node: Expr) -> Expr:
         if isinstance(node, kinds):
             return change(node)
     if isinstance(node, RANDOM):
-        raise refusal(f"{node.sql_name().lower()}() is refused: a run must give the same answer again", node)
+        raise rejection_reason(f"{node.sql_name().lower()}() is refused: a run must give the same answer again", node)
     if isinstance(node, NOW) or (isinstance(node, exp.Anonymous) and node.name.upper() == "GETDATE"):
         return _now(node)
     if isinstance(node, exp.Anonymous) and (named := BY_NAME.get(node.name.upper())):
@@ -272,7 +272,7 @@ def _joined_text(node: Expr, by: Expr, value: Expr) -> Expr:
 def _part(node: Expr) -> str:
     part = PARTS.get(node.name.lower()) if isinstance(node, exp.Literal) else None
     if part is None:
-        raise refusal(f"{node.sql()} is no part of a date; known are {', '.join(sorted(PARTS))}", node)
+        raise rejection_reason(f"{node.sql()} is no part of a date; known are {', '.join(sorted(PARTS))}", node)
     return part
 
 
@@ -310,7 +310,7 @@ def _datepart(node: Expr, date: Expr, unit: Expr) -> Expr:
 def _format(node: Expr) -> Expr:
     """A format of MaxCompute as the engine writes it."""
     if not isinstance(node, exp.Literal):
-        raise refusal("the format of a date must be a constant text", node)
+        raise rejection_reason("the format of a date must be a constant text", node)
     text, left = "", node.name
     while left:
         for mine, other in FORMATS:
@@ -366,7 +366,7 @@ def _lateral(node: exp.Lateral) -> Expr:
     else:
         values = [call("UNNEST", source)]
     if len(values) != len(names):
-        raise refusal(f"the view has {len(values)} columns, {len(names)} are named", node)
+        raise rejection_reason(f"the view has {len(values)} columns, {len(names)} are named", node)
     select = exp.select(*(exp.alias_(v, n, quoted=True) for v, n in zip(values, names, strict=True)))
     alias = exp.TableAlias(this=exp.to_identifier(node.alias, quoted=True), columns=node.args["alias"].columns)
     return exp.Lateral(this=exp.Subquery(this=select), outer=node.args.get("outer"), alias=alias)

@@ -15,7 +15,7 @@ from feitian_sim.services.odps.sql.binding import bind
 from feitian_sim.services.odps.sql.catalogue import Column, PartitionSpec, TableSchema, TableStatistics
 from feitian_sim.services.odps.sql.dialect import MaxCompute
 from feitian_sim.services.odps.sql.engine import output_columns
-from feitian_sim.services.odps.sql.errors import NO_TABLE, PARSE, SqlError, error_at, refusal, suggestion
+from feitian_sim.services.odps.sql.errors import NO_TABLE, PARSE, SqlError, error_at, rejection_reason, suggestion
 from feitian_sim.services.odps.sql.syntax import MAX_COUNT, check_syntax, is_count, parse_count
 from feitian_sim.services.odps.sql.types import TYPE_NAMES, arrow_type
 
@@ -254,11 +254,11 @@ class _Reader:
         """The token as it is written, with its quotes, in upper case; empty after the last one."""
         return self._text[self._tokens[at].start : self._tokens[at].end + 1].upper() if at < len(self._tokens) else ""
 
-    def _take(self, *words: str) -> bool:
+    def _take(self, *text: str) -> bool:
         """Step over these words if they come next."""
-        if any(self._word(self._at + n) != word for n, word in enumerate(words)):
+        if any(self._word(self._at + n) != word for n, word in enumerate(text)):
             return False
-        self._at += len(words)
+        self._at += len(text)
         return True
 
     def _wrong(self, wanted: str) -> SqlError:
@@ -366,8 +366,8 @@ class _Reader:
         return tree
 
     def _no_statement(self, hint: str = "") -> SqlError:
-        words = f"{self._word(0)} {self._word(1)}".strip()
-        return error_at(f"{words} is no statement of this service{hint}", self._tokens[0], PARSE)
+        text = f"{self._word(0)} {self._word(1)}".strip()
+        return error_at(f"{text} is no statement of this service{hint}", self._tokens[0], PARSE)
 
     def _parsed(self) -> list[Statement]:
         tree = self._tree()
@@ -376,7 +376,7 @@ class _Reader:
         if isinstance(tree, exp.MultitableInserts):
             for insert in tree.expressions:
                 if not isinstance(insert.expression, exp.Select) or insert.expression.args.get("from_"):
-                    raise refusal("after FROM, each INSERT needs a SELECT without FROM", insert)
+                    raise rejection_reason("after FROM, each INSERT needs a SELECT without FROM", insert)
                 insert.expression.set("from_", exp.From(this=tree.args["source"].copy()))
             return [self._insert(insert) for insert in tree.expressions]
         if isinstance(tree, exp.Insert):
@@ -384,7 +384,7 @@ class _Reader:
         if isinstance(tree, exp.Create):
             return [self._create(tree)]
         if not all(isinstance(table, exp.Table) for table in tree.args["tables"]):
-            raise refusal("DROP TABLE takes only the name of a table", tree, PARSE)
+            raise rejection_reason("DROP TABLE takes only the name of a table", tree, PARSE)
         return [DropTable(self._named(table), bool(tree.args.get("exists"))) for table in tree.args["tables"]]
 
     def _query(self, tree: exp.Query) -> Query:
@@ -405,28 +405,30 @@ class _Reader:
 
     def _schema(self, table: exp.Expr) -> TableSchema:
         if not isinstance(table, exp.Table):
-            raise refusal("here the name of a table must come", table, PARSE)
+            raise rejection_reason("here the name of a table must come", table, PARSE)
         name = self._named(table)
         schema = self._catalogue.schema(name)
         if schema is None:
-            raise refusal(f"no table {name}{suggestion(name, self._catalogue.names())}", table, NO_TABLE)
+            raise rejection_reason(f"no table {name}{suggestion(name, self._catalogue.names())}", table, NO_TABLE)
         return schema
 
     def _create(self, tree: exp.Create) -> CreateTable:
         table = tree.this.this if isinstance(tree.this, exp.Schema) else tree.this
         if not isinstance(table, exp.Table) or not re.fullmatch(r"\w+", self._named(table)):
-            raise refusal("the name of a new table has only letters, digits and _, and no project", tree.this)
+            raise rejection_reason("the name of a new table has only letters, digits and _, and no project", tree.this)
         clauses: dict[type[exp.Expr], exp.Expr] = {}
         for item in tree.args["properties"].expressions if tree.args.get("properties") else ():
             if type(item) is exp.Property and not (item.this == exp.var("LIFECYCLE") and is_count(item.args["value"])):
-                raise refusal(f"the only table property is LIFECYCLE, with up to {MAX_COUNT} days; not {item.name}", item)
+                raise rejection_reason(
+                    f"the only table property is LIFECYCLE, with up to {MAX_COUNT} days; not {item.name}", item
+                )
             if clauses.setdefault(type(item), item) is not item:
-                raise refusal("a clause of CREATE TABLE is given twice", item)
+                raise rejection_reason("a clause of CREATE TABLE is given twice", item)
         like, partitioning = clauses.get(exp.LikeProperty), clauses.get(exp.PartitionedByProperty)
         if (like is not None) + (tree.expression is not None) + isinstance(tree.this, exp.Schema) != 1:
-            raise refusal("CREATE TABLE needs exactly one of a list of columns, AS SELECT and LIKE", table)
+            raise rejection_reason("CREATE TABLE needs exactly one of a list of columns, AS SELECT and LIKE", table)
         if partitioning and not isinstance(tree.this, exp.Schema):
-            raise refusal("PARTITIONED BY is supported only with a list of columns", partitioning)
+            raise rejection_reason("PARTITIONED BY is supported only with a list of columns", partitioning)
         query = None
         if like:
             # As in MaxCompute, the lifecycle is not copied.
@@ -434,14 +436,14 @@ class _Reader:
             columns, partitioned_by = source.columns, source.partitioned_by
         elif tree.expression is not None:
             if not isinstance(tree.expression, exp.Query):
-                raise refusal("here a query must come", tree.expression, PARSE)
+                raise rejection_reason("here a query must come", tree.expression, PARSE)
             query = self._query(tree.expression)
             columns, partitioned_by = query.columns, ()
         else:
             columns, partitioned_by = _columns(tree.this), _columns(partitioning.this) if partitioning else ()
         for column in partitioned_by:
             if pa.types.is_nested(arrow_type(column.type)):
-                raise refusal(f"partition column {column.name} cannot have the type {column.type}", partitioning)
+                raise rejection_reason(f"partition column {column.name} cannot have the type {column.type}", partitioning)
         _check_unique([column.name for column in (*columns, *partitioned_by)], tree.this)
         lifecycle = int(clauses[exp.Property].args["value"].name) if exp.Property in clauses else None
         schema = TableSchema(self._named(table), columns, partitioned_by, lifecycle)
@@ -460,12 +462,12 @@ class _Reader:
         listed = None
         if isinstance(tree.this, exp.Schema):
             if not all(isinstance(column, exp.Identifier) for column in tree.this.expressions):
-                raise refusal("the list of INSERT takes only the names of columns", tree.this)
+                raise rejection_reason("the list of INSERT takes only the names of columns", tree.this)
             listed = [column.name.lower() for column in tree.this.expressions]
             _check_unique(listed, tree.this)
         source = tree.expression
         if not isinstance(source, exp.Query | exp.Values) or source.alias:
-            raise refusal("INSERT needs a query or VALUES, without an alias", source or target, PARSE)
+            raise rejection_reason("INSERT needs a query or VALUES, without an alias", source or target, PARSE)
         if isinstance(source, exp.Values):
             alias = exp.TableAlias(
                 this=exp.to_identifier("given"),
@@ -474,16 +476,16 @@ class _Reader:
             source = exp.select("*").from_(exp.Values(expressions=source.expressions, alias=alias))
         if with_ := tree.args.get("with_"):
             if source.args.get("with_"):
-                raise refusal("WITH is supported before INSERT or before its SELECT, not in both places", source)
+                raise rejection_reason("WITH is supported before INSERT or before its SELECT, not in both places", source)
             source = source.unnest() if isinstance(source, exp.Subquery) and source.is_wrapper else source
             source.set("with_", with_)
         given_columns = listed if listed is not None else [c.name for c in wanted]
         for column in given_columns:
             if column not in every:
-                raise refusal(f"no column {column} in {name}{suggestion(column, every)}", tree.this)
+                raise rejection_reason(f"no column {column} in {name}{suggestion(column, every)}", tree.this)
         found = len(bind(source, self._catalogue).selects)
         if found != len(given_columns):
-            raise refusal(f"{name} takes {len(given_columns)} columns, the query gives {found}", target)
+            raise rejection_reason(f"{name} takes {len(given_columns)} columns, the query gives {found}", target)
         alias = exp.TableAlias(
             this=exp.to_identifier("given"), columns=[exp.to_identifier(c, quoted=True) for c in given_columns]
         )
@@ -508,7 +510,7 @@ def _placed(error: SqlError, tree: exp.Expr) -> SqlError:
     for node in tree.find_all(exp.Column, exp.Func):
         name = node.sql_name() if isinstance(node, exp.Func) and not isinstance(node, exp.Anonymous) else node.name
         if name.lower() in words:
-            return refusal(message, node)
+            return rejection_reason(message, node)
     return SqlError(message)
 
 
@@ -526,14 +528,14 @@ def _move_explode_to_view(tree: exp.Expr) -> None:
 
 def _check_unique(names: Sequence[str], node: exp.Expr | None) -> None:
     if twice := [name for name in names if names.count(name) > 1]:
-        raise refusal(f"column {twice[0]} is there twice", node)
+        raise rejection_reason(f"column {twice[0]} is there twice", node)
 
 
 def _columns(schema: exp.Expr) -> tuple[Column, ...]:
     columns = []
     for column in schema.expressions if isinstance(schema, exp.Schema) else [schema]:
         if not isinstance(column, exp.ColumnDef) or column.kind is None or not isinstance(column.this, exp.Identifier):
-            raise refusal("a column needs a name and a type", column)
+            raise rejection_reason("a column needs a name and a type", column)
         kind = column.kind.sql(dialect=MaxCompute, comments=False)
         columns.append(Column(column.name.lower(), kind.replace(" ", "")))
     return tuple(columns)
@@ -545,7 +547,7 @@ def _partition_item(item: exp.Expr) -> tuple[str, str | None]:
     sign = "-" if isinstance(value, exp.Neg) and value.is_number else ""
     constant = value.this if value is not None and sign else value
     if not isinstance(column, exp.Column) or column.table or not isinstance(constant, exp.Literal | None):
-        raise refusal("PARTITION takes column='value' with a string or a number, or only the column", item)
+        raise rejection_reason("PARTITION takes column='value' with a string or a number, or only the column", item)
     return column.name.lower(), None if constant is None else sign + constant.name
 
 
@@ -555,22 +557,26 @@ def _specification(
     """The values of the partition columns in their order. An INSERT may leave the last ones to the rows (None)."""
     names, values = [c.name for c in table.partitioned_by], dict(given)
     if not names:
-        raise refusal(f"{table.name} is not partitioned", node)
+        raise rejection_reason(f"{table.name} is not partitioned", node)
     for name in values:
         if name not in names:
             message = f"{table.name} is not partitioned by {name}, but by {', '.join(names)}{suggestion(name, names)}"
-            raise refusal(message, node)
+            raise rejection_reason(message, node)
     _check_unique([name for name, _ in given], node)
     if missing := [name for name in names if name not in values]:
-        raise refusal(f"the partition of {table.name} needs a value for {', '.join(missing)}", node)
+        raise rejection_reason(f"the partition of {table.name} needs a value for {', '.join(missing)}", node)
     dynamic = [name for name, value in given if value is None]
     if dynamic != names[len(names) - len(dynamic) :]:
-        raise refusal(f"partition columns without a value must be the last ones of {', '.join(names)}, in order", node)
+        raise rejection_reason(
+            f"partition columns without a value must be the last ones of {', '.join(names)}, in order", node
+        )
     for column in table.partitioned_by:
         try:
             pa.scalar(values[column.name], pa.string()).cast(arrow_type(column.type))
         except pa.ArrowException:
-            raise refusal(f"{values[column.name]!r} is no {column.type}, the type of {column.name}", node) from None
+            raise rejection_reason(
+                f"{values[column.name]!r} is no {column.type}, the type of {column.name}", node
+            ) from None
     return tuple((name, value) for name in names if (value := values[name]) is not None)
 
 

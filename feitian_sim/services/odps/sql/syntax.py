@@ -14,7 +14,7 @@ from sqlglot import exp
 from sqlglot.errors import ErrorLevel
 
 from feitian_sim.services.odps.sql.dialect import ARITY, MaxCompute, arity_error
-from feitian_sim.services.odps.sql.errors import SqlError, error_at, refusal, suggestion
+from feitian_sim.services.odps.sql.errors import SqlError, error_at, rejection_reason, suggestion
 from feitian_sim.services.odps.sql.types import TYPE_NAMES, is_supported
 
 if TYPE_CHECKING:
@@ -279,15 +279,15 @@ def _query_violation(select: exp.Query) -> str | None:
 
 
 def _join_violation(join: exp.Join) -> str | None:
-    words = " ".join(filter(None, (join.method, join.side, join.kind)))
-    if not _JOIN.fullmatch(words):
-        return f"{words} JOIN is not supported"
+    text = " ".join(filter(None, (join.method, join.side, join.kind)))
+    if not _JOIN.fullmatch(text):
+        return f"{text} JOIN is not supported"
     if join.method and (join.args.get("using") or join.args.get("on") not in (None, exp.true())):
         return "NATURAL JOIN takes neither ON nor USING"
     # A semi join becomes a condition of WHERE, which would also filter the rows that a later outer join adds.
     later = join.parent.args["joins"][join.index :] if join.parent else ()
     if join.kind in ("SEMI", "ANTI") and any(other.side in ("RIGHT", "FULL") for other in later):
-        return f"{words} JOIN before a RIGHT or FULL JOIN is not supported; put it in a subquery"
+        return f"{text} JOIN before a RIGHT or FULL JOIN is not supported; put it in a subquery"
     return None
 
 
@@ -356,9 +356,9 @@ _KEYWORDS: dict[type[Expr], str] = {
 def _error(message: str, node: Expr, tokens: Sequence[Token], text: str) -> SqlError:
     """The error at the keyword with which ``text`` starts, else at the nearest name or constant."""
     around: Expr | None = node
-    error = refusal(message, node)
+    error = rejection_reason(message, node)
     while not error.line and around is not None:
-        error, around = refusal(message, around), around.parent
+        error, around = rejection_reason(message, around), around.parent
     word = re.split(r"[\s(]", text, maxsplit=1)[0].upper()
     candidates = [error_at(message, token) for token in tokens if token.text.upper().split(" ")[0] == word]
     return min(candidates, key=lambda at: (abs(at.line - error.line), abs(at.column - error.column)), default=error)

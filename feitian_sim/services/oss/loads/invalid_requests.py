@@ -117,8 +117,8 @@ class OssTenant(Tenant):
         if self._cell.config.min_part_size > _SIZE_BYTES:
             table[errors.ENTITY_TOO_SMALL] = {"complete with a small part": m.CompleteUpload(*upload, (first, second))}
         for expected, messages in table.items():
-            yield from (wrong(name, expected, self._client.ask, message) for name, message in messages.items())
-        yield wrong("write without the right", errors.ACCESS_DENIED, self._operator.ask, m.PutObject(*there, _WRONG))
+            yield from (wrong(name, expected, self._client.query, message) for name, message in messages.items())
+        yield wrong("write without the right", errors.ACCESS_DENIED, self._operator.query, m.PutObject(*there, _WRONG))
         gone = f"{errors.OPERATION_ABORTED} {errors.NO_SUCH_BUCKET}"
         yield wrong("write to a bucket that is being deleted", gone, self._write_while_deleted)
 

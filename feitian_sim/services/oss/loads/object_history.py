@@ -65,10 +65,10 @@ class ObjectHistory(HistoryOfSteps):
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "OSS", lambda: self._sim.process(self._begin()))
+        start = awaiting(self._sim, self.name, "OSS", lambda: self._sim.process(self._start()))
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
-    def _begin(self) -> Steps:
+    def _start(self) -> Steps:
         """Create the bucket, start the clients, and optionally delete everything at the end."""
         yield from self._prepared(self._create())
         self._recorder.start()
@@ -121,10 +121,10 @@ class ObjectHistory(HistoryOfSteps):
         objects, bucket, key, value = self._clients[client], self.name, wish.key, wish.argument
         match wish.op:
             case "get":
-                return self._told((yield from objects.get(bucket, key)).content)
+                return self._reported((yield from objects.get(bucket, key)).content)
             case "part":
-                begin, end = self.config.object_size // 4, self.config.object_size // 2
-                return self._told((yield from objects.get(bucket, key, begin, end)).content, begin, end)
+                start, end = self.config.object_size // 4, self.config.object_size // 2
+                return self._reported((yield from objects.get(bucket, key, start, end)).content, start, end)
             case "head":
                 info = yield from objects.head(bucket, key)
                 return self._values.get(info.etag, info.etag)
@@ -173,7 +173,7 @@ class ObjectHistory(HistoryOfSteps):
     def _upload(self, client: ObjectClient, key: str, value: str, *, is_contested: bool) -> Steps:
         bucket, size_bytes = self.name, self.config.part_size
         whole = content_of(value, 2 * size_bytes)
-        halves = [part_of(whole, begin, begin + size_bytes) for begin in (0, size_bytes)]
+        halves = [part_of(whole, start, start + size_bytes) for start in (0, size_bytes)]
         self._values[etag_of_parts([etag_of(half) for half in halves])] = value
         upload = yield from client.initiate_upload(bucket, key)
         parts = []
@@ -189,10 +189,10 @@ class ObjectHistory(HistoryOfSteps):
         with suppress(OssError):
             yield from client.abort_upload(self.name, key, upload)
 
-    def _told(self, content: Content, begin: int = 0, end: int | None = None) -> str:
-        """The write that these bytes (``begin`` to ``end``, or all) come from; their runs if they are incomplete."""
+    def _reported(self, content: Content, start: int = 0, end: int | None = None) -> str:
+        """The write that these bytes (``start`` to ``end``, or all) come from; their runs if they are incomplete."""
         ends = (self.config.object_size, 2 * self.config.part_size) if end is None else (end,)
-        if len(content) == 1 and content[0].begin_bytes == begin and begin + content[0].size_bytes in ends:
+        if len(content) == 1 and content[0].begin_bytes == start and start + content[0].size_bytes in ends:
             return content[0].source
         return "+".join(f"{run.source}[{run.begin_bytes}:{run.size_bytes}]" for run in content)
 

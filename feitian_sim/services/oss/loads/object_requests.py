@@ -222,8 +222,8 @@ class RequestLog:
                 sizes[request.key] = max(sizes.get(request.key, 0), request.size_bytes)
         account.close()
         if not self.requests:
-            why = "; ".join([f"{rows} rows: {reason}" for reason, rows in sorted(account.dropped.items())])
-            raise ScenarioError(f"{path}: there are no requests for objects in it{f' ({why})' if why else ''}")
+            cause = "; ".join([f"{rows} rows: {reason}" for reason, rows in sorted(account.dropped.items())])
+            raise ScenarioError(f"{path}: there are no requests for objects in it{f' ({cause})' if cause else ''}")
         self.requests.sort(key=lambda entry: entry[0])
         first_ns = self.requests[0][0]
         self.requests = [(time_ns - first_ns, request) for time_ns, request in self.requests]

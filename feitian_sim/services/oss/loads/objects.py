@@ -32,7 +32,7 @@ from feitian_sim.services.oss.preload import PreloadedBucket
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, MixDropped, MixRead, Returned
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.trace_span import outside_the_run
 
@@ -44,7 +44,7 @@ _AGAIN_NS = 100_000_000
 #: Retryable errors.
 _PASSING = (*UNCERTAIN, OPERATION_ABORTED, SERVICE_UNAVAILABLE)
 #: Operations whose outcome a checker can evaluate.
-_JUDGED = ("put", "delete", "get")
+_EVALUATED = ("put", "delete", "get")
 
 
 def initial_buckets(config: ObjectsLoad | ObjectTraceLoad, name: str, cells: CellContext) -> list[PreloadedBucket]:
@@ -94,15 +94,15 @@ class ObjectProcesses:
         ]
         # The objects whose initial value the history has.
         self._recorded: dict[tuple[str, str], None] = {}
-        self._begun = 0
+        self._started = 0
 
-    def begin(self, then: Any) -> None:
+    def start(self, then: Any) -> None:
         """Call ``then`` as soon as the store serves and has the load's initial objects."""
         account = self._source.account
         if account is not None:
             self._sim.emit(MixRead(self._name, account.rows, account.kept))
-            for why, rows in sorted(account.dropped.items()):
-                self._sim.emit(MixDropped(self._name, why, rows))
+            for reason, rows in sorted(account.dropped.items()):
+                self._sim.emit(MixDropped(self._name, reason, rows))
         start = awaiting(self._sim, self._name, "OSS", lambda: self._sim.process(self._prepare(then)))
         self._cell.when_ready(start)
 
@@ -158,29 +158,29 @@ class ObjectProcesses:
             self._sim.emit(Returned(self._name, name, number, "ok", ""))
 
     def _execute(self, client: ObjectClient, bucket: str, request: ObjectRequest) -> Generator[Any, Any, str]:
-        number, self._begun = self._begun, self._begun + 1
+        number, self._started = self._started, self._started + 1
         # Several operations of a client may be in flight, so each has a name of its own.
         name = f"{self._name}-{number}"
         key, op = request.key, request.op
         content = client.new_content(request.size_bytes) if op == "put" else ()
-        is_judged = op in _JUDGED and self._sim.facts.wants(Invoked)
-        if is_judged:
+        is_evaluated = op in _EVALUATED and self._sim.facts.wants(Invoked)
+        if is_evaluated:
             self._record_initial_value(bucket, key, number)
             value = etag_of(content) if op == "put" else ""
             self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", op, value))
         outcome, result, code = "ok", "", ""
         try:
-            result = yield from _carried_out(client, bucket, request, content)
+            result = yield from _executed(client, bucket, request, content)
         except OssError as error:
             if error.code not in (NO_SUCH_KEY, NOT_MODIFIED):
                 code = error.code
                 outcome = "unknown" if error.code in UNCERTAIN and op != "get" else "fail"
-        if is_judged:
+        if is_evaluated:
             self._sim.emit(Returned(self._name, name, number, outcome, result))
         return code
 
 
-def _carried_out(client: ObjectClient, bucket: str, request: ObjectRequest, content: Any) -> Generator[Any, Any, str]:
+def _executed(client: ObjectClient, bucket: str, request: ObjectRequest, content: Any) -> Generator[Any, Any, str]:
     """Execute a request; returns the value of what was read."""
     key = request.key
     match request.op:
@@ -219,21 +219,21 @@ class ObjectClients:
         path = None if self.config.file is None else context.data_file(self.config.file)
         self._source = source_of(self.config, path)
         self._processes = ObjectProcesses(context, self.name, self.config, self._source)
-        self._pace = Pace.of(context, self.name, self._begin, self.config)
+        self._driver = LoadDriver.of(context, self.name, self._start, self.config)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._processes.begin, self._pace.start)
+        self._sim.call_at(self.config.start, self._processes.start, self._driver.start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         # A client of a closed load has its own draws, since its next operation starts when the last one ends.
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         request = self._source.draw(self._context.stream(self.name, entity, "operation"))
-        self._sim.process(_told(self._processes.operation(self._processes.client(worker), request), ended))
+        self._sim.process(_execute_and_emit(self._processes.operation(self._processes.client(worker), request), ended))
 
 
 class ObjectTrace:
@@ -242,7 +242,7 @@ class ObjectTrace:
     def __init__(self, config: ObjectTraceLoad, name: str) -> None:
         self.config = config
         self.name = name
-        self._begun = self._ended = self._lasted_ns = 0
+        self._started = self._ended = self._lasted_ns = 0
 
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
@@ -260,11 +260,11 @@ class ObjectTrace:
             where = outside_the_run(times_ns, config.offset, config.start, end_ns, "offset", config.time_scale)
             raise ScenarioError(f"load {self.name}: no request of {config.file} comes in this run: {where}")
         self._processes = ObjectProcesses(context, self.name, config, log)
-        self._sim.final_probes.append(self._tell_account)
+        self._sim.final_probes.append(self._emit_account)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._processes.begin, lambda: self._next(self._sim.now))
+        self._sim.call_at(self.config.start, self._processes.start, lambda: self._next(self._sim.now))
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
@@ -272,26 +272,28 @@ class ObjectTrace:
 
     def _next(self, start_ns: int) -> None:
         """Wait for the next request."""
-        if self._begun < len(self._requests):
-            after_ns, request = self._requests[self._begun]
-            self._sim.call_at(start_ns + after_ns, self._ask, start_ns, request)
+        if self._started < len(self._requests):
+            after_ns, request = self._requests[self._started]
+            self._sim.call_at(start_ns + after_ns, self._request, start_ns, request)
 
-    def _ask(self, start_ns: int, request: ObjectRequest) -> None:
-        client = self._processes.client(self._begun)
-        self._begun += 1
-        self._sim.process(_told(self._processes.operation(client, request), partial(self._over, self._sim.now)))
+    def _request(self, start_ns: int, request: ObjectRequest) -> None:
+        client = self._processes.client(self._started)
+        self._started += 1
+        self._sim.process(
+            _execute_and_emit(self._processes.operation(client, request), partial(self._over, self._sim.now))
+        )
         self._next(start_ns)
 
-    def _over(self, began_ns: int, _: bool) -> None:
+    def _over(self, started_ns: int, _: bool) -> None:
         self._ended += 1
-        self._lasted_ns += self._sim.now - began_ns
+        self._lasted_ns += self._sim.now - started_ns
 
-    def _tell_account(self) -> None:
-        self._sim.emit(LoadAccount(self.name, self._begun, self._ended, self._lasted_ns, 0))
-        if self._begun == len(self._requests):
+    def _emit_account(self) -> None:
+        self._sim.emit(LoadAccount(self.name, self._started, self._ended, self._lasted_ns, 0))
+        if self._started == len(self._requests):
             self._sim.emit(LoadComplete(self.name))
 
 
-def _told(operation: Generator[Any, Any, str], ended: Ended) -> Steps:
+def _execute_and_emit(operation: Generator[Any, Any, str], ended: Ended) -> Steps:
     """Execute an operation, and report whether it has succeeded."""
     ended(not (yield from operation))

@@ -17,7 +17,7 @@ from typing import Any, Literal
 from pydantic import Field, ValidationError, model_validator
 
 from feitian_sim.kernel import ScenarioError, Size, StrictModel, written
-from feitian_sim.kernel.value_errors import value_in_words
+from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.services.ots.config import TableConfig
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.paced_config import PacedLoad, weight
@@ -199,12 +199,12 @@ def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -
         return
     if load.recordcount not in (None, table.records):
         yield "recordcount", f"table {table.name} has {table.records} records at the start: leave recordcount out"
-    for key, asked, there in (
+    for key, requested, there in (
         ("fieldcount", of.fieldcount, table.fields),
         ("fieldlength", of.fieldlength, table.field_size),
     ):
-        if asked != there:
-            yield key, f"the records of table {table.name} have {there}, not {asked}"
+        if requested != there:
+            yield key, f"the records of table {table.name} have {there}, not {requested}"
 
 
 def read_properties(name: str, text: str) -> dict[str, Any]:
@@ -231,7 +231,7 @@ def read_properties(name: str, text: str) -> dict[str, Any]:
     except ValidationError as error:
         wrong = error.errors()[0]
         key = str(wrong["loc"][0])
-        raise ScenarioError(f"{name}:{lines[key]}: {key} {value_in_words(wrong)}") from None
+        raise ScenarioError(f"{name}:{lines[key]}: {key} {format_value_error(wrong)}") from None
     return {key: getattr(model, key) for key in found}
 
 

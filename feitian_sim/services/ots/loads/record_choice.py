@@ -38,8 +38,8 @@ def zipf_rank(uniform: float) -> int:
     base = _ETA * uniform - _ETA + 1
     # The last bits of Python's built-in power differ between machines, but rarely affect the rank.
     rank = _ITEMS * base**_ALPHA
-    least, most = int(rank * (1 - _ERROR)), int(rank * (1 + _ERROR))
-    return least if least == most else int(_ITEMS * steady.power(base, _ALPHA))
+    minimum, maximum = int(rank * (1 - _ERROR)), int(rank * (1 + _ERROR))
+    return minimum if minimum == maximum else int(_ITEMS * steady.power(base, _ALPHA))
 
 
 _TWO = 1 + steady.power(0.5, _EXPONENT)

@@ -25,7 +25,7 @@ _USER = "history"
 #: Operations that change nothing.
 _READS = ("get", "scan")
 #: The recorded result of a failed condition, by operation.
-_REFUSED = {"insert": "!exists", "swap": "!bad-version"}
+_REJECTED = {"insert": "!exists", "swap": "!bad-version"}
 
 
 class TableHistory(HistoryOfSteps):
@@ -50,10 +50,10 @@ class TableHistory(HistoryOfSteps):
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._begin()))
+        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._start()))
         self._cell.when_ready(start)
 
-    def _begin(self) -> Steps:
+    def _start(self) -> Steps:
         """Create the table, then start the clients."""
         create = partial(self._clients[0].create_table, self._table, {"group": "string", "row": "string"})
         yield from self._prepared(insist(create))
@@ -79,7 +79,7 @@ class TableHistory(HistoryOfSteps):
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`."""
         if error.code == CONDITION_FAILED:
-            return "ok", _REFUSED[op]
+            return "ok", _REJECTED[op]
         return "unknown" if error.code == TIMEOUT and op not in _READS else "fail", str(error)
 
     def steps(self, client: int, wish: PlannedOperation) -> Steps:

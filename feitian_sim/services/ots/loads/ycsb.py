@@ -25,11 +25,11 @@ from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser
 from feitian_sim.services.ots.records import RecordNames, field_names, first_row, name_at, record_bytes, record_name
 from feitian_sim.services.ots.row_requests import Done, RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
-from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN
+from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN
 from feitian_sim.services.ots.wiring import OtsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, Returned
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.readiness import awaiting
 
 _USER = "ycsb"
@@ -67,7 +67,7 @@ class YcsbClients:
         self._fields = field_names(of.fieldcount)
         # A batch of the initial records is one write, and one record of a log, which travels in one message.
         chunk_bytes, message_bytes = context.cell(PanguCell).chunk_size_bytes, context.kuafu.max_message_size
-        batch_bytes = min(MOST_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _FILL_HEADER_BYTES
+        batch_bytes = min(MAX_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _FILL_HEADER_BYTES
         row_bytes = record_bytes(table_prefix(config.table), of.fieldcount, of.fieldlength)
         self._batch_rows = max(1, min(_FILL_ROWS, batch_bytes // row_bytes))
         self._clients: list[TableClient] = [
@@ -78,8 +78,8 @@ class YcsbClients:
         self._cells = 0
         self._requests = 0
         limit = config.limit or of.operationcount or None
-        self._pace = Pace.of(context, self.name, self._begin, config.model_copy(update={"limit": limit}))
-        self._sim.final_probes.append(self._pace.tell_account)
+        self._driver = LoadDriver.of(context, self.name, self._start, config.model_copy(update={"limit": limit}))
+        self._sim.final_probes.append(self._driver.emit_account)
 
     def _read_properties(self, context: LoadContext) -> YcsbProperties:
         file = self.config.file
@@ -107,7 +107,7 @@ class YcsbClients:
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
     def _run(self) -> Steps:
         """Write the records if the table has none, then start the load."""
@@ -117,7 +117,7 @@ class YcsbClients:
         self._is_checked = self._sim.facts.wants(Invoked)
         written = 0 if self._has_records else self._records
         self._sim.emit(YcsbBegun(self.name, self.config.table, self._records, written))
-        self._pace.start()
+        self._driver.start()
 
     def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:
         client.rows.is_internal = True
@@ -138,7 +138,7 @@ class YcsbClients:
 
     # Operations
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         """Draw an operation. Each closed-loop client has its own stream, since it starts when its last operation ends."""
         entity = worker if self.config.arrival is None else -1
         draws = self._draws.get(entity)
@@ -147,7 +147,7 @@ class YcsbClients:
             self._draws[entity] = draws
         op = self._ops[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
         now_ns = self._sim.now
-        unfinished = self._sim.unfinished.begin(now_ns, TableOperation.kind, op, self.name)
+        unfinished = self._sim.unfinished.start(now_ns, TableOperation.kind, op, self.name)
         done = partial(self._ended, op, now_ns, unfinished, ended)
         if op == "insert":
             number, self._next_record = self._next_record, self._next_record + 1
@@ -193,8 +193,8 @@ class YcsbClients:
         self._rows[worker % len(self._rows)].read(self.config.table, ((name,),), done, columns)
 
     def _scan(self, worker: int, name: str, draws: Stream, done: Done) -> None:
-        least, most = self._properties.minscanlength, self._properties.maxscanlength
-        limit = least + draws.integer(most - least + 1)
+        minimum, maximum = self._properties.minscanlength, self._properties.maxscanlength
+        limit = minimum + draws.integer(maximum - minimum + 1)
         if self._ranges is not None:
             self._ranges.skip(worker % self.config.processes, limit - 1)
         if self._is_checked:
@@ -223,11 +223,11 @@ class YcsbClients:
 
     # For checkers
 
-    def _invoked(self, worker: int, op: str, name: str, asked: Row | tuple[str | int, ...], done: Done) -> Done:
+    def _invoked(self, worker: int, op: str, name: str, requested: Row | tuple[str | int, ...], done: Done) -> Done:
         """Emit the invocation of a request. The returned callback takes its result and emits the completion."""
         client, number = f"{self.name}-{worker}", self._requests
         self._requests += 1
-        argument = _as_text(asked) if isinstance(asked, Mapping) else " ".join(map(str, asked))
+        argument = _as_text(requested) if isinstance(requested, Mapping) else " ".join(map(str, requested))
         self._sim.emit(Invoked("ots", self.name, client, number, name, op, argument))
         return partial(self._returned, client, number, op, done)
 

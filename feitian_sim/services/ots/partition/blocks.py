@@ -168,11 +168,11 @@ class BlockReader:
         """Read consecutive blocks, bypassing the cache; the index must be in memory."""
         index, path = self.index(file), self._folder + file.name
         assert index is not None, f"the index of {path} is in memory"
-        begin_bytes, end_bytes = index.place(first), index.place(first + count)
+        start_bytes, end_bytes = index.place(first), index.place(first + count)
         if isinstance(index, InitialIndex):
-            yield from pangu.read_file(path, begin_bytes, end_bytes - begin_bytes)
+            yield from pangu.read_file(path, start_bytes, end_bytes - start_bytes)
             return [index.block(number) for number in range(first, first + count)]
-        extents = yield from pangu.read_records(path, begin_bytes, end_bytes - begin_bytes)
+        extents = yield from pangu.read_records(path, start_bytes, end_bytes - start_bytes)
         return [WrittenBlock(extent.value) for extent in extents]
 
     def _keep(self, file: FileMeta, found: Blocks) -> None:

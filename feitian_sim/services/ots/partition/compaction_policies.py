@@ -77,11 +77,11 @@ class LevelledCompaction(CompactionPolicy):
         for file in files:
             if file.level:
                 levels.setdefault(file.level, []).append(file)
-        fullest, most = 0, 1.0
+        fullest, maximum = 0, 1.0
         for level, held in levels.items():
             fill = _total(held) / (self.level1 * self.factor ** (level - 1))
-            if fill > most:
-                fullest, most = level, fill
+            if fill > maximum:
+                fullest, maximum = level, fill
         if fullest:
             return _into_next([_cheapest(levels[fullest], levels.get(fullest + 1, ()))], files)
         return _only_own(files) or self._deletions(files)

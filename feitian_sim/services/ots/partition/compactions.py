@@ -103,7 +103,7 @@ class Compactions:
     # Minor
 
     def _flush(self) -> Steps:
-        began_ns = self._sim.now
+        started_ns = self._sim.now
         try:
             yield from self._log.roll(self._freeze)
             file = yield from self.save(since_roll=True)
@@ -111,7 +111,7 @@ class Compactions:
             self._context.give_up(reason_of(error))
             return
         assert file is not None, "the memtable was large"
-        self._sim.emit(Flush(self._context.app, self._context.partition, file.rows, file.size_bytes, began_ns))
+        self._sim.emit(Flush(self._context.app, self._context.partition, file.rows, file.size_bytes, started_ns))
         self._is_flushing = False
         self.written()
         self.files_changed()
@@ -122,7 +122,7 @@ class Compactions:
         tree.frozen, tree.memtable = tree.memtable, Memtable()
         self._outcomes = self._done.cut(self._sim.now)
 
-    def begin(self) -> Steps:
+    def start(self) -> Steps:
         """Make everything that was loaded durable in this partition's own files."""
         self._freeze()
         yield from self.save(since_roll=False)
@@ -147,7 +147,7 @@ class Compactions:
     # Major
 
     def _merge(self, chosen: Compaction) -> Steps:
-        began_ns = self._sim.now
+        started_ns = self._sim.now
         made: list[FileMeta] = []
         try:
             if _only_moves(chosen):
@@ -179,7 +179,7 @@ class Compactions:
                     len(chosen.inputs),
                     read_bytes,
                     written_bytes,
-                    began_ns,
+                    started_ns,
                 )
             )
         self._merge_again()
@@ -213,9 +213,9 @@ class Compactions:
 
     def _cuts(self, inputs: Sequence[FileMeta]) -> list[bytes]:
         """Keys that cut the inputs into pieces of about the size of a file."""
-        begins = self._blocks.places(inputs)
-        cuts, size_bytes = [begins[0][0]], 0
-        for key, block_bytes in begins:
+        starts = self._blocks.places(inputs)
+        cuts, size_bytes = [starts[0][0]], 0
+        for key, block_bytes in starts:
             if size_bytes >= self._config.file and key > cuts[-1]:
                 cuts.append(key)
                 size_bytes = 0

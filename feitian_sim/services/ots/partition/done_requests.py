@@ -34,7 +34,7 @@ class DoneRequests:
 
     def __init__(self, remember_ns: int) -> None:
         self._remember_ns = remember_ns
-        self._under_way: Outcomes = {}
+        self._in_flight: Outcomes = {}
         self._present: Outcomes = {}
         # Outcomes from before the last log roll, each with its expiry time, in order of expiry.
         self._earlier: dict[tuple[str, bytes], tuple[str, int]] = {}
@@ -42,21 +42,21 @@ class DoneRequests:
     def outcome(self, request: str, key: bytes) -> str | None:
         """How a write ended, or will end when it is durable; None if the partition did not get it."""
         place = (request, key)
-        found = self._under_way.get(place)
+        found = self._in_flight.get(place)
         if found is None:
             found = self._present.get(place)
         if found is None and place in self._earlier:
             found = self._earlier[place][0]
         return found
 
-    def begin(self, request: str, key: bytes, error: str) -> None:
+    def start(self, request: str, key: bytes, error: str) -> None:
         """Record a write whose log append is in flight."""
-        self._under_way[request, key] = error
+        self._in_flight[request, key] = error
 
     def end(self, request: str, key: bytes) -> None:
         """A write is in the log."""
         place = (request, key)
-        self._present[place] = self._under_way.pop(place)
+        self._present[place] = self._in_flight.pop(place)
 
     def cut(self, now_ns: int) -> tuple[int, Outcomes]:
         """Start a new period when the log rolls; returns the expiry time and the outcomes of the last period."""

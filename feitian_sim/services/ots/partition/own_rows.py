@@ -34,8 +34,8 @@ def part_of_write(body: WriteRows, own: Sequence[int], answer: Answer) -> tuple[
     def whole(part: Answered) -> None:
         if part.ok:
             errors = dict(zip(own, part.body.errors, strict=True))
-            told = tuple([errors.get(position, ELSEWHERE) for position in range(len(body.writes))])
-            part = Answered(True, RowsWritten(told, part.body.repeated), part.wire_bytes)
+            reported = tuple([errors.get(position, ELSEWHERE) for position in range(len(body.writes))])
+            part = Answered(True, RowsWritten(reported, part.body.repeated), part.wire_bytes)
         answer(part)
 
     return replace(body, writes=tuple([body.writes[position] for position in own])), whole

@@ -62,8 +62,8 @@ class TablePartition:
         # Writes that wait for compactions, and since when.
         self._stalled: deque[tuple[WriteRows, Answer, int]] = deque()
         self._stalled_ns = self._stall_number = 0
-        compactions.progressed = self._go_on
-        context.sim.final_probes.append(self._tell_use)
+        compactions.progressed = self._advance
+        context.sim.final_probes.append(self._emit_use)
         context.owner.on_death(self._end)
         compactions.written()
         compactions.files_changed()
@@ -212,10 +212,10 @@ class TablePartition:
         if not self._stalled:
             sim = self._context.sim
             self._stalled_ns = sim.now
-            self._stall_number = sim.unfinished.begin(sim.now, Stall.kind, "", self._context.app)
+            self._stall_number = sim.unfinished.start(sim.now, Stall.kind, "", self._context.app)
         self._stalled.append((body, answer, until_ns))
 
-    def _go_on(self) -> None:
+    def _advance(self) -> None:
         """A compaction has ended: resume the stalled writes."""
         if not self._stalled or self._compactions.is_behind:
             return
@@ -231,7 +231,7 @@ class TablePartition:
 
     # Observability
 
-    def _tell_use(self, *, is_end: bool = True) -> None:
+    def _emit_use(self, *, is_end: bool = True) -> None:
         context, blocks, tree = self._context, self._blocks, self._tree
         files_bytes = sum([file.blocks_bytes + file.index_bytes for file in tree.files])
         context.sim.emit(
@@ -248,7 +248,7 @@ class TablePartition:
         )
 
     def _end(self) -> None:
-        self._tell_use(is_end=False)
-        self._context.sim.final_probes.remove(self._tell_use)
+        self._emit_use(is_end=False)
+        self._context.sim.final_probes.remove(self._emit_use)
         if self._stalled:
             self._context.sim.unfinished.end(self._stall_number)

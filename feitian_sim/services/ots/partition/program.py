@@ -71,7 +71,7 @@ class TableProgram:
             done.restore({(request, key): error for key, error in errors.items()})
         compactions = Compactions(context, config, self._policy, log, tree, blocks, done, state.done_files)
         if is_new:
-            yield from compactions.begin()
+            yield from compactions.start()
         yield from log.sweep(compactions.state.names)
         return TablePartition(context, self._costs, self._first_column, log, tree, blocks, done, compactions)
 

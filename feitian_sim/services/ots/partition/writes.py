@@ -44,9 +44,9 @@ class Writes:
         self._written = written
         self._failed = failed
         # By key: the merged entry of all in-flight writes, and the number of the last of them.
-        self._under_way: dict[bytes, tuple[Entry, int]] = {}
+        self._in_flight: dict[bytes, tuple[Entry, int]] = {}
         # Appends started and ended, and replies that wait for an append.
-        self._begun = self._ended = 0
+        self._started = self._ended = 0
         self._after: dict[int, list[Callable[[], object]]] = {}
 
     def execute(self, request: WriteRows, answer: Callable[[Answered], object], held: Blocks) -> list[Missing]:
@@ -81,15 +81,15 @@ class Writes:
         then = partial(answer, Answered(True, written, _ANSWER_BYTES))
         if entries or (request.final and errors):
             self._append(request.id, entries, errors, then)
-        elif self._begun == self._ended:
+        elif self._started == self._ended:
             then()
         else:
-            self._after.setdefault(self._begun, []).append(then)
+            self._after.setdefault(self._started, []).append(then)
         return []
 
     def _row(self, key: bytes, held: Blocks) -> Row | Missing | None:
         """The row after all writes so far."""
-        newest, _ = self._under_way.get(key, (None, 0))
+        newest, _ = self._in_flight.get(key, (None, 0))
         if newest is not None and newest.kind != CHANGE:
             return row_of(newest)
         older = self._tree.find(key, held)
@@ -102,15 +102,15 @@ class Writes:
     def _append(
         self, request: str, entries: Mapping[bytes, Entry], errors: Mapping[bytes, str], then: Callable[[], object]
     ) -> None:
-        self._begun += 1
-        number, under_way = self._begun, self._under_way
+        self._started += 1
+        number, in_flight = self._started, self._in_flight
         record_bytes = _RECORD_BYTES + len(request)
         for key, entry in entries.items():
-            before = under_way.get(key)
-            under_way[key] = (entry if before is None else merged(entry, before[0]), number)
+            before = in_flight.get(key)
+            in_flight[key] = (entry if before is None else merged(entry, before[0]), number)
             record_bytes += len(key) + entry.size_bytes
         for key, error in errors.items():
-            self._done.begin(request, key, error)
+            self._done.start(request, key, error)
         encoded = {key: entry.encoded for key, entry in entries.items()}
         appended = partial(self._appended, number, request, entries, errors, then)
         self._log.append(pack((request, encoded, errors)), record_bytes, appended)
@@ -131,8 +131,8 @@ class Writes:
         self._ended = number
         apply(self._tree, entries)
         for key in entries:
-            if self._under_way[key][1] == number:
-                del self._under_way[key]
+            if self._in_flight[key][1] == number:
+                del self._in_flight[key]
         for key in errors:
             self._done.end(request, key)
         then()

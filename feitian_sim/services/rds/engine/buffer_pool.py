@@ -28,14 +28,14 @@ class BufferPool:
         sim: Simulation,
         file: Disk,
         offset_bytes: int,
-        most: int,
+        maximum: int,
         origin: Callable[[int], Page],
         durable: Callable[[int], Steps],
     ) -> None:
         self._sim = sim
         self._file = file
         self._offset_bytes = offset_bytes
-        self._most = most
+        self._maximum = maximum
         self._origin = origin
         self._durable = durable
         self._pages: OrderedDict[int, Page] = OrderedDict()
@@ -76,15 +76,15 @@ class BufferPool:
 
     def fetch(self, number: int) -> Steps:
         """Read a page into memory, if it is not there."""
-        under_way = self._reading.get(number) or self._writing.get(number)
-        if under_way is not None:
-            yield under_way
+        in_flight = self._reading.get(number) or self._writing.get(number)
+        if in_flight is not None:
+            yield in_flight
             return
         if number in self._pages:
             return
         reading = self._reading[number] = CallEvent(self._sim)
         try:
-            if len(self._pages) >= self._most:
+            if len(self._pages) >= self._maximum:
                 yield from self._make_room()
             (image,) = yield from self._file.read(self._place(number), PAGE_BYTES)
             self.read += 1
@@ -98,7 +98,7 @@ class BufferPool:
 
     def _make_room(self) -> Steps:
         """Evict the least recently used page, writing it first if it is dirty."""
-        while len(self._pages) >= self._most:
+        while len(self._pages) >= self._maximum:
             page = next((candidate for number, candidate in self._pages.items() if number not in self._writing), None)
             if page is None:
                 return

@@ -24,7 +24,7 @@ class Disk:
         self._sim = sim
         self._file = file
         self._is_closed = False
-        self._under_way = 0
+        self._in_flight = 0
         self._quiet: CallEvent | None = None
 
     @property
@@ -52,17 +52,17 @@ class Disk:
     def _do(self, steps: Steps) -> Steps:
         if self._is_closed:
             raise DiskClosed("the server has begun anew")
-        self._under_way += 1
+        self._in_flight += 1
         try:
             return (yield from steps)
         finally:
-            self._under_way -= 1
-            if self._quiet is not None and not self._under_way:
+            self._in_flight -= 1
+            if self._quiet is not None and not self._in_flight:
                 self._quiet.arrived(None)
 
     def close(self) -> Steps:
         """Reject all further operations, and wait until those in flight have ended."""
         self._is_closed = True
-        if self._under_way:
+        if self._in_flight:
             self._quiet = CallEvent(self._sim)
             yield self._quiet

@@ -44,20 +44,20 @@ class Index:
         row: Row | None = self.path(key)[-1].find(key)
         return row
 
-    def scan(self, low: Key, high: Key, most: int) -> list[tuple[Key, Row]]:
-        """At most ``most`` rows from the key ``low`` to ``high`` (exclusive); ``high`` empty: to the end."""
+    def scan(self, low: Key, high: Key, maximum: int) -> list[tuple[Key, Row]]:
+        """At most ``maximum`` rows from the key ``low`` to ``high`` (exclusive); ``high`` empty: to the end."""
         found: list[tuple[Key, Row]] = []
-        begin: Key | None = low
-        while begin is not None and (not high or begin < high):
-            path = self.path(begin)
+        start: Key | None = low
+        while start is not None and (not high or start < high):
+            path = self.path(start)
             leaf = path[-1]
             for key, row in zip(leaf.keys, leaf.values, strict=True):
                 if key < low:
                     continue
-                if (high and key >= high) or len(found) == most:
+                if (high and key >= high) or len(found) == maximum:
                     return found
                 found.append((key, row))
-            begin = _next_begin(path, begin)
+            start = _next_start(path, start)
         return found
 
     # Changes: each is applied at once, and appended to ``changes``
@@ -66,12 +66,12 @@ class Index:
         """Write a row."""
         path = self.path(key)
         _do(path[-1], "put", key, row, changes)
-        most = self.table.most_rows
+        maximum = self.table.max_rows
         for place in range(len(path) - 1, -1, -1):
             page = path[place]
-            if len(page.keys) <= most:
+            if len(page.keys) <= maximum:
                 return
-            most = INDEX_ENTRIES
+            maximum = INDEX_ENTRIES
             if place:
                 self._split(page, path[place - 1], key >= page.keys[-1], new_page, changes)
             else:
@@ -108,7 +108,7 @@ class Index:
             _do(above, "remove", above.keys[above.values.index(page.number)], None, changes)
 
 
-def _next_begin(path: list[Page], key: Key) -> Key | None:
+def _next_start(path: list[Page], key: Key) -> Key | None:
     """The key at which the next leaf starts; None after the last."""
     for page in path[-2::-1]:
         place = max(1, bisect_right(page.keys, key))

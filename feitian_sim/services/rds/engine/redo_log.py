@@ -84,7 +84,7 @@ class RedoLog:
 
     # Recovery
 
-    def begin(self, place: LogPlace, epochs: list[tuple[int, int]]) -> None:
+    def start(self, place: LogPlace, epochs: list[tuple[int, int]]) -> None:
         """Continue the log after ``place``, discarding any records there."""
         self._needed, self._position, self._seal = place, place.position, place.seal
         self.last_lsn = self.durable_lsn = place.lsn
@@ -97,7 +97,7 @@ class RedoLog:
 
     def recover(self, place: LogPlace, epochs: list[tuple[int, int]]) -> Steps:
         """Read the records after ``place`` into the tail, up to the first block that is torn or stale."""
-        self.begin(place, epochs)
+        self.start(place, epochs)
         reader, read = BatchReader(place.position, place.seal), 0
         while not reader.is_over and read < self._blocks:
             count = min(_READ_BLOCKS, self._blocks - read)
@@ -171,10 +171,10 @@ class RedoLog:
             self.flushes += 1
             self.flushed_records += len(batch)
             self.durable_lsn = batch[-1].lsn
-            self._tell_durable()
+            self._emit_durable()
         self._is_writing = False
 
-    def _tell_durable(self) -> None:
+    def _emit_durable(self) -> None:
         waiting, self._waiting = self._waiting, []
         for lsn, event in waiting:
             if lsn <= self.durable_lsn:

@@ -28,7 +28,7 @@ RowName = tuple[str, Key]
 #: Blocks before the log: two headers, written in turn, so that a crash leaves one of them.
 _HEADERS = 2
 #: Maximum overhead of one row's changes in a redo record, when pages are split up to the root.
-_MOST_CHANGES_BYTES = 16 * CHANGE_BYTES
+_MAX_CHANGES_BYTES = 16 * CHANGE_BYTES
 #: Number of rows whose last writer is remembered. Source: binlog_transaction_dependency_history_size.
 _HISTORY_ROWS = 25_000
 
@@ -128,8 +128,8 @@ class Storage:
     def _write_header(self, place: LogPlace) -> Steps:
         self._headers += 1
         epochs = tuple([tuple(epoch) for epoch in self.log.epochs])
-        begin = (place.lsn, place.position, place.seal)
-        block = sealed((self._headers, begin, self.end_page, epochs, self.consistent_lsn, self.is_partial))
+        start = (place.lsn, place.position, place.seal)
+        block = sealed((self._headers, start, self.end_page, epochs, self.consistent_lsn, self.is_partial))
         yield from self._log_disk.write(self._headers % _HEADERS * PAGE_BYTES, PAGE_BYTES, (block,))
         yield from self._log_disk.flush()
         self.log.release(place)
@@ -162,9 +162,9 @@ class Storage:
         """A row. Raises :class:`PageMissing`."""
         return self._indexes[table].find(key)
 
-    def scan(self, table: str, low: Key, high: Key, most: int) -> list[tuple[Key, Row]]:
+    def scan(self, table: str, low: Key, high: Key, maximum: int) -> list[tuple[Key, Row]]:
         """Rows in the order of their keys (:meth:`Index.scan`). Raises :class:`PageMissing`."""
-        return self._indexes[table].scan(low, high, most)
+        return self._indexes[table].scan(low, high, maximum)
 
     def has(self, table: str) -> bool:
         """Whether there is such a table."""
@@ -179,13 +179,13 @@ class Storage:
 
     def commit(self, writes: Mapping[RowName, Row | None], epoch: int) -> Generator[Any, Any, Redo]:
         """Write rows, or delete those that are None, and append the record of it to the log."""
-        most_bytes = RECORD_BYTES + sum(
-            [_MOST_CHANGES_BYTES + self._indexes[table_name].table.row_bytes for table_name, _ in writes]
+        max_bytes = RECORD_BYTES + sum(
+            [_MAX_CHANGES_BYTES + self._indexes[table_name].table.row_bytes for table_name, _ in writes]
         )
-        if most_bytes > self._config.log // 4:
+        if max_bytes > self._config.log // 4:
             raise RdsError(TRANSACTION_TOO_LARGE, f"{len(writes)} rows are too much for the redo log")
         yield from self.when_ready(partial(self._locate, writes))
-        while not self.log.has_room(most_bytes):
+        while not self.log.has_room(max_bytes):
             yield from self.log.room()
             yield from self.when_ready(partial(self._locate, writes))
         changes: list[Change] = []
@@ -253,7 +253,7 @@ class Storage:
 
     # Copies
 
-    def begin_copy(self) -> Steps:
+    def start_copy(self) -> Steps:
         """Pages will be replaced by those of another member: until :meth:`end_copy` nothing here can be used."""
         yield from self.log.durable(self.log.last_lsn)
         self.is_partial = True
@@ -264,7 +264,7 @@ class Storage:
         yield from self.pool.write_dirty()
         self.is_partial, self.consistent_lsn, self.end_page = False, consistent_lsn, end_page
         place = LogPlace(lsn, *self.log.end)
-        self.log.begin(place, [epoch for epoch in epochs if epoch[1] <= lsn])
+        self.log.start(place, [epoch for epoch in epochs if epoch[1] <= lsn])
         self.applied_lsn = lsn
         yield from self._write_header(place)
 

@@ -64,7 +64,7 @@ class Table:
     rows: FirstRows = _NO_ROWS
 
     @property
-    def most_rows(self) -> int:
+    def max_rows(self) -> int:
         """Rows that a page has room for."""
         return max(2, PAGE_BYTES // self.row_bytes)
 
@@ -75,7 +75,7 @@ class TableLayout:
     def __init__(self, table: Table, first: int) -> None:
         self.table = table
         self.root = first
-        self._rows_per_leaf = max(1, int(table.most_rows * _FILLED))
+        self._rows_per_leaf = max(1, int(table.max_rows * _FILLED))
         self._entries = int(INDEX_ENTRIES * _FILLED)
         # Pages of each level, the leaves first.
         counts = [max(1, -(-table.rows.count // self._rows_per_leaf))]

@@ -74,12 +74,12 @@ class Transactions:
         self._config = config
         self._on_abort = on_abort
         self.locks = RowLocks()
-        self._begun = 0
+        self._started = 0
 
-    def begin(self, connection: str = "", id: int = 0) -> Transaction:
+    def start(self, connection: str = "", id: int = 0) -> Transaction:
         """Start a transaction."""
-        self._begun += 1
-        return Transaction(self._begun, connection, id, self._sim.now)
+        self._started += 1
+        return Transaction(self._started, connection, id, self._sim.now)
 
     def execute(self, transaction: Transaction, statement: Statement) -> Steps:
         """Execute a statement and return its result. Raises :class:`RdsError`."""
@@ -123,20 +123,20 @@ class Transactions:
             return transaction.writes[table, key]
         return (yield from self._storage.when_ready(partial(self._storage.find, table, key)))
 
-    def _select_range(self, transaction: Transaction, asked: SelectRange) -> Steps:
-        table, low, high = asked.table, asked.low, asked.high
+    def _select_range(self, transaction: Transaction, requested: SelectRange) -> Steps:
+        table, low, high = requested.table, requested.low, requested.high
         # Each of the transaction's own writes may be a deletion that hides a row.
-        most = asked.limit + len(transaction.writes)
-        found = yield from self._storage.when_ready(partial(self._storage.scan, table, low, high, most))
+        maximum = requested.limit + len(transaction.writes)
+        found = yield from self._storage.when_ready(partial(self._storage.scan, table, low, high, maximum))
         keys = [key for key, _ in found]
         own = [key for name, key in transaction.writes if name == table and key >= low and (not high or key < high)]
         if own:
             keys = sorted(dict.fromkeys([*keys, *own]))
         rows: list[tuple[Key, Row]] = []
         for key in keys:
-            if len(rows) == asked.limit:
+            if len(rows) == requested.limit:
                 break
-            yield from self._lock(transaction, (table, key), asked.for_update)
+            yield from self._lock(transaction, (table, key), requested.for_update)
             row = yield from self._row(transaction, table, key)
             if row is not None:
                 rows.append((key, row))
@@ -158,13 +158,13 @@ class Transactions:
         while (victim := locks.victim(transaction)) is not None:
             self.abort(victim, DEADLOCK)
         timeout = self._owner.timer(self._config.lock_wait, locks.give_up, transaction)
-        self._owner.call_later(self._config.idle, self._look_for_idle, request, granted)
+        self._owner.call_later(self._config.idle, self._check_idle, request, granted)
         is_granted = yield granted
         timeout.cancel()
         if not is_granted:
             raise RdsError(transaction.error or LOCK_WAIT_TIMEOUT, f"{row[0]} {row[1]}")
 
-    def _look_for_idle(self, request: Request, granted: CallEvent) -> None:
+    def _check_idle(self, request: Request, granted: CallEvent) -> None:
         """After a long lock wait: roll back the blocking transactions whose clients are idle."""
         if granted.triggered:
             return
@@ -174,7 +174,7 @@ class Transactions:
             if silent_ns >= self._config.idle and not (holder.is_running or holder.is_committing):
                 self.abort(holder, IDLE_TIMEOUT)
         if not granted.triggered:
-            self._owner.call_later(self._config.idle, self._look_for_idle, request, granted)
+            self._owner.call_later(self._config.idle, self._check_idle, request, granted)
 
     # Commit and rollback
 

@@ -32,7 +32,7 @@ class BankClients:
     def __init__(self, config: RdsBankLoad, name: str) -> None:
         self.config = config
         self.name = name
-        self._begun = self._ended = 0
+        self._started = self._ended = 0
         self._lasted_ns = 0
 
     def setup(self, context: LoadContext) -> None:
@@ -49,15 +49,15 @@ class BankClients:
             cell.client_of(endpoint, self.config.database, f"{self.name}-{number}", self.name)
             for number, endpoint in enumerate(context.endpoints(self.name, self.config.clients, _USER))
         ]
-        self._sim.final_probes.append(self._tell_account)
+        self._sim.final_probes.append(self._emit_account)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         cell = self._context.cell(RdsCell)
-        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._begin)
+        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._start)
         self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
 
-    def _begin(self) -> None:
+    def _start(self) -> None:
         if not self._is_restored and self._sim.facts.wants(Invoked):
             # The balances before the first transfer.
             balances = [self._first_rows.row((number,))["balance"] for number in range(self._accounts)]
@@ -76,8 +76,8 @@ class BankClients:
         """See :class:`Finite`."""
         return self._ended == self.config.clients * self.config.operations
 
-    def _tell_account(self) -> None:
-        self._sim.emit(LoadAccount(self.name, self._begun, self._ended, self._lasted_ns, 0))
+    def _emit_account(self) -> None:
+        self._sim.emit(LoadAccount(self.name, self._started, self._ended, self._lasted_ns, 0))
 
     def _run(self, client: int) -> Steps:
         config, name = self.config, f"{self.name}-{client}"
@@ -94,11 +94,11 @@ class BankClients:
             argument = f"{source}>{other}:{amount}" if op == "transfer" else ""
             if self._sim.facts.wants(Invoked):
                 self._sim.emit(Invoked("rds", self.name, name, number, config.database, op, argument))
-            self._begun += 1
-            began_ns = self._sim.now
+            self._started += 1
+            started_ns = self._sim.now
             outcome, result = yield from self._do(client, op, source, other, amount)
             self._ended += 1
-            self._lasted_ns += self._sim.now - began_ns
+            self._lasted_ns += self._sim.now - started_ns
             if self._sim.facts.wants(Returned):
                 self._sim.emit(Returned(self.name, name, number, outcome, result))
 

@@ -20,13 +20,13 @@ from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, er
 
 _KEY, _ROW = (0,), {"value": 0}
 #: A transaction that is too large for the redo log is tested only if it needs at most this many rows.
-_MOST_ROWS = 1000
+_MAX_ROWS = 1000
 
 
 class RdsTenant(Tenant):
     """Tenant of RDS."""
 
-    undecided = (*errors.RETRIABLE, errors.ACCESS_DENIED, errors.UNKNOWN_FATE)
+    undecided = (*errors.RETRIABLE, errors.ACCESS_DENIED, errors.UNKNOWN_OUTCOME)
 
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
@@ -76,23 +76,23 @@ class RdsTenant(Tenant):
         if database.transactions.idle < database.transactions.lock_wait:
             yield wrong("commit after the locks were taken away", errors.IDLE_TIMEOUT, self._commit_too_late)
         rows = database.storage.log // database.tables[0].row
-        if rows <= _MOST_ROWS:
+        if rows <= _MAX_ROWS:
             inserts = [Insert(table, (number + 1,), _ROW) for number in range(rows)]
             yield wrong("write more than the redo log holds", errors.TRANSACTION_TOO_LARGE, commit, change, *inserts)
 
-    def _begin(self) -> OpenTransaction:
+    def _start(self) -> OpenTransaction:
         """A transaction on a new connection, without retries."""
         return OpenTransaction(self._client, self.new_name(), 1)
 
     def _write_as(self, database: str) -> Steps:
         """The guard checks the right to the database that the message names."""
-        reply = yield from self._client.ask(m.Execute(database, self.new_name(), 1, (self._change,), True, True))
+        reply = yield from self._client.query(m.Execute(database, self.new_name(), 1, (self._change,), True, True))
         if isinstance(reply, m.Refused):
             raise RdsError(reply.code, reply.text)
 
     def _write_what_is_locked(self) -> Steps:
         """The lock holder keeps sending statements, so that it is not rolled back as idle."""
-        holder, waiter = self._begin(), self._begin()
+        holder, waiter = self._start(), self._start()
         yield from holder.do(self._change)
         waiting = self.sim.process(error_of(waiter.do(self._change)))
         is_over = False
@@ -107,7 +107,7 @@ class RdsTenant(Tenant):
 
     def _commit_too_late(self) -> Steps:
         """The lock holder stays idle until another transaction has acquired the lock."""
-        holder, waiter = self._begin(), self._begin()
+        holder, waiter = self._start(), self._start()
         yield from holder.do(self._change)
         yield from waiter.do(self._change)
         yield from waiter.roll_back()

@@ -19,7 +19,7 @@ from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRa
 from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import MixDropped, MixRead
-from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.traces.account import TraceAccount
 
@@ -68,24 +68,24 @@ class OltpClients:
         ]
         self._draws: dict[int, Stream] = {}
         self._inserted = 0
-        self._pace = Pace.of(context, self.name, self._begin, config)
-        self._sim.final_probes.append(self._pace.tell_account)
+        self._driver = LoadDriver.of(context, self.name, self._start, config)
+        self._sim.final_probes.append(self._driver.emit_account)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         if self._account is not None:
             self._sim.emit(MixRead(self.name, self._account.rows, self._account.kept))
-            for why, rows in sorted(self._account.dropped.items()):
-                self._sim.emit(MixDropped(self.name, why, rows))
+            for reason, rows in sorted(self._account.dropped.items()):
+                self._sim.emit(MixDropped(self.name, reason, rows))
         cell = self._context.cell(RdsCell)
-        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._pace.start)
+        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._driver.start)
         self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._pace.check()
+        return self._driver.check()
 
-    def _begin(self, worker: int, ended: Ended) -> None:
+    def _start(self, worker: int, ended: Ended) -> None:
         """Draw a transaction. Each closed-loop client has its own stream, since it starts when its last one ends."""
         entity = worker if self.config.arrival is None else -1
         draws = self._draws.get(entity)
@@ -99,7 +99,7 @@ class OltpClients:
         waits = WAITS.get(op) if self.config.arrival is None and self.config.terminal_waits else None
         if isinstance(self._dataset, TpccDataset):
             warehouses = self._dataset.warehouses
-            steps = Terminal(worker % warehouses + 1, warehouses, draws).begin(op)
+            steps = Terminal(worker % warehouses + 1, warehouses, draws).start(op)
         else:
             statements = [self._statement(letter, draws) for letter in SHAPES[op]]
             steps = _one_by_one(statements)

@@ -41,9 +41,9 @@ WAITS = MappingProxyType(
 )
 
 
-def _nurand(draws: Stream, spread: int, constant: int, most: int) -> int:
-    """A number from 1 to ``most``, some of them more often (clause 2.1.6)."""
-    return ((draws.integer(spread + 1) | 1 + draws.integer(most)) + constant) % most + 1
+def _nurand(draws: Stream, spread: int, constant: int, maximum: int) -> int:
+    """A number from 1 to ``maximum``, some of them more often (clause 2.1.6)."""
+    return ((draws.integer(spread + 1) | 1 + draws.integer(maximum)) + constant) % maximum + 1
 
 
 def _customer(draws: Stream) -> int:
@@ -66,7 +66,7 @@ class Terminal:
         self._warehouses = warehouses
         self._draws = draws
 
-    def begin(self, op: str) -> Any:
+    def start(self, op: str) -> Any:
         """The steps of a transaction of this kind, which may be retried."""
         made = {
             "new_order": self._new_order,

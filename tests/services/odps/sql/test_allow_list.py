@@ -258,11 +258,11 @@ def expression(draw: Random) -> str:
 def mutant(draw: Random, texts: list[str]) -> tuple[str, str | None]:
     """A valid statement with one edit, and the original if the edit is a marker."""
 
-    def words(text: str) -> list[str]:
+    def format_text(text: str) -> list[str]:
         return [text[token.start : token.end + 1] for token in tokens_of(text)]
 
     original = draw.choice(STATEMENTS if draw.random() < 0.35 else texts)
-    parts, other = words(original), words(draw.choice(texts))
+    parts, other = format_text(original), format_text(draw.choice(texts))
     at, edit = draw.randrange(len(parts) + 1), draw.randrange(11)
     names = [index for index, part in enumerate(parts) if part in ("a", "b", "c", "x", "e", "list", "1")] or [0]
     match edit:

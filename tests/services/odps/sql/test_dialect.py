@@ -168,7 +168,7 @@ def test_null_is_the_smallest_value() -> None:
 
 
 @pytest.mark.parametrize("text", ["select rand()", "select uuid() from t", "select i from t tablesample (10 percent)"])
-def test_what_gives_another_answer_each_time_is_refused(text: str) -> None:
+def test_what_gives_another_answer_each_time_is_rejected(text: str) -> None:
     with pytest.raises(SqlError, match="a run must give the same answer again"):
         run_whole(text, TABLES)
 

@@ -208,7 +208,7 @@ def test_a_small_side_of_a_join_is_broadcast_and_large_ones_are_shuffled() -> No
     assert exchanges(planned(text, broadcast_bytes=0)) == ["shuffle", "shuffle"]
 
 
-def test_mapjoin_asks_for_a_broadcast() -> None:
+def test_mapjoin_requests_a_broadcast() -> None:
     text = "select /*+ mapjoin(u) */ t.b, u.e from t join u on t.a = u.a"
     assert exchanges(planned(text, broadcast_bytes=0)) == ["broadcast"]
 

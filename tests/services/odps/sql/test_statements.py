@@ -145,7 +145,7 @@ WRONG = {
 
 
 @pytest.mark.parametrize("text", WRONG)
-def test_refusals_say_where_and_what(text: str):
-    with pytest.raises(SqlError) as refused:
+def test_rejections_say_where_and_what(text: str):
+    with pytest.raises(SqlError) as rejected:
         parse(text, KNOWN)
-    assert WRONG[text] in str(refused.value)
+    assert WRONG[text] in str(rejected.value)

@@ -17,11 +17,11 @@ from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
+from feitian_sim.services.ace.control.autoscaler import Autoscaler, Load
 from feitian_sim.services.ace.control.fleet import Fleet
 from feitian_sim.services.ace.control.records import AppInstance, Application, packed
 from feitian_sim.services.ace.control.rollback import Answers, decide_release
 from feitian_sim.services.ace.control.rolling import is_complete, next_step
-from feitian_sim.services.ace.control.scaling import Load, Scaler
 from feitian_sim.services.ace.facts import (
     InstanceLeaving,
     InstanceOrdered,
@@ -37,7 +37,7 @@ from feitian_sim.services.ace.facts import (
 _MISSED = 3
 
 
-class Keeper:
+class Reconciler:
     """Reconciler of one application. ``file`` holds its record; ``lost()`` is called if another server wrote it."""
 
     def __init__(
@@ -58,12 +58,12 @@ class Keeper:
         self._report_ns = report_ns
         self._lost = lost
         self.fleet: Fleet
-        self._scaler = Scaler(config.scale, _MISSED * report_ns) if config.scale is not None else None
+        self._autoscaler = Autoscaler(config.scale, _MISSED * report_ns) if config.scale is not None else None
         # The last report of each router, and when it came.
         self._reports: dict[str, tuple[int, m.PoolReport]] = {}
         # By instance name: since when it has been healthy, or unhealthy.
         self._healthy_ns: dict[str, int] = {}
-        self._sick_ns: dict[str, int] = {}
+        self._unhealthy_ns: dict[str, int] = {}
         # For the release in progress: the answers by version, and when the last of its instances got healthy.
         self._answers: dict[str, Answers] = {}
         self._progress_ns = sim.now
@@ -75,15 +75,15 @@ class Keeper:
         # Called when the current record is durable.
         self._then: list[Callable[[], object]] = []
 
-    def begin(self, fleet: Fleet) -> None:
+    def start(self, fleet: Fleet) -> None:
         """Resume managing the instances in the record."""
         self.fleet = fleet
         for instance in self.record.instances:
             if instance.is_leaving:
                 self._sim.trace(InstanceStillLeaving, self.record.name, instance.name)
-            fleet.begin(instance)
+            fleet.start(instance)
         # Which of them serve is known when the routers have reported.
-        self._look_at(self._sim.now + self._report_ns if self.record.instances else self._sim.now)
+        self._reconcile_at(self._sim.now + self._report_ns if self.record.instances else self._sim.now)
 
     # The record
 
@@ -124,10 +124,10 @@ class Keeper:
             return
         if record.released_ns:
             self._sim.emit(ReleaseEnded(record.name, record.version, record.released_ns, "replaced", version))
-        self._begin_release(version, record.version)
-        self._change(replace(record, version=version, released_ns=now_ns), done, self._look)
+        self._start_release(version, record.version)
+        self._change(replace(record, version=version, released_ns=now_ns), done, self._reconcile)
 
-    def _begin_release(self, version: str, before: str) -> None:
+    def _start_release(self, version: str, before: str) -> None:
         self._sim.emit(ReleaseBegan(self.record.name, version, before))
         self._answers.clear()
         self._progress_ns = self._sim.now
@@ -153,94 +153,94 @@ class Keeper:
             answers.requests += target.requests
             answers.errors += target.errors
             self._has_traffic |= target.requests > 0
-        self._judge_health()
+        self._evaluate_health()
         self._scale()
-        self._look()
+        self._reconcile()
 
-    def _heard(self) -> dict[str, m.PoolReport]:
+    def _router_reports(self) -> dict[str, m.PoolReport]:
         """The last reports of the live routers."""
         since_ns = self._sim.now - _MISSED * self._report_ns
         return {router: report for router, (time_ns, report) in self._reports.items() if time_ns >= since_ns}
 
-    def _judge_health(self) -> None:
+    def _evaluate_health(self) -> None:
         healthy: dict[str, int] = {}
-        heard = self._heard()
-        for report in heard.values():
+        received = self._router_reports()
+        for report in received.values():
             for target in report.targets:
                 if target.is_healthy:
                     healthy[target.address] = healthy.get(target.address, 0) + 1
         now_ns = self._sim.now
         for instance in self.record.staying:
-            if heard and healthy.get(instance.address, 0) == len(heard):
-                self._sick_ns.pop(instance.name, None)
+            if received and healthy.get(instance.address, 0) == len(received):
+                self._unhealthy_ns.pop(instance.name, None)
                 if instance.name not in self._healthy_ns:
                     self._healthy_ns[instance.name] = now_ns
                     if instance.version == self.record.version:
                         self._progress_ns = now_ns
             else:
                 self._healthy_ns.pop(instance.name, None)
-                self._sick_ns.setdefault(instance.name, now_ns)
+                self._unhealthy_ns.setdefault(instance.name, now_ns)
 
     # Decisions
 
     def _scale(self) -> None:
-        if self._scaler is None:
+        if self._autoscaler is None:
             return
-        heard = self._heard()
+        received = self._router_reports()
         busy: dict[str, float] = {}
-        for report in heard.values():
+        for report in received.values():
             for target in report.targets:
                 busy[target.address] = max(busy.get(target.address, 0.0), target.busy_ratio)
         load = Load(
             serving=len([instance for instance in self.record.staying if instance.name in self._healthy_ns]),
             busy=plain_sum(busy.values()),
-            requests_per_s=plain_sum([report.requests_per_s for report in heard.values()]),
-            in_flight=sum([report.in_flight for report in heard.values()]),
+            requests_per_s=plain_sum([report.requests_per_s for report in received.values()]),
+            in_flight=sum([report.in_flight for report in received.values()]),
         )
         record = self.record
-        wanted = self._scaler.wanted(self._sim.now, record.wanted, load)
+        wanted = self._autoscaler.wanted(self._sim.now, record.wanted, load)
         if wanted != record.wanted:
             self._sim.emit(Scaled(record.name, record.wanted, wanted))
             self._change(replace(record, wanted=wanted))
 
-    def _look_at(self, time_ns: int) -> None:
+    def _reconcile_at(self, time_ns: int) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = self._owner.timer(max(0, time_ns - self._sim.now), self._look)
+        self._timer = self._owner.timer(max(0, time_ns - self._sim.now), self._reconcile)
 
-    def _look(self) -> None:
+    def _reconcile(self) -> None:
         """Reconcile: take the next step, and set a timer for the next soak or health deadline."""
         rollout, now_ns = self.config.rollout, self._sim.now
         available = [name for name, since_ns in self._healthy_ns.items() if now_ns - since_ns >= rollout.soak]
-        if not self._heard():
+        if not self._router_reports():
             # Without a live router, the recorded health is out of date.
             available = []
-        self._judge_release(available)
-        self._replace_sick()
+        self._evaluate_release(available)
+        self._replace_unhealthy()
         while step := next_step(self.record, dict.fromkeys(available), self._in_flight(), rollout.surge):
             if step.leaving:
                 self._take_away(step.leaving, "replaced" if self.record.released_ns else "scaled")
             if step.orders:
-                self._order(step.orders)
+                self._request_instance(step.orders)
         soaked = [since_ns + rollout.soak for since_ns in self._healthy_ns.values() if now_ns - since_ns < rollout.soak]
-        too_late = [since_ns + rollout.healthy_within for since_ns in self._sick_ns.values()]
+        too_late = [since_ns + rollout.healthy_within for since_ns in self._unhealthy_ns.values()]
         if self.record.released_ns:
             too_late.append(self._progress_ns + rollout.healthy_within)
         times = [time_ns for time_ns in (*soaked, *too_late) if time_ns > now_ns]
         if times:
-            self._look_at(min(times))
+            self._reconcile_at(min(times))
 
     def _in_flight(self) -> dict[str, int]:
         """The number of requests in flight at each instance."""
         names = {instance.address: instance.name for instance in self.record.instances}
         found: dict[str, int] = {}
-        for report in self._heard().values():
+        for report in self._router_reports().values():
             for target in report.targets:
                 name = names.get(target.address, "")
                 found[name] = found.get(name, 0) + target.in_flight
         return found
 
-    def _judge_release(self, available: list[str]) -> None:
+    def _evaluate_release(self, available: list[str]) -> None:
         record, rollout = self.record, self.config.rollout
         if not record.released_ns:
             return
@@ -258,40 +258,40 @@ class Keeper:
             version = record.version if decision.outcome == "done" else record.good
             self._change(replace(record, version=version, good=version, released_ns=0))
 
-    def _end_release(self, outcome: str, why: str) -> None:
+    def _end_release(self, outcome: str, reason: str) -> None:
         record = self.record
-        self._sim.emit(ReleaseEnded(record.name, record.version, record.released_ns, outcome, why))
+        self._sim.emit(ReleaseEnded(record.name, record.version, record.released_ns, outcome, reason))
 
-    def _replace_sick(self) -> None:
+    def _replace_unhealthy(self) -> None:
         """Remove instances that have been unhealthy for too long, so that they are replaced."""
         until_ns = self._sim.now - self.config.rollout.healthy_within
         staying = dict.fromkeys([instance.name for instance in self.record.staying])
-        sick = [name for name, since_ns in self._sick_ns.items() if since_ns <= until_ns and name in staying]
-        if sick:
-            self._take_away(tuple(sick), "unhealthy")
+        unhealthy = [name for name, since_ns in self._unhealthy_ns.items() if since_ns <= until_ns and name in staying]
+        if unhealthy:
+            self._take_away(tuple(unhealthy), "unhealthy")
 
-    def _take_away(self, names: tuple[str, ...], why: str) -> None:
-        record, told = self.record, []
+    def _take_away(self, names: tuple[str, ...], reason: str) -> None:
+        record, reported = self.record, []
         for name in names:
             instance = record.find(name)
             assert instance is not None, f"{name} is in the record"
-            told.append(InstanceLeaving(record.name, name, instance.version, why))
+            reported.append(InstanceLeaving(record.name, name, instance.version, reason))
             record = record.with_instance(name, is_leaving=True)
             self._healthy_ns.pop(name, None)
-            self._sick_ns.pop(name, None)
+            self._unhealthy_ns.pop(name, None)
         leave = [partial(self.fleet.leave, name) for name in names]
-        self._change(record, *[partial(self._sim.emit, fact) for fact in told], *leave)
+        self._change(record, *[partial(self._sim.emit, fact) for fact in reported], *leave)
 
-    def _order(self, count: int) -> None:
+    def _request_instance(self, count: int) -> None:
         record, now_ns = self.record, self._sim.now
         numbers = range(record.last + 1, record.last + 1 + count)
         new = [AppInstance(f"{record.name}-{number}", record.version, now_ns) for number in numbers]
-        most = record.wanted + self.config.rollout.surge
-        self._sick_ns |= dict.fromkeys([instance.name for instance in new], now_ns)
+        maximum = record.wanted + self.config.rollout.surge
+        self._unhealthy_ns |= dict.fromkeys([instance.name for instance in new], now_ns)
         changed = replace(record, last=record.last + count, instances=(*record.instances, *new))
-        told = [InstanceOrdered(record.name, instance.name, instance.version, most) for instance in new]
-        begin = [partial(self.fleet.begin, instance) for instance in new]
-        self._change(changed, *[partial(self._sim.emit, fact) for fact in told], *begin)
+        reported = [InstanceOrdered(record.name, instance.name, instance.version, maximum) for instance in new]
+        start = [partial(self.fleet.start, instance) for instance in new]
+        self._change(changed, *[partial(self._sim.emit, fact) for fact in reported], *start)
 
     def made(self, name: str, then: Callable[[], object]) -> None:
         """Record that ECS has created an instance."""
@@ -306,7 +306,7 @@ class Keeper:
 
     def sample(self) -> None:
         """Publish the states of the instances."""
-        reported = {target.address for report in self._heard().values() for target in report.targets}
+        reported = {target.address for report in self._router_reports().values() for target in report.targets}
         for version in dict.fromkeys([instance.version for instance in self.record.instances]):
             there = [instance for instance in self.record.instances if instance.version == version]
             staying = [instance for instance in there if not instance.is_leaving]

@@ -16,13 +16,13 @@ from feitian_sim.services.oss.names import RowKey
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
-from feitian_sim.services.ots.schema import MOST_ROWS_WRITTEN
+from feitian_sim.services.ots.schema import MAX_ROWS_WRITTEN
 
 #: The key in notes that are about no single object.
 NOBODY: RowKey = (b"", b"")
 
 
-class Notes:
+class IntentLog:
     """Intent log of one incarnation of a server. What it does in the background belongs to ``owner``."""
 
     def __init__(self, sim: Simulation, owner: Owner, index: Index, config: SpaceConfig) -> None:
@@ -43,8 +43,8 @@ class Notes:
         """Note files that the index may stop referencing."""
         row = _row(key, "", self._sim.now + self._config.collect_after)
         writes = [RowWrite("put", (what,), row) for what in names]
-        for first in range(0, len(writes), MOST_ROWS_WRITTEN):
-            for code in (yield from self._tables.write_batch(UNFINISHED, writes[first : first + MOST_ROWS_WRITTEN])):
+        for first in range(0, len(writes), MAX_ROWS_WRITTEN):
+            for code in (yield from self._tables.write_batch(UNFINISHED, writes[first : first + MAX_ROWS_WRITTEN])):
                 if code:
                     raise OtsError(code, "files to delete could not be noted")
 

@@ -31,7 +31,7 @@ class Load:
     in_flight: int
 
 
-class Scaler:
+class Autoscaler:
     """Autoscaler of one application. ``silence_ns``: a shorter gap between reports is not an outage."""
 
     def __init__(self, config: ScaleConfig, silence_ns: int = 0) -> None:

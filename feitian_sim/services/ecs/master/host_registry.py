@@ -47,7 +47,7 @@ class Host:
     instances: dict[str, None] = field(default_factory=dict)
 
 
-class Roster:
+class HostRegistry:
     """The hosts of one term of a master.
 
     ``machines``: the number of each machine, by its name; ``epoch``: that of the term.
@@ -85,7 +85,7 @@ class Roster:
         self._sessions += 1
         host.session = self._sessions
         host.is_alive = hello.millicores > 0
-        self._detector.heard(self._machines[hello.machine], now_ns)
+        self._detector.record_contact(self._machines[hello.machine], now_ns)
         host.held = hello.millicores, hello.memory_bytes
         if host.is_alive:
             self._table.resize(self._row(host.name), Capacity(*host.held))
@@ -109,9 +109,9 @@ class Roster:
             self._table.remove(self._row(host.name))
         self.on_change()
 
-    def heard(self, name: str, now_ns: int) -> None:
+    def record_contact(self, name: str, now_ns: int) -> None:
         """A heartbeat of a host has arrived."""
-        self._detector.heard(self._machines[name], now_ns)
+        self._detector.record_contact(self._machines[name], now_ns)
 
     def elide(self, name: str, elided: bool) -> None:
         """The heartbeats of a host are elided from now on, or explicit again."""
@@ -131,9 +131,9 @@ class Roster:
         self._open(host)
         return was_alive or bool(host.instances)
 
-    def next_look_ns(self, now_ns: int) -> int | None:
+    def next_check_ns(self, now_ns: int) -> int | None:
         """When to check for silent hosts again."""
-        return self._detector.next_look_ns(now_ns)
+        return self._detector.next_check_ns(now_ns)
 
     def vacate(self, name: str, is_vacated: bool) -> Host:
         """Close a host to new instances, or reopen it."""

@@ -57,7 +57,7 @@ class Core(Invariant):
             self._is_unreadable[fact.chunk] = fact.kind == "pangu.chunk_unavailable"
 
     @property
-    def lacks_data(self) -> bool:
+    def is_missing_data(self) -> bool:
         """Whether damage, which is beyond the budget, has left a chunk without a good copy within reach."""
         return any(self._is_unreadable.values())
 
@@ -89,10 +89,10 @@ class Core(Invariant):
         """Whether a majority of each replicated log runs in the core, with its disks; liveness requires this."""
         quorums = [role for role in self.roles.values() if role.is_quorum]
         have_majorities = all(2 * len(self.running(role.role)) > len(role.installed.split()) for role in quorums)
-        return have_majorities and not self._recoverable.why_not()
+        return have_majorities and not self._recoverable.rejection_reason()
 
 
-class Promises(Invariant, ABC):
+class EventualInvariant(Invariant, ABC):
     """A liveness invariant whose conditions must not stay pending for the whole bound."""
 
     when: ClassVar[When] = "liveness"
@@ -109,7 +109,7 @@ class Promises(Invariant, ABC):
 
     def overdue(self, now_ns: int, promise: Open, text: str) -> None:
         """Report a condition that has been pending for too long."""
-        self.broken(now_ns, text)
+        self.violate(now_ns, text)
 
     @on("run.inspected")
     def _inspected(self, now_ns: int, fact: protocols.Inspected) -> None:

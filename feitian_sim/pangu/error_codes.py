@@ -7,9 +7,9 @@ from feitian_sim.pangu.chunk_messages import AppendRefused, PullRefused, WriteRe
 from feitian_sim.pangu.messages import CloneFailed, Failed
 
 
-def refusals_in(answer: object) -> tuple[str, ...]:
+def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error code of an answer that rejects a request, or the name of its class if it has no code."""
     if isinstance(answer, Failed) and answer.code:
         return (answer.code,)
-    refuses = isinstance(answer, (Failed, WriteRefused, AppendRefused, PullRefused, BlocksRefused, CloneFailed))
-    return (type(answer).__name__,) if refuses else ()
+    rejects = isinstance(answer, (Failed, WriteRefused, AppendRefused, PullRefused, BlocksRefused, CloneFailed))
+    return (type(answer).__name__,) if rejects else ()

@@ -27,7 +27,7 @@ _BOUNDS = {
 }
 
 
-def cell_words(metric: Part, figures: Part, left_out: str = "") -> str:
+def format_cell(metric: Part, figures: Part, left_out: str = "") -> str:
     """A metric with its interval and unit: ``1.2 (1.1 to 1.3) GB``; a dash where there is none."""
     cell = figures.get(metric["name"])
     if cell is None:
@@ -71,7 +71,7 @@ def table_rows(document: Part) -> list[tuple[str, ...]]:
     """A row for each metric, with a cell for each variant; then the method and its effective sample size."""
     variants = document["variants"]
     rows = [
-        (metric["words"], *(cell_words(metric, variant["figures"], variant["left_out"]) for variant in variants))
+        (metric["words"], *(format_cell(metric, variant["figures"], variant["left_out"]) for variant in variants))
         for metric in document["metrics"]
         if any(metric["name"] in variant["figures"] for variant in variants) or metric is document["metrics"][0]
     ]
@@ -80,7 +80,10 @@ def table_rows(document: Part) -> list[tuple[str, ...]]:
         ("  method", *(METHODS.get(variant["method"], "refused") for variant in variants)),
         (
             "  effective samples",
-            *(samples_words(variant["methods"][variant["method"]]) if variant["method"] else "-" for variant in variants),
+            *(
+                format_samples(variant["methods"][variant["method"]]) if variant["method"] else "-"
+                for variant in variants
+            ),
         ),
         ("  agrees with", *(_witnesses(variant) for variant in variants)),
     ]
@@ -98,7 +101,7 @@ def _bottleneck_rows(variants: Sequence[Part]) -> list[tuple[str, ...]]:
     ]
 
 
-def samples_words(method: Part) -> str:
+def format_samples(method: Part) -> str:
     """The effective sample size of a method."""
     samples = method["effective_samples"]
     return f"{samples:,.0f}" if samples is not None else "-" if method["refused"] else "all counted"
@@ -116,7 +119,7 @@ def _witnesses(variant: Part) -> str:
 def remarks(document: Part) -> list[str]:
     """Remarks beside the table: variants that failed, rejected results, bounds and notes."""
     lines = [f"failed: {failure['label']}: {failure['reason']}" for failure in document["failed"]]
-    said: dict[str, list[str]] = {}
+    reported: dict[str, list[str]] = {}
     for variant in document["variants"]:
         own = [f"note: {note}" for note in variant["notes"]]
         if variant["left_out"]:
@@ -125,13 +128,13 @@ def remarks(document: Part) -> list[str]:
             reasons: dict[str, list[str]] = {}
             for name, found in variant["methods"].items():
                 reasons.setdefault(found["refused"], []).append(METHODS[name])
-            refused = [f"{', '.join(names)}: {reason}" for reason, names in reasons.items() if reason]
-            own.append(f"refused: {'; '.join(refused)}. Remedy: {variant['remedy']}")
+            rejected = [f"{', '.join(names)}: {reason}" for reason, names in reasons.items() if reason]
+            own.append(f"refused: {'; '.join(rejected)}. Remedy: {variant['remedy']}")
         for words in own:
-            said.setdefault(words, []).append(variant["label"])
+            reported.setdefault(words, []).append(variant["label"])
     everywhere = len(document["variants"])
     return lines + [
-        words if len(labels) == everywhere else f"{'; '.join(labels)}: {words}" for words, labels in said.items()
+        words if len(labels) == everywhere else f"{'; '.join(labels)}: {words}" for words, labels in reported.items()
     ]
 
 
@@ -145,13 +148,13 @@ def answer_lines(document: Part) -> list[str]:
     by_label = {variant["label"]: variant for variant in variants}
 
     def cell(name: str, label: str) -> str:
-        return cell_words(metrics[name], by_label[label]["figures"], by_label[label]["left_out"])
+        return format_cell(metrics[name], by_label[label]["figures"], by_label[label]["left_out"])
 
     def nines(label: str) -> str:
         text = cell(_NINES, label)
         return {"no loss": "no loss is possible", "?": "unknown"}.get(text, f"{text} nines")
 
-    lines = [target_words(document)]
+    lines = [format_target(document)]
     if len(variants) == 1:
         (label,) = by_label
         durability = nines(label) if variants[0]["method"] else "no method gives an answer"
@@ -187,7 +190,7 @@ def _winners(labels: Sequence[str], value: str) -> str:
     return f"{labels[0]}, {value}{tied}"
 
 
-def target_words(document: Part) -> str:
+def format_target(document: Part) -> str:
     """Which variants reach the target, the cheapest first; empty without a target."""
     target = document["target"]
     if target is None:
@@ -196,6 +199,6 @@ def target_words(document: Part) -> str:
         variant["label"]: variant["figures"]["durability.usd_per_tb_year"]["value"] for variant in document["variants"]
     }
     reached = "; ".join(f"{label} ({usd[label]:.2f} USD)" for label in target["reached_by"])
-    words = f"{target['nines']:g} nines are reached by" + (f", cheapest first: {reached}" if reached else " no variant")
+    text = f"{target['nines']:g} nines are reached by" + (f", cheapest first: {reached}" if reached else " no variant")
     uncertain = [variant["label"] for variant in document["variants"] if variant["reaches_target"] == "uncertain"]
-    return words + (f". Uncertain: {'; '.join(uncertain)}" if uncertain else "")
+    return text + (f". Uncertain: {'; '.join(uncertain)}" if uncertain else "")
