@@ -153,7 +153,8 @@ def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None
     if len(results) > 1:
         failed = ", ".join(str(checked.arena.loaded.path) for checked in results if checked.failed)
         click.echo(
-            f"\n{len(results)} checks, {sum(checked.found.seeds for checked in results):,} seeds; failed: {failed or 'none'}"
+            f"\n{len(results)} checks, {sum(checked.found.seeds for checked in results):,} seeds; "
+            f"failed: {failed or 'none'}"
         )
 
 

@@ -42,7 +42,7 @@ def wfformat_command(directory: Path, job: str | None, output: Path | None) -> N
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @run_and_span("what happened")
 @click.option("--calls", "most", type=click.IntRange(0), default=500_000, show_default=True, metavar="N",
-              help="Maximum number of calls. With 0 the run is not repeated, and the trace has no processes.")  # fmt: skip
+              help="Maximum calls. With 0 the run is not repeated, and the trace has no processes.")  # fmt: skip
 @click.option("-o", "--output", type=click.Path(path_type=Path, dir_okay=False), help="Default: trace.pftrace in DIR.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")

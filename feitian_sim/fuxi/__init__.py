@@ -4,7 +4,7 @@ Masters work in levels (F11):
 
 - The *FuxiMaster* (:mod:`.master`) owns the resources of all machines and grants them to applications. One is elected
   through Nuwa; others are on hot standby. Its :mod:`.scheduler` decides which application gets what.
-- A *Tubo* 土伯 on every machine (:mod:`.tubo`) starts, watches and kills processes. It alone knows what really runs there.
+- A *Tubo* 土伯 on every machine (:mod:`.tubo`) starts, watches and kills processes. Only it knows what runs there.
 - An *application* is a job or a service. Its *application master*, a JobMaster (:mod:`.job`) or a ServiceMaster
   (:mod:`.service`), requests resources from the FuxiMaster (:mod:`.appmaster`), and decides itself what to do with them.
 - *Workers* (:mod:`.worker`) do the work. In a job there is a TaskMaster for each task between the JobMaster and the

@@ -186,7 +186,8 @@ def _too_much(resource: str, amount: int, maximum: int) -> str:
     if resource == CPU:
         return f"a worker needs {amount / MILLICORES:g} cores, and a machine offers {maximum / MILLICORES:g}"
     if resource == GPU:
-        return f"a worker needs {format_gpus(amount)}, and a machine has {maximum / ONE_GPU:g} at most: see cluster.machine.gpus"
+        gpus = maximum / ONE_GPU
+        return f"a worker needs {format_gpus(amount)}, and a machine has {gpus:g} at most: see cluster.machine.gpus"
     if resource.startswith(gpu_of("")):
         model = resource.removeprefix(gpu_of(""))
         return (

@@ -62,7 +62,8 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         found.append(Explanation(name, f"a figure of each {subject_of(name)}", figure.unit, "", "", figure.definition))
     for invariant in known_invariants():
         if invariant.is_among([name]):
-            kind = f"an invariant of {'recovery' if invariant.when == 'liveness' else 'safety'} (id {invariant.id}, name {invariant.name})"
+            subject = "recovery" if invariant.when == "liveness" else "safety"
+            kind = f"an invariant of {subject} (id {invariant.id}, name {invariant.name})"
             found.append(
                 Explanation(
                     name, kind, "", "", "", f"It claims: {invariant.claim}.\n  To have it checked: {invariant.advice()}."

@@ -76,7 +76,7 @@ class Estimator:
         methods = [
             method
             for method in NAMES
-            if any(estimate.method == method and estimate.figure in OF_LOSSES for estimate in wanted)
+            if any(estimate.method == method and estimate.metric in OF_LOSSES for estimate in wanted)
         ]
         findings = assessment.verdict(methods).findings if methods else {}
         placed, layout = assessment.runs.layout, None
@@ -84,16 +84,16 @@ class Estimator:
         for estimate in wanted:
             if estimate.method == "layout":
                 layout = layout or Layout(placed.view, placed.servers(), assessment.table.lengths.astype(np.int64))
-                found.append(Estimated(Amount.exact(float(_OF_LAYOUT[estimate.figure](layout))), "count of the layout"))
-            elif estimate.figure in _OF_RUNS:
+                found.append(Estimated(Amount.exact(float(_OF_LAYOUT[estimate.metric](layout))), "count of the layout"))
+            elif estimate.metric in _OF_RUNS:
                 values = np.array(
-                    [_OF_RUNS[estimate.figure](outcome) for outcome in assessment.outcomes], dtype=np.float64
+                    [_OF_RUNS[estimate.metric](outcome) for outcome in assessment.outcomes], dtype=np.float64
                 )
                 found.append(Estimated(Amount.mean_of(values, len(values)) if len(values) else None, NAMES["plain"]))
             elif (finding := findings[estimate.method]).refused or finding.losses is None:
                 found.append(Estimated(None, f"{NAMES[estimate.method]}, refused: {finding.refused}"))
             else:
-                found.append(Estimated(_of_losses(estimate.figure, finding.losses, assessment), NAMES[estimate.method]))
+                found.append(Estimated(_of_losses(estimate.metric, finding.losses, assessment), NAMES[estimate.method]))
         return found
 
 

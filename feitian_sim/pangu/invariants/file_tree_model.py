@@ -183,7 +183,7 @@ class FileTreeModel:
         if chunk is None:
             return f"no file has chunk {fact.chunk}"
         if fact.number <= chunk.version or (chunk.length_bytes != _OPEN and not chunk.has_blocks):
-            return f"chunk {fact.chunk} of version {chunk.version} and length {chunk.length_bytes} continues as {fact.number}"
+            return f"chunk {fact.chunk} (version {chunk.version}, length {chunk.length_bytes}) continues as {fact.number}"
         self._change(fact.chunk, fact.number, chunk.length_bytes)
         return ""
 

@@ -202,7 +202,7 @@ class TablePartition:
     # Writes
 
     def _write(self, body: WriteRows, answer: Answer, until_ns: int) -> None:
-        """Execute a write, unless it has expired: the client may have retried, and only the last attempt may take effect."""
+        """Execute a write, unless it has expired: the client may have retried, and only its last attempt may apply."""
         if self._context.sim.now >= until_ns:
             answer(_NOT_HERE)
             return
