@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-attacks
-question: Is anybody let through who tries every kind of void capability at every server, while servers come and go?
+question: Does any server accept an invalid capability of any kind, while servers fail and restart?
 description: >-
-  For `feitian check`: three servers of Nuwa, the authority, and an attacker who tries each kind several times within the
-  trouble: every field of a capability altered in turn, stolen, revoked, widened. It also uses real capabilities just
-  before and just after they begin, expire or are revoked, most of all on machines whose clocks are wrong.
+  For `feitian check`: three servers of Nuwa, the authority, and an attacker who tries each kind several times during the
+  fault phase: every field of a capability altered in turn, stolen, revoked, widened. It also uses real capabilities just
+  before and just after they become valid, expire or are revoked, most of all on machines whose clocks are wrong.
 duration: 16s
 sample_every: 16s
 zhongkui: {skew: 100ms}

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: databases.yaml
 name: check-backups
-question: Does a database that is restored to an instant have what another one had then, whatever fails?
+question: Does a database that is restored to a point in time have the original's state at that time, whatever fails?
 description: >-
-  For `feitian check`: the database of `check/databases.yaml` with backups in OSS. A second one begins with what the first had after
-  12 seconds, and its accounts are read.
+  For `feitian check`: the database of `check/databases.yaml` with backups in OSS. A second one is restored to the state of the
+  first at 12 seconds, and its accounts are read.
 duration: 60s
 ots:
   workers: 2

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-blocks
-question: Does each block of a random access file hold its last write, whoever had the file, and whatever failed?
+question: Does each block of a random access file hold its last write, across changes of writer and any faults?
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml`. Clients take turns with two files of two chunks each. They read, write
   and flush single blocks. Some leave without closing the file, as if they had died, and some of these wake up when another

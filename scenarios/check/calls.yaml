@@ -2,8 +2,8 @@
 name: check-calls
 question: Does a call that must not run twice run at most once, whatever happens to servers, machines and connections?
 description: >-
-  For `feitian check`: callers find three servers by a name in Nuwa, and send again, under the same number, what may not have
-  run. The servers share their machines with Nuwa's, so that they die with them.
+  For `feitian check`: callers find three servers by a name in Nuwa, and retry, with the same request id, calls that may not
+  have run. The servers share their machines with Nuwa's, so that they die with them.
 seed: 1
 duration: 3300ms
 sample_every: 3300ms

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-chunks
-question: Does the file system keep its promises when masters and chunk servers fail, and its disks rot?
+question: Does the file system keep its guarantees when masters and chunk servers fail, and its disks rot?
 description: >-
   For `feitian check`: the smallest cell that has everything: three masters, eight chunk servers in four racks, three servers of
   Nuwa; clients that write, append and read files of a few chunks, and three that create, rename and delete files of one

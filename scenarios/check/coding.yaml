@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-coding
-question: Is coded data kept and read rightly while replicas become stripes, and masters, servers and disks fail on the way?
+question: Is coded data stored and read correctly while replicas become stripes, and masters, servers and disks fail meanwhile?
 description: >-
   For `feitian check`: fourteen chunk servers in seven racks, a dataset in stripes, and files that are coded a moment after they
-  are written. Each seed draws a Reed-Solomon code or a local reconstruction code. Coding is slow, so that faults meet it at
+  are written. Each seed draws a Reed-Solomon code or a local reconstruction code. Coding is slow, so that faults hit it at
   every step.
 seed: 1
 duration: 19s

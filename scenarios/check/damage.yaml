@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-damage
-question: Are damaged bytes ever handed out, or good replicas trimmed, while disks rot all the time and servers come back?
+question: Are damaged bytes ever returned, or good replicas trimmed, while disks rot all the time and servers come back?
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml` with six chunk servers. In every seed replicas are damaged many times a
   second, and servers are declared dead and return, so that reads, clones and trims meet damaged, stale and absent replicas.
-  So much damage may destroy a chunk: only safety is judged.
+  So much damage may destroy a chunk: only safety is checked.
 duration: 5s
 sample_every: 5s
 cluster: {racks: 6, machines_per_rack: 1}

@@ -15,7 +15,7 @@ rds:
       replicas: 1
       dataset: {kind: bank}
       tables: [{name: notes, row: 2KiB}]
-      storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}  # who was away must copy pages
+      storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}  # a member that was down must copy pages
       transactions: {lock_wait: 2s, idle: 1s}
       replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
   client: {call: 1s, deadline: 8s}
@@ -25,7 +25,7 @@ load:
   - {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, duration: 1s}
   - {kind: rds-bank, name: after, database: bank, clients: 1, operations: 6, think: 50ms, start: 26s}
 
-# The primary is slow to hear that its log is durable, and dies: its log then has records that the standby never got.
+# The primary is slow to learn that its log is durable, and dies: its log then has records that the standby never got.
 faults:
   - {kind: network-delay, at: 4s, duration: 800ms, delay: 60ms, target: {leader: rds.agent}}
   - {kind: machine-crash, at: 4800ms, duration: 300ms, target: {leader: rds.agent}}

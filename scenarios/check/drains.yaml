@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-drains
-question: Does every drain, renewal and registration come to its end, whatever fails on the way?
+question: Does every drain, renewal and registration complete, whatever fails meanwhile?
 description: >-
-  For `feitian check`: ten machines with a service, jobs, files and monitoring. While faults strike, Dayu drains one machine and
-  puts it back into service, drains another, decommissions a third, and upgrades Shennong, which one machine misses. Capabilities expire within the run unless they are
-  renewed, and the authority's key changes.
+  For `feitian check`: ten machines with a service, jobs, files and monitoring. While faults are injected, Dayu drains one machine and puts it back
+  into service, drains another, decommissions a third, and upgrades Shennong, which one machine misses. Capabilities expire within the run unless they
+  are renewed, and the authority's key changes.
 seed: 1
 duration: 26s
 sample_every: 26s
@@ -76,7 +76,7 @@ operations:
   - {kind: machine-add, at: 5s, target: {machine: r4/m1}}
 
 faults:
-  # Away for longer than Dayu, Fuxi and Pangu wait.
+  # Down for longer than Dayu, Fuxi and Pangu wait.
   - {kind: machine-crash, at: 800ms, duration: 4500ms, target: {machine: r3/m0}}
   # While an operator waits for the end of the decommission.
   - {kind: process-kill, at: 4200ms, restart_after: 100ms, target: {leader: pangu.master}}

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: pages.yaml
 name: check-everything
-question: Do all parts of the platform keep their promises together, whatever fails?
+question: Do all parts of the platform keep their guarantees together, whatever fails?
 description: >-
   For `feitian check`: tables, objects, instances, a database, a web application, queries, jobs and monitoring on the eight machines of
-  `check/tables.yaml`. Each has a small load, whose clients keep histories where there is one. All invariants of all parts judge.
+  `check/tables.yaml`. Each has a small load, whose clients keep histories where there is one. All invariants of all parts are checked.
 duration: 40s
 ots:
   workers: 2
@@ -81,7 +81,7 @@ load:
       join: SELECT c.region, count(*) AS sales FROM sales s JOIN shops c ON s.shop = c.shop GROUP BY c.region ORDER BY c.region
       items: SELECT item, sum(quantity) AS items FROM sales GROUP BY item
   - {kind: nuwa-history, name: files, clients: 2, operations: 20, files: 2, think: 400ms}
-  # When all must work again.
+  # By then everything must have recovered.
   - {kind: web, name: late-users, application: app, start: 32s, stop: 34s, arrival: {kind: poisson, rate: 3/s}, visit: 2, think: 100ms, timeout: 4s, processes: 1}
   - {kind: rds-bank, name: late-bank, database: bank, clients: 1, operations: 3, think: 50ms, start: 32s}
   - {kind: table-history, name: late-rows, clients: 1, operations: 4, files: 2, groups: 1, think: 50ms, start: 32s}

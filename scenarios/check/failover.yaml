@@ -3,9 +3,9 @@ extends: chunks.yaml
 name: check-failover
 question: Are clients of the file system served again soon after its masters have failed?
 description: >-
-  For `feitian check`: the cell of `check/chunks.yaml`, whose clients give an operation up so soon that one which is begun when
-  all is well again, and is never answered, has failed before the end.
-# A client avoids a silent server for longer than one that flaps stays away: there is time for few tries.
+  For `feitian check`: the cell of `check/chunks.yaml`, with short client timeouts: an operation that starts after the faults
+  have healed and gets no reply fails before the run ends.
+# A client avoids an unresponsive server for longer than a flapping one is down: there is time for few retries.
 pangu: {client: {operation_deadline: 2s, avoid: 2s}}
 check:
   profile: crash-heavy

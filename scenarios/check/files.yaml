@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-files
-question: Do files and directories stay what their clients have made of them, by every operation, when masters and servers fail?
+question: Do files and directories reflect every operation of their clients when masters and servers fail?
 description: >-
-  For `feitian check`: the cell of `check/chunks.yaml`. Four clients write, cut, rename, delete and bring back the same few files,
-  open them to write to them alone, and make and remove their directories. Others append to logs of which snapshots are made,
-  and which are cut under them. Reads are hedged, and chunks that are read often get temporary copies.
+  For `feitian check`: the cell of `check/chunks.yaml`. Four clients write, truncate, rename, delete and restore the same few
+  files, open them for exclusive writing, and create and remove their directories. Others append to logs that are snapshotted and
+  truncated concurrently. Reads are hedged, and chunks that are read often get temporary copies.
 pangu:
   reclaim_after: 60s
   client: {hedge: 50%}

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: calls.yaml
 name: check-flood
-question: Do credits hold back those who send too much, and come back whatever happens, when windows are small and full?
+question: Do credits throttle fast senders, and are they always returned, when windows are small and full?
 description: >-
-  For `feitian check`: two callers on each machine have many calls under way to servers found by name, some larger than the
-  window of a connection and some that go beside it. Callers give up while their calls still wait.
+  For `feitian check`: two callers on each machine have many calls in flight to servers found by name, some larger than the
+  window of a connection and some that bypass it. Callers give up while their calls still wait.
 kuafu: {keepalive: 400ms, retransmit: 20ms, window: 4KiB, inbox: 10KiB, quantum: 1KiB, bulk_above: 16KiB}
 load:
   - kind: rpc

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-full
-question: Is what was written kept, and is no disk ever fuller than it is, when there is no room for what is to be written?
+question: Is written data kept, and does no disk exceed its capacity, when there is no room for new writes?
 description: >-
-  For `feitian check`: the cell of `check/chunks.yaml` with disks of a few MB, which are full before long. That writes fail then
-  is no fault.
+  For `feitian check`: the cell of `check/chunks.yaml` with disks of a few MB, which soon fill up. Writes are then allowed to
+  fail.
 sample_every: 1s
 cluster:
   machine:

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-fuxi
-question: Does every job end right, each instance once, when masters, Tubos, workers and machines fail?
+question: Does every job complete correctly, each instance once, when masters, Tubos, workers and machines fail?
 description: >-
   For `feitian check`: two FuxiMasters, eight machines in four racks, three servers of Nuwa; small jobs of two quota groups
   whose tasks wait for each other, leave output on local disks, stream, or outrank others, and whose workers use too much

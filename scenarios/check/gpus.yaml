@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: fuxi.yaml
 name: check-gpus
-question: Does no process start on a GPU that is full, on machines of three kinds, whichever master counts the cards?
+question: Does no process start on a GPU that is full, on machines of three kinds, whichever master counts the GPUs?
 description: >-
-  For `feitian check`: the machines of `check/fuxi.yaml` have no GPU, one or two, and jobs ask for shares of one, for whole
-  ones, and for those of one model. A FuxiMaster that takes over has to count the cards anew.
+  For `feitian check`: the machines of `check/fuxi.yaml` have no GPU, one or two, and jobs request shares of one, for whole
+  ones, and for those of one model. After a failover the new FuxiMaster has to recount the GPUs.
 cluster:
   machines:
     - {name: plain, racks: 1}

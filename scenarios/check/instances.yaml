@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: tables.yaml
 name: check-instances
-question: Does each instance of ECS run once and keep its disks, whatever its user asks for and whatever fails?
+question: Does each instance of ECS keep runningce and keep its disks, whatever its user requests and whatever fails?
 description: >-
   For `feitian check`: small instances on the cell of `check/tables.yaml`. Their users restart, stop, move and resize them, take
   snapshots, and pass data disks from one to the other. The programs read and write their disks, and keep a history.
@@ -16,7 +16,7 @@ ecs:
   flavours:
     small: {cores: 1, memory: 64MiB}
     large: {cores: 2, memory: 128MiB}
-    # For wrong requests: above every machine, and above the quota together with any other instance.
+    # For invalid requests: above every machine, and above the quota together with any other instance.
     vast: {cores: 1, memory: 64GiB}
     whole: {cores: 64, memory: 64MiB}
   quota: {cores: 64}
@@ -26,7 +26,7 @@ ecs:
   hosts:
     resources: {cpu: 3, memory: 512MiB}
     heartbeat: 300ms
-    lease: 1800ms  # longer than a fail-over of the masters, so that instances run on
+    lease: 1800ms  # longer than a failover of the masters, so that instances keep running
     timeout: 2700ms
   migration: {downtime: 20ms, rounds: 5}
   client: {deadline: 8s}

@@ -3,9 +3,9 @@ extends: three.yaml
 name: check-leases
 question: Is a read under a lease ever older than a write that another leader has acknowledged?
 description: >-
-  For `feitian check`: three servers whose leases are long beside a restart, and clients of which some only read, and so stay
-  with a leader that cannot write any more. Who restarts within a lease has forgotten whom it was bound to; a leader that
-  reads on must not be passed over meanwhile.
+  For `feitian check`: three servers whose leases are long compared with a restart, and clients of which some only read, and
+  so stay with a leader that cannot write any more. A server that restarts within a lease forgets which leader it granted it
+  to; no new leader may be elected while the old one still serves reads.
 duration: 6500ms
 sample_every: 6500ms
 nuwa:

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-leftovers
-question: Does what was deleted, or is there once too often, go from all servers, though orders to drop it get lost?
+question: Are deleted and surplus replicas removed from all servers, even if drop commands are lost?
 description: >-
-  For `feitian check`: the cell of `check/chunks.yaml`, whose servers report all that they hold so seldom that only the master's
-  own memory of what it had dropped is left to have it dropped.
+  For `feitian check`: the cell of `check/chunks.yaml`, whose servers send full reports so rarely that cleanup depends on the
+  master's own record of the drops that it has requested.
 pangu: {report_every: 60s}
 check:
   profile: network

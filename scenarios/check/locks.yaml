@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: nuwa.yaml
 name: check-locks
-question: Does what a lock guards ever take work from two holders, when holders are paused and sessions are short?
+question: Does a lock-guarded resource ever accept work from two holders, when holders are paused and sessions are short?
 description: >-
   For `feitian check`: three servers and four clients that contend for one lock, whose processes are paused as well. A client
-  that wakes up late goes on working under its old token; what the lock guards must refuse it.
+  that wakes up late continues with its old token; the guarded resource must reject it.
 duration: 2800ms
 sample_every: 2800ms
 cluster: {racks: 3, clients: {machines: 4}}

@@ -4,8 +4,8 @@ name: check-logs
 question: Does a log keep every acknowledged record, in order, when servers fail and other clients take it over?
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml`. Clients append small records to two logs and take them over from each
-  other, while the writer before goes on. In the end each log is sealed and read by all.
-# A sync takes 3 ms, so that appends are mostly under way when something happens.
+  other, while the previous writer continues. In the end each log is sealed and read by all.
+# A sync takes 3 ms, so that appends are mostly in flight when a fault occurs.
 cluster:
   machine:
     disk: {write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 2ms, half_duplex: false}

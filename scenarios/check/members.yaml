@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-members
-question: Does coordination keep its promises while servers join, leave, and are replaced for the disks that they lost?
+question: Does coordination keep its guarantees while servers join, leave, and are replaced after losing their disks?
 description: >-
-  For `feitian check`: the three servers of `check/three.yaml` and four machines more. Each seed draws what the operator
-  orders while faults strike: to replace the leader, to grow to five servers and shrink again, or to replace two servers. The
-  operator also replaces every server that has lost its disk.
+  For `feitian check`: the three servers of `check/three.yaml` and four more machines. Each seed draws what the operator
+  requests while faults are injected: to replace the leader, to grow to five servers and shrink again, or to replace two
+  servers. The operator also replaces every server that has lost its disk.
 cluster: {racks: 7}
 nuwa:
   commands:

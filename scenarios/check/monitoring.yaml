@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-monitoring
-question: Does every alarm rest on samples, and does every subscription outlive the master, whatever fails?
+question: Does every alarm follow from samples, and does every subscription survive a master failover, whatever fails?
 description: >-
-  For `feitian check`: Shennong on twelve machines, with three processes of each of its services. Rules of most kinds are judged
-  every half second. Random faults strike machines, processes and the network in the first twenty seconds.
+  For `feitian check`: Shennong on twelve machines, with three processes of each of its services. Rules of most kinds are
+  evaluated every half second. Random faults hit machines, processes and the network in the first twenty seconds.
 seed: 1
 duration: 45s
 sample_every: 45s

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: calls.yaml
 name: check-moves
-question: Does a service's name lead to the servers that live, while they move and die and sessions end?
+question: Does a service's name resolve to its live servers, while they move and die and sessions end?
 description: >-
-  For `feitian check`: three servers of one service, of which one moves every 1.1 s, in trouble and afterwards; callers on
-  three machines know them by name.
+  For `feitian check`: three servers of one service, of which one moves every 1.1 s, during and after the faults; callers
+  on three machines know them by name.
 duration: 4500ms
 sample_every: 4500ms
 nuwa: {session: 600ms}

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-nuwa
-question: Does coordination keep its promises, whatever goes wrong with two of five servers?
+question: Does coordination keep its guarantees, whatever goes wrong with two of five servers?
 description: >-
-  For `feitian check`: five servers, five clients that keep a history, and two that contend for a lock. Time-outs are
-  short, so that a seed sees elections, expiries and reconnections in one and a half simulated seconds; it goes on for two
-  more where it must, since servers that flap may win some elections in a row. Each seed draws knobs as well. Little is
-  asked in a seed, and close together: in as much processor time that finds as many planted bugs as fewer, longer seeds do.
+  For `feitian check`: five servers, five clients that keep a history, and two that contend for a lock. Timeouts are short,
+  so that a seed sees elections, expiries and reconnections in one and a half simulated seconds; it continues for two more
+  if needed, since servers that flap may win some elections in a row. Each seed draws knobs as well. A seed has few,
+  closely spaced requests: for the same CPU time, that finds as many planted bugs as fewer, longer seeds do.
 seed: 1
 duration: 4s
 sample_every: 4s

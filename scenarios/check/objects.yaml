@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: tables.yaml
 name: check-objects
-question: Is each object of OSS whole, read and listed at once, whatever fails below it?
+question: Is each object of OSS intact, and immediately readable and listed, whatever fails below it?
 description: >-
   For `feitian check`: two servers of OSS on the cell of `check/tables.yaml`. Four clients write, upload, read, list and delete the
   same few objects, and keep a history. Shared files are small, and are rewritten as soon as half of them is deleted. In the end

@@ -3,7 +3,7 @@ name: check-operations
 question: Does the platform get its new versions, and lose none that it needs, while machines come and go and anything fails?
 description: >-
   For `feitian check`: Dayu upgrades Nuwa, Pangu and itself on twelve machines, while a machine joins, one is drained and two
-  leave for good. One of the releases never serves, so that it must be rolled back. Random faults strike in the first ten
+  leave for good. One of the releases never serves, so that it must be rolled back. Random faults occur in the first ten
   seconds.
 seed: 1
 duration: 30s
@@ -50,7 +50,7 @@ dayu:
   node_timeout: 1500ms
   retry: 200ms
   releases:
-    # What machines that join get is small, too.
+    # The packages for joining machines are small too.
     - {module: nuwa, version: '1.0', size: 8MiB}
     - {module: zhongkui, version: '1.0', size: 8MiB}
     - {module: pangu, version: '1.0', size: 8MiB}

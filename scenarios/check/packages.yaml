@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-packages
-question: Does a worker ever start without its whole package, whoever dies while packages go from machine to machine?
+question: Does a worker ever start without its whole package, whatever fails while packages spread peer to peer?
 description: >-
   For `feitian check`: jobs whose workers need one of two packages of six pieces on nine machines of two disks each, which
-  hand them to each other; disks are lost, and what was on them.
+  share them peer to peer; disks are lost with their contents.
 seed: 1
 duration: 12s
 sample_every: 12s

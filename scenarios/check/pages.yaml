@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: instances.yaml
 name: check-pages
-question: Does each request of a web application's user end once, and right, whatever fails and while versions are released?
+question: Does each request of a web application's user complete once, and correctly, whatever fails and while versions are released?
 description: >-
   For `feitian check`: a small application on the cell of `check/instances.yaml`. Its versions are released again and again, while
-  it is scaled by its load, and while control servers, routers, hosts and the network fail. The last release comes when all is
-  well again: no request may be lost then.
+  it is scaled by its load, and while control servers, routers, hosts and the network fail. The last release comes after the
+  faults have healed: no request may be lost then.
 duration: 32s
 ace:
   servers: 3
@@ -31,10 +31,10 @@ ace:
       routing:
         timeout: 600ms
         queue_timeout: 2s
-        reload: 300ms  # later than an instance stops, so that some requests come to a closed door
+        reload: 300ms  # later than an instance stops, so that some requests reach a stopped instance
         retries: 4  # as many as may leave at once, so that such a request still gets its page
         health: {every: 300ms, timeout: 200ms, fall: 2}
-    - name: broken  # for wrong requests
+    - name: broken  # for invalid requests
       flavour: small
       instances: 1
       pages: {read: {steps: [{kind: compute, time: 1ms}]}}

@@ -3,7 +3,7 @@ name: check-pangu
 question: Does the file system keep what it has acknowledged, whatever goes wrong with a minority of its masters and its servers?
 description: >-
   For `feitian check`: three masters, twelve chunk servers in four racks, five servers of Nuwa, six clients that write, append
-  and read small files. Time-outs are short, so that a seed sees elections, declared deaths, repairs and returns in a few
+  and read small files. Timeouts are short, so that a seed sees elections, declared deaths, repairs and returns in a few
   simulated seconds.
 seed: 1
 duration: 19s

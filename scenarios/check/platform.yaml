@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-platform
-question: Does the whole platform keep its promises under random faults and attacks?
+question: Does the whole platform keep its guarantees under random faults and attacks?
 description: >-
   For `feitian check`, whose default it is: five servers of Nuwa, three masters and twelve chunk servers of Pangu, the
   authority, ten clients that keep histories, hold locks, call services, write and read files, and two attackers on
-  compromised machines; one simulated minute, of which the first half is trouble.
+  compromised machines; one simulated minute, with faults in the first half.
 seed: 1
 duration: 60s
 sample_every: 60s

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: fuxi.yaml
 name: check-preemption
-question: Does the least urgent always go first when there is not enough for all, whoever fails meanwhile?
+question: Is the lowest priority always preempted first when resources are short, whatever fails meanwhile?
 description: >-
   For `feitian check`: half of the machines of `check/fuxi.yaml`, and more jobs than fit on them, of two quota groups and of
-  several priorities, so that somebody is told to go all the time.
+  several priorities, so that workers are preempted all the time.
 duration: 14s
 sample_every: 14s
 cluster: {machines_per_rack: 1}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-queries
-question: Does a query of ODPS give the answer of its rows, whatever fails while it runs?
+question: Does a query of ODPS return the correct result, whatever fails while it runs?
 description: >-
   For `feitian check`: two small tables in several files, on the cell of `check/fuxi.yaml` with Pangu. Clients join, group and sort
   them, write results into other tables, and read those. A project runs two queries at a time. The reference is one engine that

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-quota
-question: Does a quota group get back what it is sure of, and does nobody lose more than that, whatever fails?
+question: Does a quota group get back its guaranteed share, and does no group lose more than that, whatever fails?
 description: >-
-  For `feitian check`: two quota groups, each sure of half of eight machines. Jobs of one fill the cell with long instances before
-  those of the other come, and the other way round; some are of higher priority than others of their own group.
+  For `feitian check`: two quota groups, each guaranteed half of eight machines. Jobs of one fill the cell with long instances
+  before those of the other come, and the other way round; some are of higher priority than others of their own group.
 seed: 1
 duration: 11500ms
 sample_every: 11500ms

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-reports
-question: Does the master keep good replicas when reports and answers of chunk servers come late?
+question: Does the master keep good replicas when reports and replies of chunk servers come late?
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml` with four chunk servers, small chunks and frequent reports, of which none
   is elided. In every seed some messages to and from the master come late. Chunk servers restart again and again, and their
-  first reports are so large that later answers overtake them. Only safety is judged.
+  first reports are so large that later replies overtake them. Only safety is checked.
 duration: 3s
 sample_every: 3s
 cluster: {racks: 4, machines_per_rack: 1, machine: {nic: 40Mbit/s}}
@@ -13,7 +13,7 @@ kuafu: {bulk_above: 32KiB}
 pangu:
   chunk_size: 64KiB
   report_every: 40ms
-  # While heartbeats are elided, so is a report that would tell nothing new when it leaves.
+  # While heartbeats are elided, so is a report that would contain nothing new when it is sent.
   heartbeat: {elide: false}
   dataset: {bytes: 256MiB, file_size: 64MiB}
 load:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-returns
-question: Is a replica that missed a write while its server was away ever taken for a good one?
+question: Is a replica that missed a write while its server was down ever taken for a good one?
 description: >-
-  For `feitian check`: three masters and five chunk servers, clients that append all the time, so that whoever goes misses
-  a write, and repair that waits, so that who comes back soon finds its chunks short of a replica.
+  For `feitian check`: three masters and five chunk servers, clients that append all the time, so that any server that
+  goes down misses a write, and delayed repair, so that a server that returns soon finds its chunks under-replicated.
 seed: 1
 duration: 12s
 sample_every: 12s

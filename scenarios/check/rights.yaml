@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: calls.yaml
 name: check-rights
-question: Do capabilities hold over changes of keys and of the authority, and does nobody get past a guard?
+question: Do capabilities stay valid across key rotations and authority failovers, and does nobody get past a guard?
 description: >-
-  For `feitian check`: the authority's key changes several times while its servers die and everybody renews what it holds;
-  then somebody on a compromised machine tries what it may not. The first capabilities of all processes expire before the end,
-  and so does the first key.
+  For `feitian check`: the authority's key changes several times while its servers die and all processes renew their
+  capabilities; then an attacker on a compromised machine tries forbidden calls. The first capabilities of all processes
+  expire before the end, and so does the first key.
 duration: 6200ms
 sample_every: 6200ms
 cluster: {machines_per_rack: 3}
@@ -34,6 +34,6 @@ load:
 faults:
   - {kind: clock-skew, at: 100ms, duration: 600ms, offset: 35ms, direction: behind, target: {role: nuwa.server, mode: one}}
   - {kind: clock-skew, at: 800ms, duration: 600ms, offset: 200ms, direction: ahead, target: {role: nuwa.server, mode: one}}
-  # It misses new keys, and then gets news that are sent under one of them.
+  # It misses new keys, and then gets updates that are sent under one of them.
   - {kind: network-partition, at: 250ms, duration: 1200ms, split: one, target: {machine: r2/m0}}
 check: {keep_faults: true, invariants: [ZG1, ZG2, ZG3, ZG4, ZG5, ZG6, ZG7, ZG8, ZG9, G4, G6, NW1, NW15], faults_until: 1500ms, converge: 1600ms, budget: {servers_down: 0}}

@@ -3,7 +3,7 @@ name: check-services
 question: Does a partition of a service ever have two owners, or none for long, whatever goes wrong with workers, masters, clocks and the network?
 description: >-
   For `feitian check`: a service of three workers, whose partitions are split, moved and merged all the time, on six
-  machines. Leases are short, so that a seed sees them run out, and masters change, within seconds. Writes are in log files
+  machines. Leases are short, so that a seed sees them expire, and masters change, within seconds. Writes are in log files
   of Pangu, which lose servers too.
 seed: 1
 duration: 30s

@@ -4,7 +4,7 @@ name: check-sessions
 question: Does a client that goes from server to server ever see a state older than it has seen before?
 description: >-
   For `feitian check`: three servers and six clients that read from the server they are connected to, and watch nothing, over
-  connections that lose, delay and break; a server that is behind its leader answers whoever comes to it. They also take an
+  connections that lose, delay and break; a server that lags behind its leader still answers every client. They also take an
   ephemeral file from each other, and their sessions are short.
 duration: 3500ms
 sample_every: 3500ms

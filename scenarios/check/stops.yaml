@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: fuxi.yaml
 name: check-stops
-question: Does a worker stay away when it is stopped before it has started, and is every end of a process heard at last?
+question: Does a worker stay down when it is stopped before it has started, and is every process exit eventually reported?
 description: >-
   For `feitian check`: the cell of `check/fuxi.yaml` with fewer cores. Twice, a job takes the whole idle cell, and an urgent
   job takes it away a moment later, while most of the Tubos are down. So workers are stopped while they start, or before
-  their Tubo has heard of them. At last, workers die in a rack that is cut off and under a dead Tubo, and no backup
+  their Tubo knows of them. Finally, workers die in a rack that is cut off and under a dead Tubo, and no backup
   instances hide it.
 duration: 8s
 sample_every: 8s
@@ -48,7 +48,7 @@ load:
             plan: {instances: 1, time: 130ms, resources: *unit}
             work: *work
 faults:
-  # These come last, since a later fail-over would ask all machines for their workers.
+  # These come last, since a later failover would query all machines for their workers.
   - {kind: switch-loss, at: 3s, duration: 400ms, target: {rack: r3}}
   - {kind: process-kill, at: 3350ms, restart_after: 5ms, target: {role: kuafu.proxy, machine: r3/m0}}
   - {kind: process-kill, at: 3s, restart_after: 100ms, target: {role: fuxi.tubo, machine: r2/m0}}

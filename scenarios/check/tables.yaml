@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-tables
-question: Does a table of OTS keep its promises when workers, masters, servers and disks fail while partitions split, merge and move?
+question: Does an OTS table keep its guarantees when workers, masters, servers and disks fail while partitions split, merge and move?
 description: >-
   For `feitian check`: OTS with three workers on eight machines, with everything below it. Memtables are tiny, so that a seed sees
   many flushes and compactions; partitions are small and hot. Four clients read and write the same few rows, with and without
@@ -12,7 +12,7 @@ sample_every: 30s
 cluster:
   racks: 4  # one more than a chunk needs
   machines_per_rack: 2
-  # A sync takes 10 ms, so that writes are mostly under way when something happens.
+  # A sync takes 10 ms, so that writes are mostly in flight when a fault occurs.
   machine:
     cores: 8
     memory: 32GiB
@@ -64,7 +64,7 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}  # most of what waits for a fault is asked for again
+    client: {call: 40ms, backoff: 20ms}  # most requests that a fault blocks are retried
 ots:
   workers: 3
   resources: {cpu: 1, memory: 1GiB}

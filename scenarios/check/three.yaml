@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: check-three
-question: Does the smallest group that survives a death keep its promises when its members die around every write?
+question: Does the smallest group that survives one failure keep its guarantees when its members die around every write?
 description: >-
   For `feitian check`: three servers, of which two are a majority, so that each loss of memory counts; the hardest bugs of
   consensus show here first.

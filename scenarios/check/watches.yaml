@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-watches
-question: Is whoever watches a file told of each change, once, in order and before it sees the change?
+question: Is every watcher of a file notified of each change, once, in order and before it sees the change?
 description: >-
   For `feitian check`: three servers and six clients that mostly watch what the others change, over connections that lose,
-  delay and break; who comes to another server says again what it watches.
+  delay and break; a client that moves to another server re-registers its watches.
 duration: 3500ms
 sample_every: 3500ms
 load:

@@ -3,8 +3,8 @@ name: bad-version
 question: How far does a version get that fails only under load, and what does more caution cost?
 description: >-
   Chunk servers in version 1.1 start well, and then answer one call in five with an error. Nothing crashes: only Shennong's
-  rule for failed answers shows it. The gate behind the canary finds the alarm, and the version from before comes back.
-  Later the corrected version 1.2 goes to all servers. `feitian compare scenarios/dayu/bad-version.yaml` has what caution
+  rule for failed calls shows it. The gate after the canary sees the alarm, and the release is rolled back.
+  Later the corrected version 1.2 goes to all servers. `feitian compare scenarios/dayu/bad-version.yaml` shows what caution
   costs in time (dayu.rollout_s.max, that of the good version) and saves in machines (dayu.bad_version_machines_count).
 seed: 42
 duration: 11m
@@ -37,7 +37,7 @@ load:
   - {kind: read, name: downloads, read_size: 1MiB, arrival: {kind: poisson, rate: 15/s}}
 
 expect:
-  # The three masters, whose program is sound, and one chunk server.
+  # The three masters, whose program has no defect, and one chunk server.
   - dayu.bad_version_machines_count <= 4
   - pangu.operations_failed_count == 0
 
@@ -48,7 +48,7 @@ sweep:
   dayu.strategy.batch: [10%, 50%]
 
 expected_failures:
-  # The alarm rule needs 30 s of samples, so the gate behind this canary opens before the alarm fires.
+  # The alarm rule needs 30 s of samples, so the gate after this canary opens before the alarm fires.
   - {variant: {dayu.strategy.canary_duration: 10s}, metric: dayu.bad_version_machines_count}
 expected_warnings:
   - the first gate of pangu 1.1 opens after 10s

@@ -2,8 +2,8 @@
 name: fresh-deploy
 question: How long does it take from bare machines to the first file, and which part of the platform takes how much of it?
 description: >-
-  A hundred machines have an operating system and Dayu's node daemon, and nothing else. All packages lie on one of them. Dayu
-  brings the platform onto the machines, module by module: each package spreads from machine to machine, then the processes
+  A hundred machines have an operating system and Dayu's node daemon, and nothing else. All packages are on one of them. Dayu
+  deploys the platform to the machines, module by module: each package spreads from machine to machine, then the processes
   of its roles start. Tenants try to write files from the beginning, so their first operations wait for the platform.
 seed: 42
 duration: 3m

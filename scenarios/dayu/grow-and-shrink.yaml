@@ -2,7 +2,7 @@
 name: grow-and-shrink
 question: What do tenants feel while a rack joins the platform and other machines leave it for good?
 description: >-
-  A rack of bare machines joins: Dayu installs them, then they take data and work. Later five machines are emptied, and five
+  A rack of bare machines joins: Dayu installs them, then they take data and work. Later five machines are drained, and five
   others leave the cluster, one of them a server of Nuwa, whose place another machine takes. Data, jobs and the partitions of
   a table move off first. No file is lost, and no request fails for good.
 seed: 42

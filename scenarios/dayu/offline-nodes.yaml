@@ -3,8 +3,8 @@ name: offline-nodes
 question: What becomes of machines that are down or cut off while an upgrade passes them?
 description: >-
   One machine is down from before the upgrade, one crashes while it passes, and the switch of a whole rack fails, so that
-  its machines run on without anybody reaching them. The rollout goes on without them (dayu.node_away). They get the new
-  version when they return (dayu.node_back), and nobody has to order it again. The machines behind the switch never reboot.
+  its machines keep running but are unreachable. The rollout continues without them (dayu.node_away). They get the new
+  version when they return (dayu.node_back), without a new command. The machines behind the switch never reboot.
 seed: 42
 duration: 15m
 warmup: 30s
@@ -40,6 +40,6 @@ faults:
 
 expect:
   - dayu.rollout_s.max < 10m
-  - dayu.node_offline_s.count == 8      # all that were away have returned, and have the new version
+  - dayu.node_offline_s.count == 8      # all offline machines have returned, and have the new version
   - dayu.node_offline_s.open == 0
   - pangu.operations_failed_count == 0

@@ -2,10 +2,10 @@
 name: rolling-upgrade
 question: What do tenants feel while every process of a platform of 200 machines gets another version?
 description: >-
-  The operator orders a new version of every module. Dayu's own node daemons and masters get it first, then Kuafu, Nuwa,
-  Zhongkui, Pangu, Fuxi and Shennong, one role after the other. The servers of a group restart one by one, the others in
-  batches of one rack. Meanwhile tenants read and write files, rows of a table and files of Nuwa, and run jobs. No request
-  fails for good, and nothing waits for longer than a fail-over takes.
+  The operator rolls out a new version of every module. Dayu's own node daemons and masters get it first, then Kuafu,
+  Nuwa, Zhongkui, Pangu, Fuxi and Shennong, one role after the other. The servers of a group restart one by one, the
+  others in batches of one rack. Meanwhile tenants read and write files, rows of a table and files of Nuwa, and run jobs.
+  No request fails for good, and nothing waits for longer than a failover takes.
 seed: 42
 duration: 17m
 warmup: 30s

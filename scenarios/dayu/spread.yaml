@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: spread
-question: How long does a package take from one machine to all others, if they hand it to each other, and if they do not?
+question: How long does a package take from one machine to all others, with and without peer-to-peer distribution?
 description: >-
-  One machine has a package of 400 MB, and all others want it at the same instant. With `peers`, each machine hands on the
+  One machine has a package of 400 MB, and all others want it at the same instant. With `peers`, each machine forwards the
   pieces that it has; without, the source sends everything itself. `feitian sweep scenarios/dayu/spread.yaml` draws both
   against the number of machines. No algorithm can be faster than dayu.spread_over_optimal_ratio = 1.
 seed: 42

@@ -18,8 +18,8 @@ cluster:
   clients: {machines: 2}
 
 fuxi:
-  # Nothing here reads files or pulls outputs, so nothing is won by spreading: the instances of a task keep together, and
-  # a JobMaster speaks with few machines.
+  # Nothing here reads files or pulls outputs, so spreading gains nothing: the instances of a task keep together, and
+  # a JobMaster talks to few machines.
   schedule: {machine_choice: pack}
 
 load:

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: hot-input
-question: What do temporary copies of a chunk win that every instance of a task reads?
+question: How much do temporary copies help when every instance of a task reads the same chunk?
 description: >-
   A join reads a small table whole in each of its instances (a broadcast join): one chunk in three replicas, and 320
   instances in waves of 80. Without copies three disks serve all of them; with copies a server at which the chunk is hot gets

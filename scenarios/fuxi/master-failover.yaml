@@ -2,7 +2,7 @@
 name: master-failover
 question: The FuxiMaster is killed under load. Does anything that runs notice, and when is scheduling back?
 description: >-
-  Workers and JobMasters run on; the stand-by is elected through Nuwa and rebuilds who holds what from Tubos and
+  Workers and JobMasters keep running; the standby is elected through Nuwa and rebuilds who holds what from Tubos and
   JobMasters. No instance may be run again because of it.
 seed: 42
 duration: 8m

@@ -3,8 +3,8 @@ name: own-program
 question: What does the skew of a join's keys cost, with jobs and tasks that a user's own classes describe?
 description: >-
   own_program.py has a class that describes jobs (Join) and classes that say what instances do (Scan, SkewedJoin): how much
-  of their files they read, how long they compute, what they leave, and which attempt fails. Skew 0 deals the work of a
-  join out evenly; with skew 1 one reduce has most of it, and the job ends when that one does.
+  of their files they read, how long they compute, what they leave, and which attempt fails. Skew 0 spreads the work of a
+  join evenly; with skew 1 one reduce has most of it, and the job ends when that one does.
 seed: 42
 duration: 1m
 sample_every: 1s

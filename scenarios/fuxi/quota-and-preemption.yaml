@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: quota-and-preemption
-question: A group that had nothing to do comes back for its quota. How soon does it have it, and who gives way?
+question: An idle group reclaims its quota. How soon does it get it, and what is preempted?
 description: >-
   Two groups are guaranteed 60 % and 40 %. Ads borrows what search leaves idle; at five minutes search submits, and the
-  FuxiMaster takes back what was borrowed when it next looks, once a minute. Inside search, an urgent job takes the place
-  of those that are not.
+  FuxiMaster takes back what was borrowed at its next check, once a minute. Inside search, an urgent job preempts less
+  urgent ones.
 seed: 42
 duration: 12m
 sample_every: 2s

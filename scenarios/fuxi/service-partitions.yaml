@@ -2,10 +2,10 @@
 name: service-partitions
 question: What do a service's users feel when hot partitions are split and moved, and when a machine with partitions is cut off?
 description: >-
-  Six workers serve 12 partitions; a third of all requests are for the first. Hot partitions are split and moved while the
-  load runs. What is written is in log files of Pangu, from which the next owner of a partition goes on. After 80 s the machine
-  of a worker is cut off for 40 s: its worker stops serving when its lease runs out by its own clock, its partitions go to
-  others a little later, and no key ever has two owners. After 140 s all masters of applications are killed: workers serve on.
+  Six workers serve 12 partitions; a third of all requests are for the first. Hot partitions are split and moved while the load
+  runs. What is written is in log files of Pangu, from which the next owner of a partition resumes. After 80 s the machine of a
+  worker is cut off for 40 s: its worker stops serving when its lease expires by its own clock, its partitions go to others a
+  little later, and no key ever has two owners. After 140 s all masters of applications are killed: workers keep serving.
 seed: 9
 duration: 180s
 sample_every: 1s

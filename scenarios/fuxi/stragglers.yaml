@@ -2,8 +2,8 @@
 name: stragglers
 question: Some machines are slow. How much sooner is a job done with backup instances?
 description: >-
-  One machine in ten runs at a fifth of its speed. When nine tenths of a task are done, what has run twice as long as the
-  mean gets a second instance elsewhere, and whichever ends first counts.
+  One machine in ten runs at a fifth of its speed. When nine tenths of a task are done, an instance that has run twice as
+  long as the mean gets a backup elsewhere, and whichever ends first counts.
 seed: 42
 runs: 5
 duration: 15m

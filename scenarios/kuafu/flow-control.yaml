@@ -2,9 +2,9 @@
 name: flow-control
 question: A server that takes 20 ms for each request is flooded with large ones. What does it hold, and do others on the same machines notice?
 description: >-
-  The callers of both servers stand on the same machines, and both servers on one, so they share proxies and connections.
+  The callers of both servers run on the same machines, and both servers on one, so they share proxies and connections.
   Without credits the slow server's memory would grow by the whole flood. The second axis is the comparison: the flood
-  ends before it begins.
+  ends before it starts.
 seed: 42
 duration: 30s
 warmup: 5s

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: majority-loss
-question: Three of Nuwa's five servers are killed. Do writes stop, do reads go on, and is anything lost when they are back?
+question: Three of Nuwa's five servers are killed. Do writes stop, do reads continue, and is anything lost when they are back?
 seed: 12
 duration: 90s
 sample_every: 1s

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: partition
-question: What do clients feel when Nuwa's leader is cut off alone, with a minority, or can only hear and not be heard?
+question: What do clients feel when Nuwa's leader is cut off alone, with a minority, or can receive but not send?
 description: >-
-  Three cuts of 15 s each: a minority of the servers with whoever leads if it is drawn, the leader alone, and the leader's
-  sending alone, which is the worst: it hears everybody and is heard by nobody.
+  Three partitions of 15 s each: a random minority, which may include the leader; the leader alone; and only the leader's
+  outgoing traffic, which is the worst: it receives everything, and nothing that it sends arrives.
 seed: 21
 duration: 3m
 sample_every: 1s

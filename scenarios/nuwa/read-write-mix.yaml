@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: read-write-mix
 question: How does Nuwa's throughput depend on the number of servers and on the share of reads?
-description: Clients with ten operations under way each keep every server busy. Reads add up over servers; writes all go through one leader.
+description: Clients with ten operations in flight each keep every server busy. Reads add up over servers; writes all go through one leader.
 seed: 42
 duration: 1s
 warmup: 300ms

@@ -6,7 +6,7 @@ description: >-
   everything and 1 % of the machines, other ones in each run, do not return: the rule of racks is of no use, and few
   copysets are. `feitian compare scenarios/pangu/burst.yaml`, and with
   `--set 'faults[0]={kind: machine-loss, at: 30s, target: {rack: r3}}'` for the rack. What is counted beforehand
-  (pangu.burst_loss_ratio) stands beside the share of runs that lost anything.
+  (pangu.burst_loss_ratio) is shown beside the share of runs that lost anything.
 seed: 42
 runs: 12
 duration: 5m

@@ -17,7 +17,7 @@ load:
   - {kind: read, name: serving, read_size: 64MiB, arrival: {kind: poisson, rate: 8/s}, stop: 20m}
   - {kind: write, name: ingest, file_size: 64MiB, arrival: {kind: poisson, rate: 0.5/s}, stop: 20m}
 
-# Readers go on for five minutes after the last damage, and the repair of what they find ends after them.
+# Readers continue for five minutes after the last damage, and the repair of what they find ends after them.
 faults:
   - {kind: disk-bitrot, rate: 3/h, until: 15m, target: {role: pangu.chunkserver, mode: all}}
   - {kind: disk-sector-error, rate: 1/h, until: 15m, target: {role: pangu.chunkserver, mode: all}}

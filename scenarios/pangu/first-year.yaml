@@ -5,7 +5,7 @@ description: >-
   The list of Jeff Dean (Google, "Handling Large Datasets", 2008) for 1,800 servers in racks of 40, as a profile of
   faults. Its targets are shares or single racks, so that another cluster can take it with `extends:`. Left out are racks
   that lose half their packets, and the routers between the cell and its clients: neither endangers stored data. The
-  list has no number for machines that stay away after an outage; 1 % is from Cidon et al., ATC 2013. Vary
+  list has no number for machines that stay down after an outage; 1 % is from Cidon et al., ATC 2013. Vary
   `pangu.heartbeat.timeout` or `pangu.repair.delay` to see what waiting saves (pangu.replaced_bytes) and what it risks.
 seed: 42
 duration: 1year

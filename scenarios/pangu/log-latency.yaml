@@ -4,9 +4,9 @@ question: When is it faster to send an append to all replicas at once, and when 
 description: >-
   Log files get each append from their client, which sends it to all replicas at once. Ordinary files get it through a
   primary and a chain of replicas. `feitian sweep scenarios/pangu/log-latency.yaml` shows both by the size of an append.
-  A small append takes one round trip to a log, and four to a file. A large one leaves the client's card three times for
+  A small append takes one round trip to a log, and four to a file. A large one leaves the client's NIC three times for
   a log, and once for a file. The jitter is that of a loaded network. So an append of 4 KiB to a log takes as long as the
-  slowest of three answers (`feitian compare` has the exact computation beside it). With
+  slowest of three replies (`feitian compare` has the exact computation beside it). With
   `--set pangu.log_file.acknowledged_by=majority` it takes as long as the second.
 seed: 42
 duration: 1m

@@ -4,7 +4,7 @@ question: Each of the three masters is lost in turn, the active one by crash, ki
 description: >-
   The masters hold one replicated log; Nuwa elects the active one. It is killed after 1 min, its successor's machine
   crashes after 3 min, the one that then serves is cut off alone after 5 min and believes for a while that it still
-  leads: nothing that it is asked is acknowledged. A master that is not active is killed after 7 min.
+  leads: it acknowledges no request. A master that is not active is killed after 7 min.
 seed: 7
 duration: 9m
 

@@ -7,8 +7,8 @@ description: >-
   model. With classes, a small request waits for the rest of one piece of a clone (1280 KiB, 8.7 ms, and 12.7 ms more if
   the head must first return from another small request). Without them, it waits for a piece of every clone. An append
   waits for the slowest of three disks. The repair takes as long in both cases, since the small requests use the same time
-  of the disks. The warm-up ends when the repair is under way: that clients also wait for the lost machine until they
-  leave it shows in the figure, and is not measured here.
+  of the disks. The warm-up ends when the repair is in progress. Clients also wait for the lost machine until they avoid
+  it; the figure shows that, but it is not measured here.
 seed: 42
 runs: 3
 duration: 4m

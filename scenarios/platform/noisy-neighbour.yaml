@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: noisy-neighbour
-question: What does one tenant's batch do to another's web pages, and do quotas and classes of traffic keep it away?
+question: What does one tenant's batch do to another's web pages, and do quotas and classes of traffic isolate them?
 description: >-
   A shop of one tenant reads rows and pictures for its pages. After two minutes another tenant runs queries over 30 GB and sorts, on
   the same machines, disks and network. With classes, the batch's transfers give way; with the quota, it never has more than half of
-  the processors.
+  the CPUs.
 seed: 9
 runs: 2
 duration: 4m

@@ -2,9 +2,9 @@
 name: online-beside-batch
 question: How long do tenants wait for rows while Fuxi sorts and Pangu repairs on the same disks, with and without classes of traffic?
 description: >-
-  A table of OTS lies on the disks of a cluster that also sorts 40 GB: maps read and write them, and reduces pull all that
-  over the network. After 40 s a machine is lost, and Pangu copies what it had. Most reads of rows go to a disk, and updates
-  wait for three. With classes, they wait for the rest of one piece of a bulk transfer; without, behind all of them.
+  A table of OTS is stored on the disks of a cluster that also sorts 40 GB: maps read and write them, and reduces pull all
+  that over the network. After 40 s a machine is lost, and Pangu copies what it had. Most reads of rows go to a disk, and
+  updates wait for three. With classes, they wait for the rest of one piece of a bulk transfer; without, behind all of them.
 seed: 11
 runs: 3
 duration: 260s

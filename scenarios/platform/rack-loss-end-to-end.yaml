@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: rack-loss-end-to-end
-question: A rack loses power. What happens in each layer, one because of the other, until a user of a web page notices?
+question: A rack loses power. How does the failure propagate through the layers until a user of a web page notices?
 description: >-
   A shop runs in virtual machines; its pages read rows, get pictures and write orders into a database. Queries run beside it. After
   three minutes one rack of six is without power for four minutes. The figure `layers` and the table below it in the report show the chain:

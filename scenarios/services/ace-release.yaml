@@ -3,8 +3,8 @@ name: ace-release
 question: What do users notice when a good version of an application is released, a bad one, and one that never gets healthy?
 description: >-
   An application with four instances gets 40 requests a second. At two minutes a good version is released, at four minutes one
-  that answers a third of its requests with an error, and at six one that passes no health check. The last two are taken back.
-  At eight minutes the developer goes back to the first version. Monitoring watches the errors of the routers.
+  that answers a third of its requests with an error, and at six one that passes no health check. The last two are rolled
+  back. At eight minutes the developer goes back to the first version. Monitoring watches the errors of the routers.
 duration: 10m
 warmup: 30s
 sample_every: 2s

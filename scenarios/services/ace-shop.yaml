@@ -4,7 +4,7 @@ question: Does a shop follow its day and a flash crowd, and what do its users fe
 description: >-
   The pages of a shop read rows of OTS, get pictures from OSS, and take orders in a database of RDS. A day passes in eight
   minutes. In the second one a flash crowd comes, six times as many users as on average. The application has as many
-  instances as its processors need.
+  instances as its CPU load needs.
 duration: 16m
 warmup: 1m
 sample_every: 5s

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: ecs-arrivals
-question: How many hosts do the virtual machines of a real cloud need over a day, and what of these hosts stays unsold?
+question: How many hosts do the virtual machines of a real cloud need over a day, and how much of them stays unallocated?
 description: >-
-  One in fifty of the virtual machines that users of Azure asked for on a day in 2017, with their arrivals and lifetimes.
-  Most have 1.75 GiB for each processor, and a host has 4 GiB for each. So hosts are full when less than half of their memory
-  is sold: the rest is stranded.
+  One in fifty of the virtual machines that users of Azure requested on a day in 2017, with their arrivals and lifetimes.
+  Most have 1.75 GiB for each vCPU, and a host has 4 GiB for each. So hosts are full when less than half of their memory
+  is allocated: the rest is stranded.
 seed: 34
 duration: 24h
 sample_every: 5m

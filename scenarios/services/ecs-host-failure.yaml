@@ -3,7 +3,7 @@ name: ecs-host-failure
 question: How long are users without their instances when a host dies, and when a whole rack does?
 description: >-
   Sixty instances write to their disks, spread over the racks. After 60 s a host crashes, after 130 s a rack loses power.
-  The master counts a host as dead after 18 s without a heartbeat. Then its instances boot on other hosts in 4 s, with their
+  The master declares a host dead after 18 s without a heartbeat. Then its instances boot on other hosts in 4 s, with their
   disks, which are files of Pangu: each reads again all that it had flushed. When the rack is down some boot later, because
   they read their image from a server that is down too, or are sent to a host of the same rack first.
 seed: 31

@@ -2,9 +2,9 @@
 name: ecs-live-migration
 question: How long does a live migration take, and pause its instance, when the instance writes to its memory faster and faster?
 description: >-
-  Two instances with 8 GiB move to another host every minute, over cards that send 1,250 MB/s. Each writes to a quarter of
+  Two instances with 8 GiB move to another host every minute, over NICs that send 1,250 MB/s. Each writes to a quarter of
   its memory. What it has written during a round is sent again in the next one, until the rest takes less than 300 ms: then
-  the instance is paused for it. An instance that writes faster than the card sends never comes to that. It is paused when
+  the instance is paused for it. An instance that writes faster than the NIC sends never converges. It is paused when
   three times its memory have been sent.
 seed: 32
 duration: 10m

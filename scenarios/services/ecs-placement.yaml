@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: ecs-placement
-question: Which policy for the choice of hosts refuses the fewest instances, needs the fewest hosts, and loses least with a rack?
+question: Which placement policy rejects the fewest instances, needs the fewest hosts, and loses least with a rack?
 description: >-
-  For `feitian compare`. Users ask for four fifths of the processors of 40 hosts, in instances of seven flavours. worst-fit
-  leaves a little room on every host, and the largest flavour needs a third of one: it is refused. best-fit and first-fit
+  For `feitian compare`. Users request four fifths of the CPUs of 40 hosts, in instances of seven flavours. worst-fit
+  leaves a little room on every host, and the largest flavour needs a third of one: it is rejected. best-fit and first-fit
   keep whole hosts free, and put more instances into one rack. An empty host still serves Pangu, so it saves little energy.
 seed: 33
 runs: 3

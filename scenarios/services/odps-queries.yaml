@@ -4,7 +4,7 @@ question: What do queries on a week of sales answer, and how long do they take, 
 description: >-
   A data warehouse with two small tables. Queries in the dialect of MaxCompute join, group and sort them, and write a table with
   partitions; a program of MapReduce runs beside them. Each runs as a job of Fuxi, in stages with several instances. The answers
-  are real, and stand beside the results.
+  are real, and are stored with the results.
 seed: 7
 duration: 2m
 sample_every: 1s

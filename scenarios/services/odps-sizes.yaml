@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: odps-sizes
-question: How much longer do reports take when two projects ask for them at once, and one of them has a guaranteed share?
+question: How much longer do reports take when two projects run them at once, and one of them has a guaranteed share?
 description: >-
   Tables of which only statistics are known: 40 GB of orders, and their customers. The queries run in the same stages as with rows,
   by the estimated sizes. Two projects share the cluster; the reports have 70 % of it whenever they need it.

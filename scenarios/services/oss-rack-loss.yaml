@@ -4,7 +4,7 @@ question: What do clients of the object store feel when a rack with a server of 
 description: >-
   The rack has the leaders of Pangu, Fuxi and Nuwa, a server of OSS, and the worker of OTS that serves the index. First the
   leaders are replaced, then Fuxi waits for the worker's lease, and another worker serves the index from its log. Meanwhile
-  requests wait, and are repeated at other servers: none fails, and nothing that was acknowledged is lost.
+  requests wait, and are retried at other servers: none fails, and nothing that was acknowledged is lost.
 seed: 12
 duration: 120s
 sample_every: 1s

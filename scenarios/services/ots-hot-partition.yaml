@@ -2,8 +2,8 @@
 name: ots-hot-partition
 question: How soon does a table that has outgrown one worker get the others?
 description: >-
-  A table begins as one partition. Each operation computes 2 ms, so its worker could do 500 a second, and 400 are asked of
-  it: requests queue. The partition is split by its load, again and again, and the parts move to the other workers, each
+  A table starts as one partition. Each operation computes 2 ms, so its worker could do 500 a second, and it receives 400:
+  requests queue. The partition is split by its load, again and again, and the parts move to the other workers, each
   closed for a moment only. Zipf's law makes some records popular, which are scattered over the table.
 seed: 4
 duration: 50s

@@ -19,9 +19,9 @@ cluster:
 
 pangu:
   dataset: {bytes: 1GiB, file_size: 32MiB}
-  client: {hedge: 95%}     # a read that takes long is asked of a second replica
+  client: {hedge: 95%}     # a slow read is hedged to a second replica
 fuxi: {}
-kuafu: {keepalive: 1s}      # so soon does a client know that a machine does not answer
+kuafu: {keepalive: 1s}      # how soon a client detects an unresponsive machine
 ots:
   workers: 5
   tables:

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: ots-ycsb
-question: How does the latency of reads and updates grow with the throughput that is asked of a table?
+question: How does the latency of reads and updates grow with the load that is offered to a table?
 description: >-
   Workload A of YCSB, half reads and half updates, on a table of 100,000 records that two workers serve, with one core each.
-  A read computes 185 us and an update 226 us, so together they can do 9,700 operations a second. The load is open: what it
-  asks does not depend on what it gets.
+  A read computes 185 us and an update 226 us, so together they can do 9,700 operations a second. The load is open-loop: its
+  request rate does not depend on the responses.
 seed: 5
 duration: 5500ms
 sample_every: 100ms

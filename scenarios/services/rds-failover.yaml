@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: rds-failover
-question: How long does a database stand still when the machine of its primary dies, and is anything lost?
+question: How long is a database unavailable when the machine of its primary dies, and is anything lost?
 description: >-
-  Eight clients with transactions of TPC-C. After a minute the machine of the primary crashes. Its lease in Nuwa runs out, the
-  standby takes over, and ECS boots the lost instance on another host, where it becomes the standby.
+  Eight clients with transactions of TPC-C. After a minute the machine of the primary crashes. Its lease in Nuwa expires, the
+  standby is promoted, and ECS boots the lost instance on another host, where it becomes the standby.
 duration: 3m
 warmup: 30s
 sample_every: 1s

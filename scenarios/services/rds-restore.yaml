@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: rds-restore
-question: How long does it take to get a database back as it was before a mistake?
+question: How long does it take to restore a database to its state before a mistake?
 description: >-
   Clients move money between the accounts of a bank. Its pages and its redo log go to OSS. A second database is made from them, with
   the state that the first had after two minutes.

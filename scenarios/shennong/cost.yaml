@@ -2,8 +2,8 @@
 name: cost
 question: What does monitoring cost, from 50 to 5,000 machines?
 description: >-
-  Nothing happens but monitoring, with the rules of detection.yaml that compare. `feitian sweep
-  scenarios/shennong/cost.yaml` shows the processor time that each machine spends on it, the bytes that it puts on the
+  Nothing happens but monitoring, with the comparison rules of detection.yaml. `feitian sweep
+  scenarios/shennong/cost.yaml` shows the CPU time that each machine spends on it, the bytes that it puts on the
   network, and how old a sample is when it arrives.
 seed: 1
 duration: 10m

@@ -3,7 +3,7 @@ name: detection
 question: Which faults does monitoring notice, how soon, and how often is it wrong, with fixed limits and with comparisons?
 description: >-
   Forty machines serve online services for two hours, with two peaks and a rolling restart. Faults of eighteen kinds
-  strike again and again, each as severe as it is drawn: a disk is twice or fifty times slower. Rules for what is silent or
+  are injected repeatedly, each with a random severity: a disk is twice or fifty times slower. Rules for what is silent or
   fails are the same in both sets. For what is slow, full or wrong, one set has fixed limits, and the other compares
   disks, processes and machines with each other and with their past. `feitian compare
   scenarios/shennong/detection.yaml` has both for each kind of fault. The limits were chosen with seed 1, which is not
@@ -35,7 +35,7 @@ shennong:
   inspect: 15s
   period: 30s
   rules:
-    # What is silent or fails says so itself.
+    # Silence and errors are detected directly.
     - {name: rack-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 1m, group: rack, share: 80%, inhibits: [machine-silent, process-down], detects: [rack-power-loss, switch-loss]}
     - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 1m, inhibits: [process-down], detects: [machine-crash]}
     - {name: process-down, kind: threshold, metric: process.up, below: 0.5, detects: [process-kill]}

@@ -2,9 +2,9 @@
 name: master-loss
 question: How long is monitoring blind when its own master, its monitor and the machine of both are lost?
 description: >-
-  Agents register again with the next master, and every subscription is there again exactly once. Meanwhile samples go on
-  from the agents to the monitor, which needs the master only for what is new. When the monitor is lost, the next one
-  goes on with the alarms that were firing. A disk that is slow from before the first loss until after the last one is the
+  Agents register again with the next master, and every subscription is restored exactly once. Meanwhile samples keep
+  flowing from the agents to the monitor, which needs the master only for what is new. When the monitor is lost, the next
+  one keeps the alarms that were firing. A disk that is slow from before the first loss until after the last one is the
   test: its alarm is raised once.
 seed: 5
 duration: 15m

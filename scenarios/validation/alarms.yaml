@@ -4,7 +4,7 @@ question: Does the baseline rule raise the alarms that a published detector rais
 description: >-
   Five-minute samples of machines of Amazon Web Services. The rule is the windowed Gaussian detector of the Numenta Anomaly
   Benchmark: an alarm at a probability of 1.0, which is stored with 12 digits, is one above 7.130438 standard deviations. The
-  series are judged sample by sample, without a platform. Missed and quiet samples agree when true and false alarms do.
+  series are evaluated sample by sample, without a platform. Missed and quiet samples agree when true and false alarms do.
 seed: 42
 duration: 1s
 

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: balance
-question: Does data lie as evenly, and move as little when the cluster grows, as theory says?
+question: Is data spread as evenly, and does it move as little when the cluster grows, as theory says?
 description: >-
   1,000 servers with 10,000 chunks each on the average (balls in bins). A random choice deviates by the square root of
   what it places, the emptier of two by a few chunks whatever is placed, placement groups by the square root of how many
-  a server has. Counted of the layout (pangu.survey). A standard deviation over 1,000 servers is itself uncertain by
+  a server has. Counted from the layout (pangu.survey). A standard deviation over 1,000 servers is itself uncertain by
   2.2 %; tolerances are three times that, or what the formula's O(1) leaves open.
 seed: 42
 duration: 1s

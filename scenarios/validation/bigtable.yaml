@@ -4,13 +4,13 @@ question: How much do 50 tablet servers do, when what one request costs is fitte
 description: >-
   Chang and others, "Bigtable: A distributed storage system for structured data", OSDI 2006, section 7, figure 6: N client
   machines read and write rows of 1000 bytes at N tablet servers, which keep blocks of 64 KB in a GFS cell of 1786 machines
-  with two IDE disks and a card of 1 Gbit/s each. The root of the network carries 100 to 200 Gbit/s: 150 here, shared by 45
-  racks, whose number is chosen. Four costs of processor time are fitted to one tablet server, with two of its machine's
-  four cores: of a row that is read, written and scanned, and of a block that is not cached. The rest follows. Not published
-  is how many requests are under way: 64 reads for each tablet server, and 400 writes, since here each waits until three
-  disks have synced it. The tables are a tenth as large as the paper's, and so are the caches; their files lie on as many
-  disks. Sequential writes at 50 tablet servers, and all but random reads from disks at 250 and 500, are left out for their
-  processor time. So are scans at 50, of which one lasts longer than this warm-up.
+  with two IDE disks and a NIC of 1 Gbit/s each. The root of the network carries 100 to 200 Gbit/s: 150 here, shared by 45
+  racks, whose number is chosen. Four CPU costs are fitted to one tablet server, with two of its machine's four cores: of a
+  row that is read, written and scanned, and of a block that is not cached. The rest follows. Not published is how many
+  requests are in flight: 64 reads for each tablet server, and 400 writes, since here each waits until three disks have
+  synced it. The tables are a tenth as large as the paper's, and so are the caches; their files are on as many disks.
+  Sequential writes at 50 tablet servers, and all but random reads from disks at 250 and 500, are left out for their CPU
+  time. So are scans at 50, of which one lasts longer than this warm-up.
 seed: 42
 duration: 7s
 warmup: 5100ms
@@ -87,7 +87,7 @@ validation:
     - quantity: sequential reads, 1 tablet server
       metric: ots.operations_per_s
       given: {"load[0].requestdistribution": sequential}
-      # It follows the requests under way: 3600 with 56 of them, 5300 with 64.
+      # It follows the requests in flight: 3600 with 56 of them, 5300 with 64.
       published: 4425
       tolerance: 20%
       known_gap:

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: bursts-large
-question: Does a burst of failures among 5,000 or 10,000 servers take what the closed forms and the paper on copysets say?
+question: Does a burst of failures among 5,000 or 10,000 servers destroy what the closed forms and the paper on copysets say?
 description: >-
   As the validation bursts, on tables of up to 33 million chunks: it takes some minutes.
 seed: 42

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: bursts
-question: Does a burst of failures among 1,000 servers take what the closed forms say, for replicas and for codes?
+question: Does a burst of failures among 1,000 servers destroy what the closed forms say, for replicas and for codes?
 description: >-
   1 % of the machines fail for good at one time; each server has 10,000 pieces. N is the number of servers, F of those
   that fail, M of chunks, and S the scatter width. A count of one layout is held to three standard deviations of that

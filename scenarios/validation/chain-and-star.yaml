@@ -2,7 +2,7 @@
 name: chain-and-star
 question: Does a chain of replicas take the time of one transfer, and a star that of all?
 description: >-
-  Appends of 1 MB to three replicas over cards of 100 Mbit/s. In a chain, each replica sends the bytes on as they come:
+  Appends of 1 MB to three replicas over NICs of 100 Mbit/s. In a chain, each replica sends the bytes on as they come:
   ordinary files. In a star, the client sends them to each: log files.
 seed: 42
 duration: 2m

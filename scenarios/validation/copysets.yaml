@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: copysets
-question: Does a burst of failures take what the theory of copysets says, and as rarely?
+question: Does a burst of failures destroy what the theory of copysets says, and as rarely?
 description: >-
   Cidon et al., "Copysets", USENIX ATC 2013, and closed forms: 1,000 servers of 10,000 chunks each, of which ten fail at
-  one time. What is counted of each layout (pangu.survey) stands beside the formula. Where bursts are drawn, the
+  one time. What is counted from each layout (pangu.survey) is shown beside the formula. Where bursts are drawn, the
   tolerance is three standard errors of the largest number that may be drawn (4,096).
 seed: 42
 duration: 1s

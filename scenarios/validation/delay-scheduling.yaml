@@ -5,7 +5,8 @@ description: >-
   50 machines of one slot each are always busy; an instance takes 4 s in the mean, so that 12.5 machines a second become
   free. Small jobs of 20 tasks come first. Each task has its data on one machine. A job that lets D machines pass runs a
   share of 1/N sum(1 - (1 - K/M)^(R D)) for K = 1 to N of its N tasks at their data, with M machines and R replicas. The
-  formula lets each task wait anew; the published algorithm waits anew only after success, and so stays a little below.
+  formula restarts the wait for each task; the published algorithm restarts it only after success, and so stays a little
+  below.
 seed: 42
 duration: 200s
 sample_every: 20s

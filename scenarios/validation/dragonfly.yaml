@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: dragonfly
-question: Does it matter how many machines want the same file when they hand it to each other?
+question: Does it matter how many machines want the same file when they share it peer to peer?
 description: >-
   The experiment by which Alibaba describes Dragonfly (20 April 2016): a file of 200 MB for clients with 200 Mbit/s each.
   With Dragonfly it takes them about 12 s on average, however many download at once (up to 7,000); without, the more the
-  longer, until the two sources with 2 Gbit/s give up at 1,200. Here a job needs a package of 200 MB on each of 100
-  machines, and of 400; pieces have 4 MB, as Dragonfly's. A card needs 8 s for it. There are no sources beside the
-  clients; each chunk lies in Pangu on three of these machines. Without peers (fuxi.spread.peers=false) it takes 100 machines
-  128 s on average.
+  longer, until the two sources with 2 Gbit/s give up at 1,200. Here a job needs a package of 200 MB on each of 100 machines,
+  and of 400; pieces have 4 MB, as Dragonfly's. A NIC needs 8 s for it. There are no sources beside the clients; each chunk
+  is stored in Pangu on three of these machines. Without peers (fuxi.spread.peers=false) it takes 100 machines 128 s on
+  average.
 seed: 42
 duration: 30m
 

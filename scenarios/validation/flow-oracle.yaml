@@ -2,7 +2,7 @@
 name: flow-oracle
 question: Do 20,000 flows over a thousand machines finish when other simulators say they do?
 description: >-
-  Twenty-five racks of forty machines with 10 Gbit/s cards and 100 Gbit/s uplinks. The finish times of the oracle are
+  Twenty-five racks of forty machines with 10 Gbit/s NICs and 100 Gbit/s uplinks. The finish times of the oracle are
   those on which SimGrid 3.32, DSLab and a brute-force solver agree to 1e-9 s.
 seed: 42
 duration: 60s

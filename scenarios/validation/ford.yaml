@@ -3,7 +3,7 @@ name: ford
 question: Does one stripe fail as rarely as Google's model of its cells says?
 description: >-
   Ford et al., "Availability in Globally Distributed Storage Systems", OSDI 2010, Table 3. The paper counts a stripe that
-  is unavailable for 15 minutes, not one that is lost; here a node that is down stands as one that has failed, and its piece
+  is unavailable for 15 minutes, not one that is lost; here a node that is down counts as failed, and its piece
   is back after the paper's recovery. The paper names neither rate. 123 days and 21.8 minutes are fitted to its rows R=2
   and R=3.
 seed: 42

@@ -46,7 +46,7 @@ expect:
 calibrated: ["load[0].jobs[0].tasks.map.time", "faults[2].factor"]
 
 # Beside it: without backup instances (fuxi.jobs.backup.enabled=false) the first case takes 1,651 s for 1,642 s, so at this
-# factor hardly a backup ends sooner than who it is for; without the jobs' blacklists (fuxi.jobs.blacklist.enabled=false)
+# factor hardly a backup ends sooner than its original; without the jobs' blacklists (fuxi.jobs.blacklist.enabled=false)
 # 1,642 s.
 validation:
   source: Zhang et al., Fuxi, VLDB 2014, sec. 5.4 and table 3
@@ -82,8 +82,8 @@ validation:
       published: 13s
       tolerance: {absolute: 8s}
       source: sec. 5.4
-    # A FuxiMaster that is away, for 16 s, holds up only who asks it for something, and a job whose workers go from one map
-    # to the next asks for nothing. When theirs was killed is not published: it costs from this to the one before.
+    # A FuxiMaster that is down, for 16 s, delays only jobs that request something, and a job whose workers go from one map
+    # to the next requests nothing. When theirs was killed is not published: it costs from this to the one before.
     - quantity: the same when it is killed in the middle of the maps
       metric: fuxi.job_completion_s.max
       given: {"faults[3]": {kind: process-kill, at: 10m, target: {leader: fuxi.master}}}

@@ -4,7 +4,7 @@ question: How much of the time of Fuxi's GraySort can disks and network explain?
 description: >-
   Zhang et al., Fuxi, VLDB 2014, section 5.3: 100 TB on 5,000 machines in 2,538 s. Here 20 machines in five racks sort
   400 GB: 20 GB a machine, as there. Each byte is read, written for the shuffle, read again and written once as output
-  (the rules ask for no copies): 80 GB a machine, 44 s on its twelve disks. Shuffle and output cross its two gigabit
+  (the rules require no copies): 80 GB a machine, 44 s on its twelve disks. Shuffle and output cross its two gigabit
   ports one after the other: 160 s, or 256 s on uplinks that are oversubscribed twice (an assumption, as in
   fuxi-synthetic). With the start of workers and what does not overlap, the bytes alone take 560 s, a fifth of what
   was measured. A worker sorts 40 MB/s, a twentieth of the time, so this rate hardly matters.

@@ -2,18 +2,18 @@
 name: fuxi-synthetic
 question: Are resources used as fully, and are jobs held up as little, as the Fuxi paper measured?
 description: >-
-  The synthetic load of the paper at a fifth of its size: 1,000 machines for 5,000, 200 jobs kept running for 1,000, of
-  the paper's two types and six shapes, for twenty minutes, of which the last ten count; it takes half an hour. What the
-  load needs and is not published for it follows from what is. Workers: 0.386 for an instance, as in production (table 1:
-  16,295,167 for 42,266,899). Instances: 20.7 s on average, since by Little's law one keeps a worker busy for 25.3 s
-  (1,000 jobs of 3,072 instances on average, each job 359.89 s, on 215,800 workers at a time), of which 0.386 starts of
-  11.84 s are no work; those of a job differ by 0.26 (see spread). Cores: 23 of a machine's 24, as 0.5 core for each 2 GB
-  makes 92.3 % of cores of 95.9 % of memory. The FuxiMaster: a Tubo stands for five of theirs, so the news of one takes
-  five times 0.88 ms; how many it deals with at a time is not published, and was fitted to the memory used, on 300
-  machines, and not anew. Binaries: 400 MB of its own for each job, which machines hand to each other. The start of a worker
-  is one of size: one that finds the binaries on its machine starts at once, and the smaller the cluster, the more of a job's
-  do (6.8 s on 300 machines, 9.4 on 600, 11.3 on 1,000; the first takes minutes: --set
-  cluster.racks=15 --set load[0].clients=60 --set fuxi.offer=14.667ms).
+  The synthetic load of the paper at a fifth of its size: 1,000 machines for 5,000, 200 jobs kept running for 1,000, of the
+  paper's two types and six shapes, for twenty minutes, of which the last ten count; it takes half an hour. What the load
+  needs and is not published for it follows from what is. Workers: 0.386 for an instance, as in production (table 1:
+  16,295,167 for 42,266,899). Instances: 20.7 s on average, since by Little's law one keeps a worker busy for 25.3 s (1,000
+  jobs of 3,072 instances on average, each job 359.89 s, on 215,800 workers at a time), of which 0.386 starts of 11.84 s are
+  no work; those of a job differ by 0.26 (see spread). Cores: 23 of a machine's 24, as 0.5 core for each 2 GB makes 92.3 % of
+  cores of 95.9 % of memory. The FuxiMaster: a Tubo stands for five of theirs, so an update from one takes five times 0.88
+  ms; how many it deals with at a time is not published, and was fitted to the memory used, on 300 machines, and not
+  refitted. Binaries: 400 MB of its own for each job, which machines share peer to peer. The start of a worker is one of
+  size: one that finds the binaries on its machine starts at once, and the smaller the cluster, the more of a job's do (6.8 s
+  on 300 machines, 9.4 on 600, 11.3 on 1,000; the first takes minutes: --set cluster.racks=15 --set load[0].clients=60 --set
+  fuxi.offer=14.667ms).
 seed: 42
 duration: 20m
 warmup: 10m
@@ -24,7 +24,7 @@ cluster:
   machines_per_rack: 20
   # 24 hardware threads, 96 GB, 12 disks, two gigabit ports.
   machine: {cores: 24, memory: 96GB, disks: 12, disk: hdd-2tb, nic: 2Gbit/s}
-  # Without the delay, a third or more of the processor time goes into the rates of thousands of flows.
+  # Without the delay, a third or more of the CPU time goes into the rates of thousands of flows.
   network: {kind: tree, oversubscription: 2, rate_delay: 10ms}
   clients: {machines: 2}
 

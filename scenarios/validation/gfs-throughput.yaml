@@ -3,7 +3,7 @@ name: gfs-throughput
 question: Do readers, writers and appenders share a small cluster as they did in the Google File System?
 description: >-
   Ghemawat, Gobioff, Leung, "The Google File System", SOSP 2003, section 6.1: 16 chunkservers on one switch, up to 16
-  clients on another, 100 Mbit/s cards, 1 Gbit/s between the switches. Readers read random regions of 4 MB of a set of
+  clients on another, 100 Mbit/s NICs, 1 Gbit/s between the switches. Readers read random regions of 4 MB of a set of
   320 GB; writers write files in requests of 1 MB; appenders append to one file. What a request costs beside
   the bytes is not published: pangu.request.read_cost and write_cost are fitted to one client each, and what
   sixteen clients reach, as well as all of the appends, follows. Appends stay at one rate here, since the primary takes

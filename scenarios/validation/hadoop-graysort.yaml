@@ -4,7 +4,7 @@ question: Does the model of a sort hold on a cluster and for a program that it w
 description: >-
   Yahoo, "Hadoop Sorts a Petabyte in 16.25 Hours and a Terabyte in 62 Seconds", 2009: 100 TB on 3,452 machines in 173
   minutes, in 190,000 maps and 10,000 reduces, with two copies of the output. The machines have eight cores, 8 GB, four
-  SATA disks and a gigabit card; 40 of them share eight gigabits to the core. Here 20 machines in ten racks have as much
+  SATA disks and a gigabit NIC; 40 of them share eight gigabits to the core. Here 20 machines in ten racks have as much
   for each: 29 GB, 55 maps of 526 MB, three reduces of 10 GB, and 200 Mbit/s to the core. A map has 52.6 kB for each of
   the 10,000 reduces. Of a reduce's 10 GB its memory holds a fourteenth, so that all of it goes to the disks and back.
   Nothing is fitted: the constants of the sort are those of mapreduce-sort-disks, and none was changed after this sort was

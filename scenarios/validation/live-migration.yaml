@@ -8,7 +8,7 @@ description: >-
   written once, and the pause may take 300 ms. One instance is moved after the other. The last case is one that was
   measured: QEMU moved an idle machine whose 8 GB were all in use over a network of 9.5 Gbit/s.
 seed: 1
-duration: 127s  # in each case between two migrations: one under way at the end would only be a lower bound
+duration: 127s  # in each case between two migrations: one in progress at the end would only be a lower bound
 sample_every: 10s
 
 cluster:

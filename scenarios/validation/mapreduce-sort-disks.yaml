@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: mapreduce-sort-disks
-question: Do disks, network and processors explain the time of MapReduce's sort?
+question: Do disks, network and CPUs explain the time of MapReduce's sort?
 description: >-
   Dean, Ghemawat, "MapReduce", OSDI 2004, section 5.3: 1 TB sorted on about 1,700 machines with two disks and gigabit
-  cards, in 15,000 maps of 64 MB and 4,000 reduces, at most one reduce on a machine at a time, the output stored twice.
+  NICs, in 15,000 maps of 64 MB and 4,000 reduces, at most one reduce on a machine at a time, the output stored twice.
   Here 50 machines with as much for each: 441 maps, 118 reduces, a thirty-fourth of the network's core. A map has 16.8 kB
   for each of the 4,000 reduces. The head of its disk moves twice for every such part, to the index and to the part; with
   one move the sort takes about 440 s. Machines work through the 17 MB/s that section 5.2 measured for a scan (30 GB/s on

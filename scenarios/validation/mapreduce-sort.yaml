@@ -3,16 +3,16 @@ name: mapreduce-sort
 question: Do backup instances save as much of a sort as MapReduce measured, and does the loss of workers cost as little?
 description: >-
   Dean, Ghemawat, "MapReduce", OSDI 2004, sections 5.3 to 5.5: 1 TB sorted on about 1,700 machines with two disks and
-  gigabit cards, in 15,000 maps of 64 MB and 4,000 reduces, at most one reduce on a machine at a time, the output stored
+  gigabit NICs, in 15,000 maps of 64 MB and 4,000 reduces, at most one reduce on a machine at a time, the output stored
   twice. Here at a tenth of its size in all of it: 170 machines, 100 GB, 1,500 maps, 400 reduces, a tenth of the 100 to
   200 Gbit/s of the network's core. Input is read from Pangu, mostly from the machine's own disk; maps leave theirs on local
-  disks, the shuffle crosses cards, uplinks and core; output goes to Pangu.
+  disks, the shuffle crosses NICs, uplinks and core; output goes to Pangu.
   Maps scan at the 17 MB/s of a machine that section 5.2 measured (30 GB/s on 1,764 machines), shared by two at a time. Three
   things are not published and fitted. Reduces compute 30 s at least (the first end about 100 s after the maps) and at most
   what makes the whole take 891 s. Three machines of 170 compute slower throughout, so much that the sort takes 1,283 s without
   backups: five reduces of 4,000 were left at the end then; which ones slow machines get decides, so that this is one draw
   of many. And "close to completion", from when on MapReduce runs what is left a second time, is 80 % of a task: with 90 %,
-  Fuxi's own, a backup begins too late to save more than 14 % (1,109 s for 1,282 s, before the rest was fitted).
+  Fuxi's own, a backup starts too late to save more than 14 % (1,109 s for 1,282 s, before the rest was fitted).
   What is predicted is what it costs to lose workers. Machines restart here, within 10 s, since what a killed worker had left
   for reduces was lost too.
 seed: 42

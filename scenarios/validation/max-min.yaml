@@ -2,9 +2,9 @@
 name: max-min
 question: Do flows share links max-min fairly, to the nanosecond, on a case that can be solved by hand?
 description: >-
-  Two racks of two machines; every link, network cards and uplinks, carries 1.25 GB/s. Flows 0 to 3 begin with two on
+  Two racks of two machines; every link, NICs and uplinks, carries 1.25 GB/s. Flows 0 to 3 start with two on
   each shared link, at half speed; 4 and 5 share an uplink for a second; of flows 6 to 10 four leave machine 2 at a quarter
-  each, so that flow 10 takes what they leave of the card of machine 3, a half. The finish times in
+  each, so that flow 10 takes what they leave of the NIC of machine 3, a half. The finish times in
   max-min-finish.csv follow with exact arithmetic.
 seed: 42
 duration: 20s

@@ -2,9 +2,9 @@
 name: mttdl
 question: Do failure biasing and counting give the mean time to data loss that Markov chains give?
 description: >-
-  One group of replicas or one stripe, with exponential lives and repairs. The chains are solved in closed form; the
-  simulated side is sampled cycle by cycle, or summed over the overlaps of failures. A year of the formulas has 8,760
-  hours, so times are given in hours and days.
+  One group of replicas or one stripe, with exponential lifetimes and repair times. The chains are solved in closed
+  form; the simulated side is sampled cycle by cycle, or summed over the overlaps of failures. A year of the formulas
+  has 8,760 hours, so times are given in hours and days.
 seed: 42
 duration: 1year
 
@@ -24,7 +24,7 @@ faults:
 
 durability:
   precision: 0.01
-  # The chains know no end, at which a repair would be cut off.
+  # The chains have no horizon at which a repair would be cut off.
   horizon: 1000year
   repair: {time: {kind: exponential, mean: 1h}, assume_spares: true}
 

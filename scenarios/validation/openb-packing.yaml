@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: openb-packing
-question: How many GPUs of a real cluster can each placement policy give away?
+question: How many GPUs of a real cluster can each placement policy allocate?
 description: >-
-  Pods of Alibaba's GPU cluster, shuffled, come to its 1,213 machines with 6,212 GPUs until they ask for 130 % of the GPUs;
+  Pods of Alibaba's GPU cluster, shuffled, come to its 1,213 machines with 6,212 GPUs until they request 130 % of the GPUs;
   after those of the trace others are drawn from it. None leaves, and one that finds no room is dropped. The published
   policies do not compare memory, which hosts must have all the same.
 seed: 42

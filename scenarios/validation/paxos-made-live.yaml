@@ -5,7 +5,7 @@ description: >-
   Chandra, Griesemer, Redstone, "Paxos made live", PODC 2007, table 1: five replicas, workers that each create a file of 5
   bytes and wait for it. Two costs are fitted: the time of a sync to one worker, who waits for little else, and the leader's
   time for each operation to twenty workers, who keep it busy. What ten reach follows: most of their operations wait for
-  one sync under way and for their own.
+  one sync in progress and for their own.
 seed: 42
 duration: 12s
 warmup: 2s

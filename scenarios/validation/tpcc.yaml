@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: tpcc
-question: Do terminals that key in and think order as often as TPC-C allows, and does a fail-over take the rest of the lease?
+question: Do terminals that key in and think order as often as TPC-C allows, and does a failover take the rest of the lease?
 description: >-
   Ten terminals for each warehouse do the transactions of TPC-C with its waiting times. When the database itself takes next to no
   time, a warehouse makes 12.86 new orders a minute, and no more: a higher number would say that waiting times are missing. In the

@@ -3,7 +3,7 @@ name: web-queue
 question: Is a web application behind a router the queue that theory makes of it?
 description: >-
   Each instance of the application has one thread and needs a second for a request, exponentially distributed. So a router with c
-  instances is M/M/c, whose mean response time is known from Erlang's formula. Starting instances, health checks and the way
+  instances is M/M/c, whose mean response time is known from Erlang's formula. Starting instances, health checks and the path
   through the network are all there; together they take a few milliseconds of each response.
 seed: 1
 duration: 40m

@@ -3,7 +3,7 @@ name: zookeeper-throughput
 question: Do reads grow and writes fall with the number of servers as they did in ZooKeeper, and how fast do few clients create files?
 description: >-
   Hunt, Konar, Junqueira, Reed, "ZooKeeper: wait-free coordination for internet-scale systems", ATC 2010, tables 1 and 2:
-  50 servers with 1 Gbit/s and a dedicated disk for the log, 250 clients with at least 100 requests of 1 KB under way each.
+  50 servers with 1 Gbit/s and a dedicated disk for the log, 250 clients with at least 100 requests of 1 KB in flight each.
   What a request costs is fitted to three servers: a read to their reads, the leader's work to their writes, the sync of the
   log to one creating worker. More servers and more workers follow. Of 1 Gbit/s, TCP over Ethernet carries 941 Mbit/s.
 seed: 42
@@ -17,7 +17,7 @@ cluster:
   machine: {cores: 1, memory: 4GiB, disks: 2, disk: {capacity: 80GB, seek: 0s, sync_latency: 1ms, cache: 64MiB}, nic: 941Mbit/s}
   clients: {machines: 35, nic: 1Gbit/s, uplink: 40Gbit/s}
 
-# Batches go as messages: bulk flows would share the cards with them in no way.
+# Batches go as messages: bulk flows would not share the NICs with them.
 kuafu: {cpu_per_message: 8us, send_cpu: 3us, bulk_above: 2MiB}
 
 nuwa:

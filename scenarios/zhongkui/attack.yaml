@@ -2,8 +2,8 @@
 name: attack
 question: A compromised machine tries forged, stolen, altered and outdated capabilities on Nuwa, Pangu and the authority. Does any get through?
 description: >-
-  The attacker holds one narrow capability with its key and has copied a privileged user's capability without the key. It
-  tries everything that there is to try, on every server in turn, while ordinary users work. Each refusal is told with its reason.
+  The attacker holds one narrow capability with its key and has copied a privileged user's capability without the key. It tries
+  everything that there is to try, on every server in turn, while ordinary users work. Each rejection is reported with its reason.
 seed: 42
 duration: 3m
 sample_every: 5s

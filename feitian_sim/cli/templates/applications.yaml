@@ -25,7 +25,7 @@ ace:
         article: {steps: [{kind: read-row, table: articles}, {kind: compute, time: 40ms}]}
       flavour: t-small
       scale: {min: 2, max: 8, cpu: 60%, cool_down_out: 20s, cool_down_in: 1m}
-      versions: [{version: '1.0'}, {version: '1.1'}]       # "errors: 50%" or "healthy: false" makes one that is taken back
+      versions: [{version: '1.0'}, {version: '1.1'}]       # "errors: 50%" or "healthy: false" causes a rollback
       releases: [{at: 4m, version: '1.1'}]
 
 load:

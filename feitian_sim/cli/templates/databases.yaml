@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./feitian.schema.json
 # (write the schema once with: feitian schema > feitian.schema.json)
 name: databases
-question: How long does a database stand still when the machine of its primary crashes, and is anything lost?
+question: How long is a database unavailable when the machine of its primary crashes, and is anything lost?
 seed: 42
 duration: 90s
 sample_every: 1s

@@ -9,6 +9,6 @@ cluster:
   machines_per_rack: 4
 
 # pangu:        the distributed file system (feitian explain pangu)
-# load:         what is asked of it         (feitian list workloads)
+# load:         the requests it serves      (feitian list workloads)
 # faults:       what goes wrong             (feitian list faults)
 # expect:       what must hold              (feitian list metrics)

@@ -16,7 +16,7 @@ cluster:
 pangu: {}      # keeps disks and images
 fuxi: {}       # says which machines are hosts
 ecs:
-  hosts: {oversubscription: 2}      # two virtual processors for each core
+  hosts: {oversubscription: 2}      # two vCPUs for each core
   placement: worst-fit              # spreads instances, so the host that crashes has some
 
 load:

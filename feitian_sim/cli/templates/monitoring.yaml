@@ -22,12 +22,12 @@ shennong:
   period: 10s
   rules:
     # `feitian explain shennong.rules` lists the kinds of rules; detects: the faults that a rule should find. Clients soon
-    # avoid a slow disk, and then it shows nothing any more: an alarm that must be held first comes too late.
+    # avoid a slow disk, and then it shows nothing any more: an alarm with a `for` delay comes too late.
     - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 20s, detects: [machine-crash]}
     - {name: slow-disk, kind: peers, metric: disk.latency_s, above: 3, detects: [disk-slow]}
 
 faults:
-  # Each strike draws how much slower the disk is.
+  # Each injection draws how much slower the disk is.
   - {kind: disk-slow, every: 2m, duration: 1m, factor: {between: [10, 50]}, target: {disk: "r*/m*/d0", mode: one}}
   - {kind: machine-crash, at: 5m, duration: 1m, target: {machine: r3/m2}}
 

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./feitian.schema.json
 # (write the schema once with: feitian schema > feitian.schema.json)
 name: platform
-question: A rack loses power. What happens in each layer, one because of the other, until a user of a web page notices?
+question: A rack loses power. How does the failure propagate through the layers until a user of a web page notices?
 seed: 5
 duration: 5m
 warmup: 75s

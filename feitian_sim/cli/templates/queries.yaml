@@ -22,7 +22,7 @@ odps:
     - {name: sales, file: sales.csv, partitioned_by: [day]}
 
 load:
-  # Or "file: queries.sql", with statements that end with ";". The answers stand below the results, in answers/.
+  # Or "file: queries.sql", with statements that end with ";". The answers are in answers/ of the results folder.
   - kind: odps-queries
     clients: 1
     limit: 4

@@ -24,7 +24,7 @@ load:
   - {kind: read, name: analysts, clients: 8, think: 1s, read_size: 64MiB, popularity: zipf}
 
 faults:
-  - {kind: rack-power-loss, at: 10m, target: {rack: r3}}      # no duration: it stays dark
+  - {kind: rack-power-loss, at: 10m, target: {rack: r3}}      # no duration: power never returns
 
 expect:
   - pangu.chunks_lost == 0

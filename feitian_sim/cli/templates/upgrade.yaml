@@ -18,7 +18,7 @@ shennong:
   inspect: 5s
   period: 10s
   rules:
-    # The gates ask for alarms about machines that have the new version.
+    # The gates check for alarms about machines that have the new version.
     - {name: failed-answers, kind: threshold, metric: process.failed_answers_ratio, where: pangu.chunkserver, above: 5%}
 
 dayu:
