@@ -169,7 +169,7 @@ def test_every_key_exists() -> None:
 
 def test_the_text_fits_a_line() -> None:
     assert Bottleneck("server slots", 0.92, SERVER).text == "server slots, 92 % of the time (pangu.repair.per_server)"
-    assert Bottleneck("disk r2/m1/d0", 0.97, DISK).text == "disk r2/m1/d0, 97 % busy (cluster.machine.disk)"
+    assert Bottleneck("disk r2/m1/d0", 0.97, DISK, "busy").text == "disk r2/m1/d0, 97 % busy (cluster.machine.disk)"
     assert len(Bottleneck("worker threads " + "x" * 80, 1.0, "ots.threads").text) == 80
     assert load_bottleneck({}) is None
 

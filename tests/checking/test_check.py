@@ -172,7 +172,7 @@ def test_default_timeouts_in_a_short_run_raise_no_false_alarm():
     finding = evaluate_trial(generator, generator.trial(3))
     assert not finding.failed, finding.text
     assert finding.evaluated["PG1"]
-    assert "recovery is NOT judged" in generator.note
+    assert "recovery is NOT checked" in generator.note
     assert "pangu.heartbeat.timeout 900s" in generator.note
 
 

@@ -53,7 +53,7 @@ def test_a_rollout_that_would_be_rejected_has_its_line(tiny: Path, capsys: pytes
     for command in (["dayu", "plan"], ["lint"]):
         assert invoke([*command, str(tiny)]) == ExitCode.REFUSED
         shown = capsys.readouterr()
-        assert f"{tiny}:7:54: no release 1.2 of kuafu is in the database" in shown.out + shown.err
+        assert f"{tiny}:7:56: no release 1.2 of kuafu is in the database" in shown.out + shown.err
 
 
 def test_an_automatic_rollout_is_shown_with_the_summary_of_its_run(tiny: Path, capsys: pytest.CaptureFixture[str]):
@@ -106,4 +106,4 @@ def test_a_rollback_orders_the_versions_from_before(tiny: Path, capsys: pytest.C
 
 def test_there_is_no_status_before_the_first_run(tiny: Path, capsys: pytest.CaptureFixture[str]):
     assert dayu("status", tiny) == ExitCode.REFUSED
-    assert "has no rollout: begin one with feitian dayu apply FILE" in capsys.readouterr().err
+    assert "has no rollout: start one with feitian dayu apply FILE" in capsys.readouterr().err

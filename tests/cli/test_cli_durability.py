@@ -119,7 +119,7 @@ def test_a_trace_that_names_absent_machines_is_rejected(cell: Path, answer):
 
 def test_a_burst_beyond_the_horizon_is_rejected_and_not_ignored(answer):
     burst = "{kind: machine-loss, every: 2year, target: {role: pangu.chunkserver, mode: fixed, value: 3}}"
-    assert "never strikes within the horizon" in answer("--set", f"faults=[{burst}]", code=ExitCode.REFUSED)[1]
+    assert "never occurs within the horizon" in answer("--set", f"faults=[{burst}]", code=ExitCode.REFUSED)[1]
 
 
 def test_a_burst_outweighs_independent_failures(answer):

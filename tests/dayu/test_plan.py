@@ -157,7 +157,7 @@ def test_what_is_not_in_the_database_is_rejected():
 
 def test_a_release_without_a_rollback_needs_an_operator():
     key, text = _rejection_reason(_package("nuwa", can_roll_back=False))
-    assert (key, "nuwa 1.1 has no way back" in text) == (("releases", "nuwa"), True)
+    assert (key, "nuwa 1.1 has no rollback" in text) == (("releases", "nuwa"), True)
     assert _plan(_package("nuwa", can_roll_back=False), on_alarm="pause")
 
 

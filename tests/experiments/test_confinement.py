@@ -65,7 +65,7 @@ def test_only_the_confinement_module_writes_or_deletes():
         (path.relative_to(PACKAGE).as_posix(), call)
         for layer in ("experiments", "report", "cli")
         for path in sorted((PACKAGE / layer).rglob("*.py"))
-        if path != PACKAGE / "experiments" / "confinement.py"
+        if path != PACKAGE / "experiments" / "results" / "confinement.py"
         for call in writes(path.read_text(encoding="utf-8"))
     ]
     direct = [(file, call) for file, call in found if not any(file == at and call.startswith(ok) for at, ok in ALLOWED)]

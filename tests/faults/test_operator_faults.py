@@ -192,8 +192,8 @@ def test_what_another_fault_holds_down_the_operator_does_not_bring_back() -> Non
         ({**ROLLING, "rollback": True}, "rollback needs pause_after"),
         ({"kind": "operator-rolling-restart", "at": "1s", "target": {"machine": "r0/m0"}}, "needs target.role"),
         ({"kind": "cluster-brownout", "at": "1s", "factor": 1}, "changes nothing"),
-        ({"kind": "process-slow", "at": "1s", "factor": 2, "target": {"machine": "r0/m0"}}, "which process it strikes"),
-        ({"kind": "process-restart-storm", "at": "1s", "target": {"rack": "r0"}}, "which process it strikes"),
+        ({"kind": "process-slow", "at": "1s", "factor": 2, "target": {"machine": "r0/m0"}}, "which process it hits"),
+        ({"kind": "process-restart-storm", "at": "1s", "target": {"rack": "r0"}}, "which process it hits"),
     ],
 )
 def test_what_is_missing_is_said(line: dict[str, Any], says: str) -> None:

@@ -1,4 +1,4 @@
-"""The severity of a fault can be drawn anew for each strike, from bounds in the option's own unit."""
+"""The severity of a fault can be drawn anew for each injection, from bounds in the option's own unit."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SLOW = {"kind": "disk-slow", "every": "10s", "duration": "5s", "target": {"rack"
 
 
 def injections(*faults: dict[str, Any], until_s: int = 42) -> tuple[list[float], dict[str, list[Any]]]:
-    """The factors by which the first disk is slower in the middle of each strike, and the facts of what was drawn."""
+    """The factors by which the first disk is slower in the middle of each injection, and the facts of what was drawn."""
     sim = Simulation(seed=1)
     tables = FactTables(sim.facts)
     datacenter = DataCenter(sim, CLUSTER)
@@ -82,7 +82,7 @@ def test_a_severity_that_makes_no_sense_is_rejected(factor: Any, says: str) -> N
 
 
 def test_the_explanation_of_an_option_says_that_it_can_be_drawn() -> None:
-    assert explain("faults.disk-slow.factor").type == "a number or {between: [low, high]}, drawn for each strike"
+    assert explain("faults.disk-slow.factor").type == "a number or {between: [low, high]}, drawn for each injection"
 
 
 def test_editors_accept_what_is_drawn() -> None:

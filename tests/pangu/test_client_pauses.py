@@ -125,7 +125,7 @@ def test_the_backoff_starts_over_when_a_new_master_is_reported(sim: Simulation):
         else:
             on_reply(replies.pop(0))
 
-    calls = MasterCalls(sim, SimpleNamespace(call=call, at_next_move=moves.append), SECOND)
+    calls = MasterCalls(sim, SimpleNamespace(call=call, at_next_move=moves.append, is_resolved=True), SECOND)
     limits = {"deadline_ns": 600 * SECOND, "backoff_ns": SECOND // 10, "backoff_max_ns": 10 * SECOND}
     retry = RetryPolicy(sim, sim.stream("retry"), on_pause=lambda _: None, **limits)
     sim.call_at(30 * SECOND, lambda: [report() for report in moves])

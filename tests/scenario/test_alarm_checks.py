@@ -37,15 +37,15 @@ def _rules(written: str) -> list[Rule]:
     [
         (
             text().replace("disk.latency_s", "disk.latncy_s"),
-            "9:50: nobody reports the figure 'disk.latncy_s'; did you mean 'disk.l",
+            "9:50: no process reports the metric 'disk.latncy_s'; did you mean 'disk.l",
         ),
         (
             text().replace("disk.latency_s, above: 20ms", "pangoo.chunks, above: 2"),
-            "9:50: nobody reports the figure 'pangoo.chunks'",
+            "9:50: no process reports the metric 'pangoo.chunks'",
         ),
         (
             text().replace("disk.latency_s, above: 20ms", "pangu.chunks_at_rsk_count, above: 2"),
-            "nobody reports the figure 'pangu.chunks_at_rsk_count'; did you mean 'pangu.chunks_at_risk_count'?",
+            "no process reports the metric 'pangu.chunks_at_rsk_count'; did you mean 'pangu.chunks_at_risk_count'?",
         ),
         (
             text("period: 5s"),

@@ -53,10 +53,10 @@ def text(**parts: str) -> str:
         ({"VERSIONS": "pango: '1.1'"}, "11:49: there is no module pango"),
         ({"VERSIONS": "pangu: '1.0'"}, "11:41: there is nothing to do"),
         ({"RELEASE": "needs: {nuwa: '1.1'}"}, "7:7: pangu 1.1 needs nuwa 1.1, and there would be 1.0"),
-        ({"RELEASE": "can_roll_back: false"}, "7:7: pangu 1.1 has no way back"),
+        ({"RELEASE": "can_roll_back: false"}, "7:7: pangu 1.1 has no rollback"),
         (
             {"RELEASE": "can_roll_back: false", "CARE": "on_alarm: stop", "ORDER": "kind: rollback, at: 2m"},
-            "12:14: pangu 1.1 has no way back: pause or stop its rollout instead",
+            "12:14: pangu 1.1 cannot be rolled back: pause or stop its rollout instead",
         ),
         (
             {
@@ -92,7 +92,7 @@ def test_what_dayu_would_reject(parts: dict[str, str], message: str):
 
 def test_an_order_that_is_rejected_unless_the_rollout_before_ends_early():
     loaded = load_text(text(ORDER="kind: upgrade, at: 10m, versions: {nuwa: '1.1'}"))
-    assert "12:27: Dayu refuses this unless" in "\n".join(map(str, loaded.warnings))
+    assert "12:27: Dayu rejects this unless" in "\n".join(map(str, loaded.warnings))
 
 
 def test_a_stop_makes_room_for_the_next_order():

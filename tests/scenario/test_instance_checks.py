@@ -26,14 +26,14 @@ load: [{kind: ecs-instances, clients: 1, LOAD}]
         (
             "",
             "flavours: {g-large: 1, g-2xlarge: 1}",
-            "7:65: no host can bear g-2xlarge, with 8 virtual processors and 32GiB: a host has 6 and 48GiB",
+            "7:65: no host can fit g-2xlarge, with 8 vCPUs and 32GiB: a host has 6 and 48GiB",
         ),
         (
             "hosts: {resources: {cpu: 4, memory: 4GiB}}",
             "flavours: {g-large: 1}",
-            "7:53: no host can bear g-large, with 2 virtual processors and 8GiB: a host has 4 and 4GiB",
+            "7:53: no host can fit g-large, with 2 vCPUs and 8GiB: a host has 4 and 4GiB",
         ),
-        ("hosts: {count: 9}", "", "6:22: each host is a machine, and the cluster has 8: ask for 8 at most"),
+        ("hosts: {count: 9}", "", "6:22: each host is a machine, and the cluster has 8: request 8 at most"),
         (
             "hosts: {resources: {cpu: 9, memory: 8GiB}}",
             "",
@@ -55,7 +55,7 @@ def test_what_is_wrong(ecs: str, load: str, message: str):
 
 def test_cpus_may_be_sold_more_than_once():
     text = TEXT.replace("LOAD", "flavours: {g-2xlarge: 1}")
-    with pytest.raises(ScenarioProblems, match="no host can bear g-2xlarge"):
+    with pytest.raises(ScenarioProblems, match="no host can fit g-2xlarge"):
         load_text(text.replace("ECS", "hosts: {count: 8}"))
     ecs = load_text(text.replace("ECS", "hosts: {count: 8, oversubscription: 2}")).scenario.ecs
     assert ecs is not None

@@ -99,7 +99,7 @@ def test_explain_tells_type_default_allowed_and_meaning() -> None:
     assert "type:    a bandwidth with a unit" in text
     assert "default: 10Gbit/s" in text
     assert "allowed: > 0" in text
-    assert "Network card" in text
+    assert "NIC speed" in text
 
 
 def test_explain_walks_kinds_lists_and_metrics() -> None:

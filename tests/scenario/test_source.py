@@ -44,8 +44,8 @@ def test_columns_count_characters() -> None:
 def test_a_key_given_twice_is_reported_with_both_positions() -> None:
     source, problems = parse("a: 1\nb: {c: 1, d: 2,\n  c: 3}\na: 2\n", "t")
     assert [str(problem) for problem in problems] == [
-        "t:3:3: 'c' is given twice: it stands already in line 2, column 5",
-        "t:4:1: 'a' is given twice: it stands already in line 1, column 1",
+        "t:3:3: 'c' is given twice: it first appears in line 2, column 5",
+        "t:4:1: 'a' is given twice: it first appears in line 1, column 1",
     ]
     assert source.data["a"] == 1
 

@@ -63,7 +63,7 @@ def test_a_job_that_no_quota_group_admits_is_an_error(groups: str, group: str, s
     rest = jobs(f"{{schedule: {{groups: {groups}}}}}", "clients: 1").replace("name: j,", f"name: j, group: {group},")
     with pytest.raises(ScenarioError) as rejected:
         load_text(BASE + rest)
-    assert f"6:42: would be refused: {said}" in str(rejected.value)
+    assert f"6:42: would be rejected: {said}" in str(rejected.value)
 
 
 def service(count: int, cpu: float, more: str = "") -> str:
@@ -83,7 +83,7 @@ def test_a_service_whose_workers_do_not_fit_is_warned_of() -> None:
 
 
 def test_a_service_that_is_never_asked_anything_is_warned_of() -> None:
-    assert ["requests begin so long after start" in one for one in warned(service(1, 0.5, "warm: 10m,"))] == [True]
+    assert ["requests start" in one for one in warned(service(1, 0.5, "warm: 10m,"))] == [True]
 
 
 def test_a_load_that_is_over_before_its_files_are_written_is_warned_of() -> None:

@@ -61,7 +61,7 @@ load: [{kind: ycsb, clients: 1, LOAD}]
             "dataset: {bytes: 8MiB, file_size: 4MiB}",
             "tables: [{name: usertable, records: 1000}]",
             "recordcount: 5",
-            "7:46: table usertable has 1000 records at the beginning: leave recordcount out",
+            "7:46: table usertable has 1000 records at the start: leave recordcount out",
         ),
         (
             "",

@@ -49,7 +49,7 @@ class Spoilt(ThresholdRule):
     def scores(self, seen: Seen) -> Any:
         values = seen.values[0]
         match self.wrong:
-            case "changes what it has seen":
+            case "modifies its input":
                 values[0] += 1
             case "an array of numpy":
                 return values.tolist()
@@ -73,7 +73,7 @@ MEMORY: list[int] = []
 @pytest.mark.parametrize(
     "wrong",
     [
-        "changes what it has seen",
+        "modifies its input",
         "an array of numpy",
         "a score for each subject",
         "of float64",

@@ -45,6 +45,6 @@ def test_the_numbers_that_servers_give_are_known() -> None:
     """The table has what the platform's code gives, and nothing else."""
     sources = Path(feitian_sim.__file__).parent.rglob("*.py")
     given = {
-        name for file in sources for name in re.findall(r'daemon\.give\("([^"]+)"', file.read_text(encoding="utf-8"))
+        name for file in sources for name in re.findall(r'daemon\.export\("([^"]+)"', file.read_text(encoding="utf-8"))
     }
     assert given == set(GAUGES)

@@ -20,7 +20,7 @@ _KEPT_AT = "/zhongkui/state"
 _OF_THE_KEY = ("key-unknown", "key-rotated-out")
 
 
-class _Attempt(Protocol):
+class _AttackAttempt(Protocol):
     """``zhongkui.attempt``, a fact of a higher layer."""
 
     load: str
@@ -43,7 +43,7 @@ class NothingWithoutRight(Invariant):
     claim = "no operation is executed without a valid capability for it"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: _Attempt) -> None:
+    def _tried(self, now_ns: int, fact: _AttackAttempt) -> None:
         if fact.attempt in ("widened", "expired", "revoked"):
             return
         self.evaluated += 1
@@ -61,7 +61,7 @@ class NarrowedOnly(Invariant):
     remedy = "let the attack load make the attempt `widened`"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: _Attempt) -> None:
+    def _tried(self, now_ns: int, fact: _AttackAttempt) -> None:
         if fact.attempt != "widened":
             return
         self.evaluated += 1

@@ -23,6 +23,8 @@ class Made(NamedTuple):
     number: int
     digest: str
     folder: Path
+    #: The values of the axes, as ``key=value``; ``overrides`` also has what follows from them.
+    variant: tuple[str, ...] = ()
 
 
 def made(results: Results) -> list[Made]:
@@ -43,7 +45,11 @@ def made(results: Results) -> list[Made]:
     )
     return [
         Made(
-            tuple(settings.get(point, point.overrides)), number, digest, run_folder(confined(runs, point.folder), number)
+            tuple(settings.get(point, point.overrides)),
+            number,
+            digest,
+            run_folder(confined(runs, point.folder), number),
+            point.overrides,
         )
         for (point, number), digest in zip(finished, results.digests, strict=False)
     ]

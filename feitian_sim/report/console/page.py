@@ -117,7 +117,7 @@ def _about(run: StoredRun) -> dict[str, Any]:
         "name": data.name,
         "question": data.question,
         "seed": data.seed,
-        "run": "" if is_alone else " ".join([*run.made.overrides, f"run {run.made.number}"]),
+        "run": "" if is_alone else " ".join([*run.made.variant, f"run {run.made.number}"]),
         "digest": run.made.digest,
         "expectations": _expectations(run),
         "why": shlex.join(reason),
@@ -135,7 +135,7 @@ def _expectations(run: StoredRun) -> list[dict[str, Any]]:
     """The verdicts on the variant of a run. Each is about all runs of that variant."""
     summary = run.results.document
     for point in summary.get("points", ()):
-        if {f"{key}={value}" for key, value in point["axes"].items()} == set(run.made.overrides):
+        if {f"{key}={value}" for key, value in point["axes"].items()} == set(run.made.variant):
             summary = point
     return [
         {"text": expectation["text"], "held": expectation["ok"], "runs": expectation["runs"]}

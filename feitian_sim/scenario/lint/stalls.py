@@ -214,7 +214,7 @@ def requests_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
     for path, load in draft.items("load"):
         warm = getattr(load, "warm", 0)
         if draft.is_valid(("duration",)) and load.start < duration <= load.start + warm:
-            message = f"requests begin this long after start, when the run of {format_duration(duration)} is over"
+            message = f"requests start this long after start, when the run of {format_duration(duration)} is over"
             yield draft.problem((*path, "warm"), message)
 
 

@@ -15,11 +15,14 @@ if TYPE_CHECKING:
 _WRONG = ("invalid-requests",)
 
 
-class _Evacuation(Protocol):
-    """``workloads.vacating_began`` and ``workloads.vacating_ended``, facts of a higher layer."""
+class _VacatingBegan(Protocol):
+    """A fact of a higher layer."""
 
     role: str
     machine: str
+
+
+_VacatingEnded = _VacatingBegan
 
 
 class InvalidRequestsAreRejected(Invariant):
@@ -121,12 +124,12 @@ class VacatingEnds(EndsInTime):
     claim = "with a healthy core, a host, an agent of databases or a router is drained when the operator requests it"
 
     @on("workloads.vacating_began")
-    def _on_started(self, now_ns: int, fact: _Evacuation) -> None:
+    def _on_started(self, now_ns: int, fact: _VacatingBegan) -> None:
         if fact.machine in self._core:
             self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the request to drain {fact.role} on {fact.machine}"
 
     @on("workloads.vacating_ended")
-    def _ended(self, now_ns: int, fact: _Evacuation) -> None:
+    def _ended(self, now_ns: int, fact: _VacatingEnded) -> None:
         self.evaluated += self._open.pop(f"{fact.role}@{fact.machine}", None) is not None
 
 

@@ -78,7 +78,7 @@ def test_f7_mapreduce_and_map_reduce_merge_are_shapes_of_graphs() -> None:
         ),
         ("name: j\ntasks:\n  a: {instances: 1, after: a}\n", r"circle: a -> a \(a after a\)"),
         ("name: j\ntasks:\n  a: {time: 3s}\n", "give the number of instances, or input files"),
-        ("name: j\ntasks:\n  a: {instances: 1, input: {files: data/x}}\n", "begins with /"),
+        ("name: j\ntasks:\n  a: {instances: 1, input: {files: data/x}}\n", "starts with /"),
         ("name: j\ntasks:\n  a: {instances: 2, times: [1s]}\n", "2 instances need as many times, not 1"),
         ("name: j k\ntasks:\n  a: {instances: 2}\n", "a name is made of letters"),
         ("name: j\ntasks: [\n", "job.yaml:3"),

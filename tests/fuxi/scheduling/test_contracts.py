@@ -56,7 +56,7 @@ class Spending(FairnessPolicy):
 
 @pytest.mark.parametrize(
     ("policy", "words"),
-    [(Falling(), "falls to"), (Nameless(), "no order"), (Unheard(), "none of"), (Spending(), "changed the books")],
+    [(Falling(), "falls to"), (Nameless(), "no order"), (Unheard(), "none of"), (Spending(), "changed the accounting")],
 )
 def test_a_broken_fairness_policy_is_found(policy, words):
     with pytest.raises(AssertionError, match=words):
@@ -91,7 +91,7 @@ class Closing(Greedy):
     ("policy", "words"),
     [
         (Always(), "none of them"), (Always(machine=-1), "chose -1"), (Greedy(), "have room"),
-        (Closing(), "changed the books"),
+        (Closing(), "changed the accounting"),
     ],
 )  # fmt: skip
 def test_a_broken_machine_choice_is_found(policy, words):

@@ -251,5 +251,5 @@ def test_a_request_of_a_healthy_core_is_answered():
     rejected = facts.Operation("c", "", "stop", started_ns, "IncorrectInstanceStatus")
     assert evaluate.notify(facts.OperationBegan("c", "stop"), rejected) == 1
     started_ns = evaluate.now_ns + _STEP_NS
-    with pytest.raises(InvariantViolated, match="stop of c, begun in a healthy core, was not answered in time"):
+    with pytest.raises(InvariantViolated, match="stop of c, started in a healthy core, was not answered in time"):
         evaluate.notify(facts.OperationBegan("c", "stop"), facts.Operation("c", "", "stop", started_ns, "RequestTimeout"))

@@ -106,5 +106,5 @@ def test_a_crash_while_the_files_are_taken_does_no_harm():
 
 
 def test_a_dataset_that_is_too_small_is_rejected():
-    with pytest.raises(ScenarioError, match=r"400000 bytes of rows .* pangu.dataset has too few files"):
+    with pytest.raises(ScenarioError, match=r"400000 bytes of initial rows, and pangu.dataset has too few files"):
         InitialRows([Squares()], (b"",), [("/a", 100 * KIB)], KIB)

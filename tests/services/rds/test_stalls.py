@@ -14,7 +14,8 @@ ecs: {}
 rds:
   databases:
     - {name: one, cores: 4, memory: 16GiB, dataset: {kind: bank}}
-    - {name: two, cores: 8, memory: 16GiB, dataset: {kind: bank}}
+    - {name: two, cores: 4, memory: 16GiB, dataset: {kind: bank}}
+    - {name: three, cores: 4, memory: 16GiB, dataset: {kind: bank}}
 load: [{kind: rds-bank, database: one, clients: 1, operations: 10}]
 """
 
