@@ -194,7 +194,7 @@ def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
         ("a command came twice", "nuwa.applied", lambda fact: fact.sequence > 0 and commands(fact)),
         ("a write was refused for its version", "nuwa.applied", lambda fact: fact.error == "bad-version"),
         ("a session expired", "nuwa.session_expired", _always),
-        ("a client gave its session up", "nuwa.session_lost", lambda fact: fact.why == "out of touch"),
+        ("a client gave its session up", "nuwa.session_lost", lambda fact: fact.reason == "out of touch"),
         ("an ephemeral file was made", "nuwa.applied", lambda fact: fact.ephemeral and not fact.error),
         ("a watch fired", "nuwa.notice", _always),
         ("a token was refused as outdated", "nuwa.resource_touched", lambda fact: not fact.accepted),
@@ -230,7 +230,7 @@ def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
         (
             "a worker was killed while it started",
             "fuxi.process_ended",
-            lambda fact: fact.unit > 0 and fact.why in ("stopped", "revoked", "ended") and not ready(fact),
+            lambda fact: fact.unit > 0 and fact.reason in ("stopped", "revoked", "ended") and not ready(fact),
         ),
         ("a process ended while its Tubo was down", "fuxi.end_unheard", lambda fact: fact.by == "tubo"),
         ("a worker ended while its master did not answer", "fuxi.end_unheard", lambda fact: fact.by == "application"),

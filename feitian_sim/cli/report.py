@@ -37,7 +37,7 @@ def report_command(directories: tuple[Path, ...], figures_only: bool, formats: t
 def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
     from feitian_sim.cli.summary import shown_path
     from feitian_sim.experiments.results.store import locate, wrapping_os_errors
-    from feitian_sim.report import why_nothing
+    from feitian_sim.report import no_figure_reason
 
     folder = locate(directory)
     with wrapping_os_errors(folder):
@@ -46,4 +46,4 @@ def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
         if path.suffix in (".html", ".svg"):
             click.echo(shown_path(path))
     if not paths:
-        print_message(f"{shown_path(folder)}: no figures: {why_nothing(folder)}")
+        print_message(f"{shown_path(folder)}: no figures: {no_figure_reason(folder)}")

@@ -145,11 +145,11 @@ def warn_of(file: Path, options: SweepOptions) -> None:
 
 def sweep_figures(folder: Path) -> list[Path]:
     """Draw the figures of a sweep into its folder."""
-    from feitian_sim.report import render_study, why_nothing
+    from feitian_sim.report import render_study, no_figure_reason
 
     paths = render_study(folder)
     if not paths:
-        print_message(f"no figure: {why_nothing(folder)}")
+        print_message(f"no figure: {no_figure_reason(folder)}")
     return paths
 
 

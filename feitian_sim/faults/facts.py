@@ -25,12 +25,12 @@ class FaultEnded(Fact):
 
 @fact("faults.absorbed")
 class FaultAbsorbed(Fact):
-    """A fault was injected on ``target`` without effect, for the reason ``why``."""
+    """A fault was injected on ``target`` without effect, for ``reason``."""
 
     fault: str
     fault_kind: str
     target: str
-    why: str
+    reason: str
 
 
 @fact("faults.severity_drawn")
@@ -64,14 +64,14 @@ class Deviation(Fact):
 
 @fact("faults.trace_read")
 class TraceRead(Fact):
-    """A failure trace was read: ``kept`` rows are injected in this run, ``dropped`` are not, for reasons ``why``."""
+    """A failure trace was read: ``kept`` rows are injected in this run, ``dropped`` are not, for ``reason``."""
 
     fault: str
     file: str
     rows: int
     kept: int
     dropped: int
-    why: str
+    reason: str
 
 
 @fact("faults.trace_dropped")
@@ -79,7 +79,7 @@ class TraceDropped(Fact):
     """``rows`` rows of a failure trace were dropped for one reason."""
 
     fault: str
-    why: str
+    reason: str
     rows: int
 
 

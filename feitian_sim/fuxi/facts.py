@@ -35,7 +35,7 @@ class AppMasterEnded(Fact):
     app: str
     machine: str
     attempt: int
-    why: str
+    reason: str
 
 
 @fact("fuxi.app_ended")
@@ -44,7 +44,7 @@ class AppEnded(Fact):
 
     app: str
     ok: bool
-    why: str
+    reason: str
     ran_ns: int
 
 
@@ -89,7 +89,7 @@ class MachineDisabled(Fact):
     """No units are granted on the machine any more."""
 
     machine: str
-    why: str
+    reason: str
 
 
 @fact("fuxi.machine_enabled")
@@ -97,7 +97,7 @@ class MachineEnabled(Fact):
     """A machine that was disabled is used again."""
 
     machine: str
-    why: str
+    reason: str
 
 
 @fact("fuxi.machine_drained")
@@ -178,14 +178,14 @@ class UsageSampled(Fact):
 class UnitsWanted(Fact):
     """At the end of a run: an application waits for ``count`` of a unit (0: its master).
 
-    ``why``: the request and the reason it is pending; ``for_ever``: it stays pending even if other applications end.
+    ``reason``: the request and the reason it is pending; ``for_ever``: it stays pending even if other applications end.
     """
 
     app: str
     unit: int
     count: int
     since_ns: int
-    why: str
+    reason: str
     for_ever: bool
 
 
@@ -241,7 +241,7 @@ class UnitsAskedBack(Fact):
 class UnitsGranted(Fact):
     """Units were granted to an application on a machine, or revoked if the count is negative.
 
-    ``why``: the reason for revoking, else empty.
+    ``reason``: the reason for revoking, else empty.
     """
 
     app: str
@@ -249,7 +249,7 @@ class UnitsGranted(Fact):
     machine: str
     count: int
     waited_ns: int
-    why: str
+    reason: str
 
 
 @fact("fuxi.decided", canonical=False, detail=True)
@@ -290,7 +290,7 @@ class ProcessEnded(Fact):
     app: str
     unit: int
     worker: int
-    why: str
+    reason: str
 
 
 @fact("fuxi.worker_ready", canonical=False, detail=True)

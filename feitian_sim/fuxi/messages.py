@@ -78,7 +78,7 @@ class Status:
 
     app: str
     state: Literal["waiting", "running", "finished", "failed", "unknown"]
-    why: str = ""
+    reason: str = ""
 
 
 # The operator and the FuxiMaster
@@ -208,12 +208,12 @@ class Beat:
 
 @record
 class Freed:
-    """``count`` processes of a unit have ended and their resources are free; ``why`` they ended."""
+    """``count`` processes of a unit have ended and their resources are free; ``reason`` they ended."""
 
     app: str
     unit: int
     count: int
-    why: Literal["stopped", "exited", "killed", "not-started"] = "stopped"
+    reason: Literal["stopped", "exited", "killed", "not-started"] = "stopped"
 
 
 @record
@@ -435,7 +435,7 @@ class BadMachine:
 
     app: str
     machine: str
-    why: str
+    reason: str
 
 
 @record
@@ -445,4 +445,4 @@ class Ended:
     app: str
     attempt: int
     ok: bool
-    why: str = ""
+    reason: str = ""

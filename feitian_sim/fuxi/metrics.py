@@ -203,7 +203,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.machines_disabled_count",
         "",
-        "Number of fuxi.machine_disabled facts: machines that get no more work, for the reason in why.",
+        "Number of fuxi.machine_disabled facts: machines that get no more work, see the column reason.",
         count("fuxi.machine_disabled", if_any="fuxi.master_ready"),
         label="machines disabled by Fuxi",
         category="failure",

@@ -26,7 +26,7 @@ WAITING, STARTING, RUNNING, ENDING, GONE = range(5)
 class Process:
     """One process of an application, from its request to its end."""
 
-    __slots__ = ("allowed_ns", "app", "asked_ns", "number", "owner", "ready_ns", "state", "unit", "why")
+    __slots__ = ("allowed_ns", "app", "asked_ns", "number", "owner", "ready_ns", "state", "unit", "reason")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, requested_ns: int) -> None:
         self.app = app
@@ -40,7 +40,7 @@ class Process:
         self.allowed_ns = 0
         self.ready_ns = 0
         #: Why it is being ended; empty while it is not.
-        self.why = ""
+        self.reason = ""
 
 
 class WorkerProcess(Process):

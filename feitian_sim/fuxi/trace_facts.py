@@ -173,7 +173,7 @@ class Displaced(Fact):
     unit: int
     group: str
     priority: int
-    why: str
+    reason: str
     spared: str
 
 

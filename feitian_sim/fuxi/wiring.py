@@ -109,7 +109,7 @@ class FuxiCell:
             [
                 disabled_machine.name
                 for disabled_machine in known
-                if disabled_machine.why == "marks" or self._is_ill_by_launches(disabled_machine)
+                if disabled_machine.reason == "marks" or self._is_ill_by_launches(disabled_machine)
             ]
         )
         drained = " ".join([drained_machine.name for drained_machine in known if drained_machine.drained])
@@ -117,7 +117,7 @@ class FuxiCell:
 
     def _is_ill_by_launches(self, machine: MachineState) -> bool:
         disks = self._datacenter.machine(machine.name).disks
-        return machine.why == "health" and all(disk.works and not disk.failed for disk in disks)
+        return machine.reason == "health" and all(disk.works and not disk.failed for disk in disks)
 
     def _jobs_and_services(self, context: CellContext) -> Kinds:
         config = self.config

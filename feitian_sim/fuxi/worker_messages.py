@@ -90,7 +90,7 @@ class WorkersGone:
     machine: str
     unit: int
     workers: tuple[int, ...]
-    why: Literal["crashed", "memory", "launch-failed", "no-package", "revoked", "not-allowed"]
+    reason: Literal["crashed", "memory", "launch-failed", "no-package", "revoked", "not-allowed"]
     unused: int = 0
 
     @property
@@ -131,7 +131,7 @@ class Result:
     worker: int
     piece: Any
     ok: bool
-    why: str = ""
+    reason: str = ""
     began_ns: int = 0
     output: Any = None
     ended_ns: int = 0

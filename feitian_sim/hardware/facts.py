@@ -25,7 +25,7 @@ class MachineSwitchedOff(Fact):
     """An operator took a machine out of service: it was not added yet, or will be removed."""
 
     machine: str
-    why: str
+    reason: str
 
 
 @fact("hardware.machine_switched_on")
@@ -91,7 +91,7 @@ class FrameDropped(Fact):
 
     source: str
     target: str
-    why: str
+    reason: str
 
 
 @fact("hardware.disk_failed")

@@ -56,7 +56,7 @@ class AtLeast(float):
         return AtLeast, (float(self), self.most)
 
 
-def most(value: float) -> float:
+def upper_bound(value: float) -> float:
     """The upper bound of a measured value: itself, unless it is a lower bound."""
     return value.most if isinstance(value, AtLeast) else value
 

@@ -15,14 +15,14 @@ _PART, _MIN_S = 0.1, 60.0
 
 @fact("run.stalled", canonical=False)
 class Stalled(Fact):
-    """At the end of a run, ``count`` of ``what`` were open and had made no progress since ``since_ns``. ``why``: what
+    """At the end of a run, ``count`` of ``what`` were open and had made no progress since ``since_ns``. ``reason``: what
     they wait for, and what blocks them."""
 
     part: str
     what: str
     count: int
     since_ns: int
-    why: str
+    reason: str
 
 
 def silent_since_s(tables: Tables) -> float:
@@ -35,7 +35,7 @@ def format_text(tables: Tables) -> tuple[str, ...]:
     columns = tables.columns("run.stalled")
     if not columns:
         return ()
-    rows = zip(*(columns[name].tolist() for name in ("part", "what", "count", "since_s", "why")), strict=True)
+    rows = zip(*(columns[name].tolist() for name in ("part", "what", "count", "since_s", "reason")), strict=True)
     return tuple(
         f"{part}: {count} {what} had not moved for {_lasted(tables.duration_s - since_s)} at the end: {reason}"
         for part, what, count, since_s, reason in rows

@@ -15,11 +15,11 @@ class ConnectionOpened(Fact):
 
 @fact("kuafu.connection_closed", canonical=False, detail=True)
 class ConnectionClosed(Fact):
-    """A connection was closed; ``why`` is idle, reset or unreachable."""
+    """A connection was closed; ``reason`` is idle, reset or unreachable."""
 
     opener: str
     peer: str
-    why: str
+    reason: str
 
 
 @fact("kuafu.connections", canonical=False)

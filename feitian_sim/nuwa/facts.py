@@ -19,7 +19,7 @@ class SessionLost(Fact):
 
     owner: str
     session: int
-    why: str
+    reason: str
 
 
 @fact("nuwa.session_expired", due_to="session {item.session}")
@@ -143,12 +143,12 @@ class CommandApplied(Fact):
 
 @fact("nuwa.state", canonical=False, detail=True)
 class StateTold(Fact):
-    """Checksum of the tree that a server holds at a slot; ``why``: recovered, restored or end."""
+    """Checksum of the tree that a server holds at a slot; ``reason``: recovered, restored or end."""
 
     server: int
     slot: int
     sum: int
-    why: str
+    reason: str
 
 
 @fact("nuwa.watch_set", canonical=False, detail=True)

@@ -10,13 +10,13 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.move")
 class ReplicaMoved(Fact):
-    """A replica went from ``source`` to ``target``, copied from ``read_from``; ``why`` is balance or drain."""
+    """A replica went from ``source`` to ``target``, copied from ``read_from``; ``reason`` is balance or drain."""
 
     chunk: int
     source: str
     target: str
     read_from: str
-    why: str
+    reason: str
     size_bytes: int
     started_ns: int
 
@@ -28,8 +28,8 @@ class MoveFailed(Fact):
     chunk: int
     source: str
     target: str
-    why: str
     reason: str
+    error: str
 
 
 @fact("pangu.disk_move")

@@ -26,7 +26,7 @@ def _moved_bytes(tables: Tables, **values: object) -> float:
 def balancing_s(tables: Tables) -> Measured:
     """Seconds from the start of the first move for balance to the end of the last."""
     moves, still = (
-        rows(tables.columns(_MOVE) or tables.columns(_BATCH), why="balance"),
+        rows(tables.columns(_MOVE) or tables.columns(_BATCH), reason="balance"),
         tables.durations(None, _MOVE, "balance"),
     )
     started = moves["started_s"] if moves else np.zeros(0)
@@ -98,9 +98,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.balance_moved_bytes",
         "B",
-        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with why=balance: sum of size_bytes). A lower "
+        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with reason=balance: sum of size_bytes). A lower "
         "bound while such a move is open.",
-        lambda tables: tables.bounded(_moved_bytes(tables, why="balance"), _MOVE, "balance"),
+        lambda tables: tables.bounded(_moved_bytes(tables, reason="balance"), _MOVE, "balance"),
         label="data moved by rebalancing",
         category="total",
         better="lower",
@@ -128,7 +128,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.balancing_s",
         "s",
-        "Time from the start of the first move for balance to the end of the last (pangu.move with why=balance). While "
+        "Time from the start of the first move for balance to the end of the last (pangu.move with reason=balance). While "
         "such a move is open at the end of the run, the time until then is a lower bound.",
         balancing_s,
         label="rebalancing time",

@@ -104,7 +104,7 @@ class TreeTold(Fact):
     member: str
     records: int
     sum: int
-    why: str
+    reason: str
 
 
 @fact("pangu.replica_dropped", canonical=False, detail=True)
@@ -157,14 +157,14 @@ class MasterHeard(Fact):
 class ReplicaHeld(Fact):
     """The replica of a chunk, as a disk holds it.
 
-    ``why``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or the
+    ``reason``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or the
     run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the
     end, the active master names it to clients. ``content`` is empty for a random access file.
     """
 
     server: str
     chunk: int
-    why: str
+    reason: str
     version: int
     length_bytes: int
     is_sound: bool

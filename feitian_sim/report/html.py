@@ -201,7 +201,7 @@ def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
 
 def _trace_rows(data: RunData) -> list[dict[str, Any]]:
     columns = data.runs[0].columns("faults.trace_read") if data.runs else {}
-    names = [name for name in ("fault", "file", "rows", "kept", "dropped", "why") if name in columns]
+    names = [name for name in ("fault", "file", "rows", "kept", "dropped", "reason") if name in columns]
     lists = [columns[name].tolist() for name in names]
     return [dict(zip(names, row, strict=True)) for row in zip(*lists, strict=True)] if names else []
 

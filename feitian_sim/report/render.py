@@ -60,7 +60,7 @@ def _render_durability(folder: Path, formats: Sequence[str]) -> list[Path]:
     return [*paths, write_file(folder, _PAGE, durability.page(folder, drawn))]
 
 
-def why_nothing(folder: str | Path) -> str:
+def no_figure_reason(folder: str | Path) -> str:
     """Why a results folder has no figures."""
     folder = Path(folder)
     # The manifest is written last, after the figures.

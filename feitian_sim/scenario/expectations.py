@@ -16,7 +16,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from feitian_sim.kernel.metric import most
+from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario.metrics import MetricTable
 
@@ -52,15 +52,15 @@ class Expectation:
         """Whether it holds for every possible final value: part of what it measures may not have ended."""
         holds = OPERATORS[self.op]
         if self.op == "!=":
-            return not found <= self.limit <= most(found)
-        return holds(found, self.limit) and holds(most(found), self.limit)
+            return not found <= self.limit <= upper_bound(found)
+        return holds(found, self.limit) and holds(upper_bound(found), self.limit)
 
     def _may_hold(self, found: float) -> bool:
         """Whether it holds for at least one possible final value."""
         holds = OPERATORS[self.op]
         if self.op == "==":
-            return found <= self.limit <= most(found)
-        return holds(found, self.limit) or holds(most(found), self.limit)
+            return found <= self.limit <= upper_bound(found)
+        return holds(found, self.limit) or holds(upper_bound(found), self.limit)
 
 
 @dataclass(frozen=True, slots=True)

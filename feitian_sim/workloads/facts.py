@@ -7,12 +7,12 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("workloads.dropped")
 class OperationDropped(Fact):
-    """An arrival of an open load was dropped; ``why`` is the reason."""
+    """An arrival of an open load was dropped; ``reason`` is the reason."""
 
     load: str
     arrival: int
     op: str
-    why: str
+    reason: str
 
 
 @fact("workloads.request", canonical=False)
@@ -62,7 +62,7 @@ class MixDropped(Fact):
     """Rows of a mix that were left out, for one reason."""
 
     load: str
-    why: str
+    reason: str
     rows: int
 
 

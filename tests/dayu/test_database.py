@@ -117,7 +117,7 @@ _commands = st.one_of(
     ),
     st.builds(NoteAway, _machines, st.sampled_from([-1, 5])),
     st.builds(PassGate, _rollouts, _places, st.booleans()),
-    st.builds(Steer, _rollouts, _actions, st.just("why"), st.integers(-1, 4)),
+    st.builds(Steer, _rollouts, _actions, st.just("reason"), st.integers(-1, 4)),
 )
 
 

@@ -130,7 +130,7 @@ def test_d4_machines_join_and_leave_and_nuwa_keeps_its_servers() -> None:
     assert set(run.versions("pangu.chunkserver")) >= {"r4/m0", "r4/m1", "r4/m2"}
     assert [fact.leaving for fact in run.facts(ServerReplaced)] == ["tcp://r0/m1:7200"]
     assert len(run.versions("nuwa.server")) == 3
-    assert run.facts(MachineSwitchedOff, machine="r0/m1", why="decommissioned")
+    assert run.facts(MachineSwitchedOff, machine="r0/m1", reason="decommissioned")
 
 
 def test_d5_packages_spread_from_machine_to_machine() -> None:

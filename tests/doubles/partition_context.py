@@ -12,7 +12,7 @@ from feitian_sim.pangu.client import PanguClient
 
 
 class ContextOnBench:
-    """The context of a partition under one token. ``why``: why the program gave up, if it did."""
+    """The context of a partition under one token. ``reason``: why the program gave up, if it did."""
 
     def __init__(
         self,
@@ -32,7 +32,7 @@ class ContextOnBench:
         self.low, self.high, self.parents = low, high, parents
         self.folder = f"/services/ots/{partition}/"
         self.owner = bench.sim.owner(f"partition-{partition}.{token}")
-        self.why = ""
+        self.reason = ""
         self._clients: dict[TrafficClass, PanguClient] = {}
 
     def pangu(self, traffic_class: TrafficClass = "normal") -> PanguClient:
@@ -51,5 +51,5 @@ class ContextOnBench:
 
     def give_up(self, reason: str) -> None:
         """Stop at once."""
-        self.why = reason
+        self.reason = reason
         self.owner.kill()

@@ -71,7 +71,7 @@ class MessageBench:
         self.dropped: list[str] = []
         self.affected: list[tuple[int, str]] = []
         self.sim.facts.subscribe("*", self._note)
-        self.sim.facts.subscribe("hardware.frame_dropped", lambda _, what: self.dropped.append(what.why))
+        self.sim.facts.subscribe("hardware.frame_dropped", lambda _, what: self.dropped.append(what.reason))
         self.sim.facts.subscribe("faults.started", lambda at, what: self.affected.append((at, what.target)))
         self.ends: list[tuple[int, Any]] = []
         self.servers = [self._server("r1/m0"), self._server("r0/m1")]

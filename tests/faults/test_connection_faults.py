@@ -179,7 +179,7 @@ def test_connections_to_other_peers_are_remembered() -> None:
 def test_without_connections_there_is_nothing_to_break(fault: dict[str, Any]) -> None:
     bench = MessageBench(fault)
     absorbed: list[str] = []
-    bench.sim.facts.subscribe("faults.absorbed", lambda _, what: absorbed.append(what.why))
+    bench.sim.facts.subscribe("faults.absorbed", lambda _, what: absorbed.append(what.reason))
     if "peer" in fault:
         bench.call(0)
     bench.run(2)

@@ -198,7 +198,7 @@ def test_a_full_disk_rejects_writes_harms_nothing_and_continues() -> None:
 
 def test_a_disk_that_is_full_already_absorbs() -> None:
     bench = Writer(fault("full", free="1kB"), fault("full", at="2s", free="2kB")).run(3).bench
-    assert bench.tables.columns("faults.absorbed")["why"].tolist() == ["the disk had less left already"]
+    assert bench.tables.columns("faults.absorbed")["reason"].tolist() == ["the disk had less left already"]
 
 
 def test_io_on_a_hung_disk_ends_when_it_continues() -> None:
@@ -274,10 +274,10 @@ KINDS = ("torn", "lost-write", "fsync-fail", "full", "hang", "readonly", "wiped"
 def test_a_failed_disk_absorbs_all_of_them(kind: str) -> None:
     fail = {"kind": "disk-fail", "at": "1s", "replace_after": None, "target": {"disk": DISK}}
     bench = Writer(fail, fault(kind, at="2s")).run(3).bench
-    assert bench.tables.columns("faults.absorbed")["why"].tolist() == ["the disk had failed already"]
+    assert bench.tables.columns("faults.absorbed")["reason"].tolist() == ["the disk had failed already"]
 
 
 @pytest.mark.parametrize("kind", ["lost-write", "misdirect", "stale-read"])
 def test_an_empty_disk_absorbs_what_needs_something_stored(kind: str) -> None:
     bench = Writer(fault(kind, at="2s"), synced=0).run(3).bench
-    assert len(bench.tables.columns("faults.absorbed")["why"]) == 1
+    assert len(bench.tables.columns("faults.absorbed")["reason"]) == 1

@@ -136,7 +136,7 @@ def test_a_failed_disk_is_replaced_empty_and_a_second_strike_is_absorbed() -> No
     measured = bench.metrics()
     assert measured["faults.injected_count"] == 2
     assert measured["faults.no_effect_count"] == 1
-    assert bench.tables.columns("faults.absorbed")["why"].tolist() == ["the disk had failed already"]
+    assert bench.tables.columns("faults.absorbed")["reason"].tolist() == ["the disk had failed already"]
 
 
 def test_rot_strikes_what_is_stored_and_nothing_else() -> None:
@@ -222,7 +222,7 @@ def test_every_row_of_a_trace_is_accounted_for(tmp_path: Path) -> None:
     )
     assert measured["faults.trace_dropped_count"] == 1
     assert measured["faults.trace_no_effect_count"] == 1
-    assert bench.tables.columns("faults.trace_dropped")["why"].tolist() == ["after the end of the run"]
+    assert bench.tables.columns("faults.trace_dropped")["reason"].tolist() == ["after the end of the run"]
 
 
 def test_down_times_of_a_trace_are_kept(tmp_path: Path) -> None:

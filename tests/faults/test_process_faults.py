@@ -86,7 +86,7 @@ def test_a_kill_while_paused_ends_it_and_the_end_of_the_pause_leaves_the_next_li
 def test_a_process_that_does_not_run_cannot_be_paused() -> None:
     kill = {"kind": "process-kill", "at": "1s", "restart_after": "5s", "target": one()}
     bench = Bench(kill, pause("2s", "1s")).until(4)
-    assert bench.column("faults.absorbed", "why") == ["the process does not run"]
+    assert bench.column("faults.absorbed", "reason") == ["the process does not run"]
 
 
 class Writing:

@@ -231,10 +231,10 @@ class SweepMaster:
     def _gone(self, call: Any) -> None:
         message: WorkersGone = call.message
         call.reply(Heard(0))
-        self.note(f"gone:{message.why}", message.machine, len(message.workers) + message.unused)
+        self.note(f"gone:{message.reason}", message.machine, len(message.workers) + message.unused)
         for worker in message.workers:
             if worker in self.workers:
-                if message.why != "revoked":
+                if message.reason != "revoked":
                     self.link.given_back(1, message.machine, 1)
                 self._drop(worker)
         if message.unused:
@@ -339,7 +339,7 @@ class Cell:
         return [item for _, item in self.facts if isinstance(item, kind)]
 
     def ended_workers(self, *reasons: str) -> list[fuxi_facts.ProcessEnded]:
-        return [item for item in self.of(fuxi_facts.ProcessEnded) if item.unit and item.why in reasons]
+        return [item for item in self.of(fuxi_facts.ProcessEnded) if item.unit and item.reason in reasons]
 
     def times_of(self, kind: type[Fact]) -> list[float]:
         return [now / SECOND for now, item in self.facts if isinstance(item, kind)]

@@ -107,7 +107,7 @@ def test_a_process_that_uses_too_much_memory_is_killed():
     assert len(cell.kind.log("greedy", "gone:memory")) >= 5
     assert cell.all_committed("modest", 3)
     for _, item in cell.facts:
-        assert not (isinstance(item, ProcessEnded) and item.app == "modest" and item.why == "memory")
+        assert not (isinstance(item, ProcessEnded) and item.app == "modest" and item.reason == "memory")
 
 
 @pytest.mark.parametrize("obeys", [True, False])
@@ -174,7 +174,7 @@ def test_a_client_stops_an_application():
     cell.at(20, cell.client.stop, "a", lambda _: None)
     cell.run(40)
     assert cell.ends["a"].state == "failed"
-    assert cell.ends["a"].why == "stopped"
+    assert cell.ends["a"].reason == "stopped"
     assert not any(host.table.apps for host in cell.fuxi.machines)
     cell.assert_books_agree()
 
@@ -205,7 +205,7 @@ def test_a_unit_that_fits_no_machine_ends_its_application():
     cell.submit("a", Sweep(pieces=1, workers=1, vector=(64_000, GIB, 0)))
     cell.run(30)
     assert cell.ends["a"].state == "failed"
-    assert cell.ends["a"].why.startswith("no machine could run a unit 1: it needs cpu 64000")
+    assert cell.ends["a"].reason.startswith("no machine could run a unit 1: it needs cpu 64000")
     cell.assert_books_agree()
 
 
@@ -220,7 +220,7 @@ def test_a_machine_that_several_applications_marked_is_disabled_and_tried_again(
         for name in names:
             masters[name].bad_machine(machine, "a test")
     cell.run(45)
-    assert [(item.machine, item.why) for item in cell.of(MachineDisabled)] == [("r1/m2", "marks")]
+    assert [(item.machine, item.reason) for item in cell.of(MachineDisabled)] == [("r1/m2", "marks")]
     before = cell.kind.log("a", "granted")[-1][0]
     cell.run(90)
     assert all(line[2] != "r1/m2" for line in cell.kind.log("a", "granted") if line[0] > before)

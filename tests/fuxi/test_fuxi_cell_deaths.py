@@ -191,7 +191,7 @@ def test_an_applications_master_that_dies_is_started_again_and_adopts_its_worker
     cell.at(20.5, cell.host(home)._applications.kill)
     cell.run(200)
     assert [item.attempt for item in cell.of(AppStarted)] == [1, 2]
-    assert [item.why for item in cell.of(AppMasterEnded)] == ["crashed"]
+    assert [item.reason for item in cell.of(AppMasterEnded)] == ["crashed"]
     assert cell.kind.log("a", "restored")[1][3] > 0
     assert cell.all_committed("a", 200)
     assert cell.ends["a"].state == "finished"
@@ -206,7 +206,7 @@ def test_an_applications_master_dies_with_its_machine():
     cell.at(20.5, home.crash, "a test")
     cell.run(300)
     assert [item.attempt for item in cell.of(AppStarted)] == [1, 2]
-    assert [item.why for item in cell.of(AppMasterEnded)] == ["machine-lost"]
+    assert [item.reason for item in cell.of(AppMasterEnded)] == ["machine-lost"]
     assert cell.all_committed("a", 200)
     cell.assert_books_agree()
 
@@ -217,7 +217,7 @@ def test_an_application_whose_masters_always_die_fails():
     cell.submit("a", LONG)
     cell.run(60)
     assert cell.ends["a"].state == "failed"
-    assert cell.ends["a"].why == "its master ended 3 times, the last time: crashed"
+    assert cell.ends["a"].reason == "its master ended 3 times, the last time: crashed"
     cell.assert_books_agree()
 
 

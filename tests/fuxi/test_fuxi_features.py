@@ -64,7 +64,7 @@ def test_f4_a_tubo_starts_watches_reports_and_kills_and_its_next_life_takes_over
     assert all(item.start_ns >= item.package_ns + 10**9 for item in ready)
     assert all(item.package_ns > 10**8 for item in ready)
     # Who uses more memory than it asked for is ended, and its application is told.
-    killed = [item for item in cell.of(ProcessEnded) if item.why == "memory"]
+    killed = [item for item in cell.of(ProcessEnded) if item.reason == "memory"]
     assert {item.app for item in killed} == {"greedy"}
     assert cell.kind.log("greedy", "gone:memory")
     cell.at(51, cell.client.stop, "greedy", lambda _: None)
@@ -160,7 +160,7 @@ def test_f11_a_master_may_be_started_under_any_other_and_survives_it():
     root.host.owner.kill()
     cell.at(15, cell.fuxi.masters[0].daemon.kill)
     cell.run(200)
-    assert [(item.app, item.why) for item in cell.of(AppMasterEnded)] == [("root", "crashed")]
+    assert [(item.app, item.reason) for item in cell.of(AppMasterEnded)] == [("root", "crashed")]
     assert [item.app for item in cell.of(AppStarted)].count("root") == 2
     assert [master.app for master in cell.kind.masters] == ["child", "grandchild"]
     for name in ("child", "grandchild"):

@@ -184,7 +184,7 @@ def test_a_replay_submits_each_job_when_it_arrived(tmp_path: Path) -> None:
     counts = [measured[f"fuxi.trace_{name}_count"] for name in ("rows", "kept", "dropped", "jobs", "instances")]
     assert counts == [4, 3, 1, 2, 4]
     dropped = bench.tables.columns("fuxi.trace_dropped")
-    assert dropped["why"].tolist() == ["asks for more than a machine has"]
+    assert dropped["reason"].tolist() == ["asks for more than a machine has"]
     assert bench.load.check() == []
 
 

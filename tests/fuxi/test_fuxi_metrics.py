@@ -21,7 +21,7 @@ ROWS: dict[str, tuple[tuple[str, ...], list[tuple[Any, ...]]]] = {
         [(2.0, "a", "m", 1, 2.0), (2.0, "b", "m", 1, 1.0), (50.0, "b", "m", 2, 1.0), (3.0, "web", "m", 1, 1.0)],
     ),
     "fuxi.app_ended": (
-        ("time_s", "app", "ok", "why", "ran_s"),
+        ("time_s", "app", "ok", "reason", "ran_s"),
         [(100.0, "a", True, "", 100.0), (301.0, "b", True, "", 300.0), (40.0, "c", False, "x", 38.0),
          (50.0, "web", True, "", 48.0)],
     ),

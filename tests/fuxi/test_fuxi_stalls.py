@@ -81,7 +81,7 @@ def reported(**tables: tuple[str, list[tuple[Any, ...]]]) -> list[tuple[str, int
         found = zip(names.split(), zip(*rows, strict=True), strict=True) if rows else ()
         return {name: np.array(one, dtype=object if isinstance(one[0], str) else None) for name, one in found}
 
-    return [(one.what, one.count, one.since_ns / 1e9, one.why) for one in stalled(Tables(columns, duration_s=1000.0))]
+    return [(one.what, one.count, one.since_ns / 1e9, one.reason) for one in stalled(Tables(columns, duration_s=1000.0))]
 
 
 JOB = ("time_s app app_kind user", [(0.0, "a", "job", "u")])

@@ -45,7 +45,7 @@ class _Story:
 
     def over(self, now_ns: int, app: str = "j", ok: bool = True) -> None:
         zeros = dict.fromkeys(JobEnded.field_names, 0)
-        self.notify(now_ns, JobEnded(**(zeros | {"job": app, "attempt": 1, "ok": ok, "why": ""})))  # type: ignore[arg-type]
+        self.notify(now_ns, JobEnded(**(zeros | {"job": app, "attempt": 1, "ok": ok, "reason": ""})))  # type: ignore[arg-type]
 
 
 def _diamond() -> _Story:

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from scipy.stats import CensoredData, ecdf
 
-from feitian_sim.kernel.metric import STATISTICS, AtLeast, Durations, Metric, Tables, failovers, measure, most
+from feitian_sim.kernel.metric import STATISTICS, AtLeast, Durations, Metric, Tables, failovers, measure, upper_bound
 
 TIMES = st.lists(st.integers(1, 50), max_size=30).map(lambda values: np.array(values, dtype=np.float64))
 
@@ -27,9 +27,9 @@ def test_without_anything_open_the_statistics_are_those_of_numpy():
 def test_what_was_to_end_makes_lower_bounds_of_what_it_could_raise():
     found = Durations(np.arange(1.0, 101.0), np.array([10.0]))
     # One more value above them all moves the median by one place and the maximum to anywhere.
-    assert (found.quantile(0.5), most(found.quantile(0.5))) == (50.0, 51.0)
-    assert (found.longest(), most(found.longest())) == (100.0, math.inf)
-    assert most(found.mean()) == math.inf
+    assert (found.quantile(0.5), upper_bound(found.quantile(0.5))) == (50.0, 51.0)
+    assert (found.longest(), upper_bound(found.longest())) == (100.0, math.inf)
+    assert upper_bound(found.mean()) == math.inf
 
 
 @given(TIMES, TIMES, st.sampled_from([0.0, 0.5, 0.95, 1.0]))
@@ -40,7 +40,7 @@ def test_no_end_that_is_still_to_come_leaves_the_bounds(ended: np.ndarray, still
     for later in (0.0, 1.0, 1000.0):
         truth = np.quantile(np.concatenate([ended, still + later]), share)
         assert found <= truth + 1e-9
-        assert truth <= most(found) + 1e-9
+        assert truth <= upper_bound(found) + 1e-9
 
 
 def test_operations_of_a_load_that_continues_are_censored_as_kaplan_and_meier_have_it():

@@ -55,13 +55,13 @@ def _empty_until_notified(patch: Patch, hit: Hit) -> None:
 def _workers_go_with_their_master(patch: Patch, hit: Hit) -> None:
     ended = Applications.master_ended
 
-    def reported(self: Applications, name: str, attempt: int, why: str, now_ns: int) -> None:
+    def reported(self: Applications, name: str, attempt: int, reason: str, now_ns: int) -> None:
         context = self._context
         for machine in dict.fromkeys(place for _, place, _ in context.holdings(name)):
             if machine.standing == "up":
                 hit()
                 self.order_end(machine, name)
-        ended(self, name, attempt, why, now_ns)
+        ended(self, name, attempt, reason, now_ns)
 
     patch.setattr(Applications, "master_ended", reported)
 

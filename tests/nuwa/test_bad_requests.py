@@ -141,7 +141,7 @@ def test_who_comes_with_a_session_that_has_expired_is_notified(operation: str) -
     assert bench.do(late.put, "/d/f", b"new").error == "session-expired"
     assert set(_errors(bench, "late")) == {"session-expired"}
     lost = bench.tables.columns("nuwa.session_lost")
-    assert ("late", "expired") in set(zip(lost["owner"], lost["why"], strict=True))
+    assert ("late", "expired") in set(zip(lost["owner"], lost["reason"], strict=True))
     _continues(bench)
 
 

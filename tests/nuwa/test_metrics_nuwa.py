@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.metric import AtLeast, Tables, measure, most
+from feitian_sim.kernel.metric import AtLeast, Tables, measure, upper_bound
 from feitian_sim.nuwa.metrics import METRICS
 from feitian_sim.scenario import build, load
 
@@ -56,7 +56,7 @@ def test_a_load_of_which_nothing_was_ever_answered_is_not_silent() -> None:
     assert values["nuwa.write_latency_s.max"] == 90
     assert (values["nuwa.write_latency_s.count"], values["nuwa.write_latency_s.open"]) == (0, 2)
     assert values["nuwa.writes_per_s"] == 0
-    assert (values["nuwa.write_pause_s"], most(values["nuwa.write_pause_s"])) == (90, np.inf)
+    assert (values["nuwa.write_pause_s"], upper_bound(values["nuwa.write_pause_s"])) == (90, np.inf)
     assert "nuwa.read_pause_s" not in values
 
 
@@ -72,7 +72,7 @@ def test_a_pause_lasts_from_the_first_request_and_to_the_end() -> None:
         measured(operations(*steady[:6]), (12.0,)),
     ):
         assert isinstance(failing["nuwa.write_pause_s"], AtLeast)
-        assert (failing["nuwa.write_pause_s"], most(failing["nuwa.write_pause_s"])) == (88, np.inf)
+        assert (failing["nuwa.write_pause_s"], upper_bound(failing["nuwa.write_pause_s"])) == (88, np.inf)
 
 
 def test_a_load_that_is_done_does_not_pause() -> None:
@@ -85,4 +85,4 @@ def test_the_last_write_of_a_load_may_still_make_the_longest_pause() -> None:
     pause_s = measured(operations(("put", 0.0, 1.0, ""), ("put", 2.0, 60.0, "")), (61.0,), complete=True)[
         "nuwa.write_pause_s"
     ]
-    assert (pause_s, most(pause_s)) == (58, np.inf)
+    assert (pause_s, upper_bound(pause_s)) == (58, np.inf)

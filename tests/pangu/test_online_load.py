@@ -122,6 +122,6 @@ def test_a_run_says_what_it_used_of_a_file(tmp_path: Path) -> None:
     (tmp_path / "online.yaml").write_text(CELL % "{file: x.csv}")
     done = feitian_sim.run(tmp_path / "online.yaml", output=tmp_path, overrides={"duration": "6s"})
     assert done.table("workloads.mix_read")[["rows", "kept"]].values.tolist() == [[3, 2]]
-    assert done.table("workloads.mix_dropped")["why"].tolist() == ["command 35 neither reads nor writes"]
+    assert done.table("workloads.mix_dropped")["reason"].tolist() == ["command 35 neither reads nor writes"]
     with pytest.raises(ScenarioError, match=r"data file y\.csv was not found"):
         feitian_sim.run(tmp_path / "online.yaml", output=tmp_path, overrides={"load[0].mix.file": "y.csv"})

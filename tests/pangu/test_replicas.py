@@ -78,4 +78,4 @@ def test_right_bytes_of_a_damaged_replica_are_not_served(damage: Fact) -> None:
     served = facts.ReplicaServed("a", 1, "reader", 5, True, HELD.content)
     assert broken_by(*WRITTEN, damage, served) == "PG22"
     assert broken_by(*WRITTEN, damage, replace(served, read_ns=3)) == ""
-    assert broken_by(*WRITTEN, damage, replace(HELD, why="copied"), served) == ""
+    assert broken_by(*WRITTEN, damage, replace(HELD, reason="copied"), served) == ""

@@ -188,7 +188,7 @@ def test_pieces_leave_a_server_that_is_drained_and_fill_new_ones_by_the_rule_of_
     bench.order(1, ["r3/m1"], "drain")
     bench.run(1200)
     assert bench.table("pangu.drained")
-    assert {row["why"] for row in bench.table("pangu.move")} == {"drain", "balance"}
+    assert {row["reason"] for row in bench.table("pangu.move")} == {"drain", "balance"}
     assert not bench.table("pangu.piece_rebuilt")
     assert_whole(bench)
 

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from cell_bench import CellBench
 
-from feitian_sim.kernel.metric import AtLeast, most
+from feitian_sim.kernel.metric import AtLeast, upper_bound
 from feitian_sim.scenario import Loaded, load_text
 from feitian_sim.scenario.platform.wiring import RunResult, build
 
@@ -113,9 +113,9 @@ load: [{{kind: read, name: r, clients: 1, limit: {limit}}}]
 def test_the_last_operation_of_a_load_was_to_end():
     last = _limited(2)["pangu.read_latency_s.max"]
     # 1 GB at 1 Gbit/s, and for each of its 15 chunks a request and 12.7 ms of positioning.
-    assert (float(last), most(last)) == (pytest.approx(8.02 + 15 * 0.0127, abs=0.01), np.inf)
+    assert (float(last), upper_bound(last)) == (pytest.approx(8.02 + 15 * 0.0127, abs=0.01), np.inf)
     # The same read of a load that would go on is one of many, and has not lasted for as long as the first.
-    assert most(_limited(3)["pangu.read_latency_s.max"]) == float(last)
+    assert upper_bound(_limited(3)["pangu.read_latency_s.max"]) == float(last)
 
 
 def test_a_drain_that_no_master_has_taken_up_is_unfinished():

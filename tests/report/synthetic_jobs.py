@@ -69,7 +69,7 @@ def _service(chance: np.random.Generator) -> dict[str, dict[str, Column]]:
         "fuxi.service_request": {"time_s": started_s + took_s, "start_s": started_s, "ok": ok},
         "fuxi.partition_loaded": {"time_s": moved_s + 1},
         "fuxi.partition_unloaded": {"time_s": np.array([FAULT_S])},
-        "fuxi.partition_moved": {"time_s": moved_s, "why": texts(["placed", "placed", "expired"])},
+        "fuxi.partition_moved": {"time_s": moved_s, "reason": texts(["placed", "placed", "expired"])},
     }
 
 
@@ -184,14 +184,14 @@ def _jobs(chance: np.random.Generator, tasks: int) -> dict[str, dict[str, Column
     ran_s = [*chance.gamma(4, 40, len(names)).tolist(), 290.0, 700.0]
     ends = [(took_s, app, True, "", took_s) for app, took_s in zip(apps, ran_s, strict=True)]
     critical = [(took_s, app, took_s / (1.0 + number % 4)) for number, (took_s, app, *_) in enumerate(ends)]
-    reported = ("time_s", "job", "task", "instance", "attempt", "machine", "began_s", "ok", "backup", "why")
+    reported = ("time_s", "job", "task", "instance", "attempt", "machine", "began_s", "ok", "backup", "reason")
     return {
         "fuxi.task_started": _columns(("time_s", "job", "task", "instances", "after"), started),
         "fuxi.task_ended": _columns(("time_s", "job", "task"), ended),
         "fuxi.instance_ended": _columns(reported, sorted(attempts)),
         "fuxi.app_submitted": _columns(("time_s", "app", "app_kind", "user"), [(0.0, app, "job", "u") for app in apps]),
         "fuxi.job_ended": _columns(("time_s", "job", "critical_s"), critical),
-        "fuxi.app_ended": _columns(("time_s", "app", "ok", "why", "ran_s"), ends),
+        "fuxi.app_ended": _columns(("time_s", "app", "ok", "reason", "ran_s"), ends),
     }
 
 

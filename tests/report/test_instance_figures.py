@@ -25,7 +25,7 @@ def results(folder: Path, migrations: int, samples: int = 100) -> RunData:
     times_s = np.linspace(10, 1800, samples)
     sampled = {name: np.full(samples, 2.0 + place) for place, name in enumerate((*_SAMPLED, *_STRANDED))}
     write_columns(facts / "ecs.sampled.parquet", {"time_s": times_s, **sampled})
-    down = {"instance": texts(["a", "b"]), "why": texts(["host-died"] * 2), "time_s": np.full(2, FAULT_S)}
+    down = {"instance": texts(["a", "b"]), "reason": texts(["host-died"] * 2), "time_s": np.full(2, FAULT_S)}
     write_columns(facts / "ecs.instance_down.parquet", down)
     running = {"instance": down["instance"], "time_s": np.full(2, FAULT_S + 20)}
     write_columns(facts / "ecs.instance_running.parquet", running)

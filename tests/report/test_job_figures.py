@@ -189,7 +189,7 @@ def test_what_had_not_ended_is_drawn_to_the_end_of_the_run(tmp_path: Path) -> No
     folder = write_job_results(tmp_path / "open", tasks=4)
     facts = folder / "runs" / "base" / "run=0000" / "facts"
     ended = read_columns(facts / "fuxi.instance_ended.parquet")
-    one = {name: column[ended["job"] == BIG][:1] for name, column in ended.items() if name not in ("ok", "why")}
+    one = {name: column[ended["job"] == BIG][:1] for name, column in ended.items() if name not in ("ok", "reason")}
     write_columns(facts / "fuxi.instance_open.parquet", one | {"time_s": np.array([DURATION_S])})
     drawn = FIGURES["job-gantt"](RunData(folder), COLUMN_IN, True)
     assert isinstance(drawn, Drawing)

@@ -32,7 +32,7 @@ def test_each_layer_has_its_span_since_the_first_fault() -> None:
         replog_leader_absent=_facts(time_s=[3.0, 12.0], start_s=[1.0, 10.0], group=["nuwa", "nuwa"]),
         rds_primary_stopped=_facts(time_s=[10.0], database=["orders"], epoch=[1]),
         rds_primary_located=_located(orders=21.0),
-        fuxi_partition_unloaded=_facts(time_s=[10.0, 15.0], partition=[1, 2], why=["died", "lease"]),
+        fuxi_partition_unloaded=_facts(time_s=[10.0, 15.0], partition=[1, 2], reason=["died", "lease"]),
         fuxi_partition_loaded=_facts(time_s=[30.0], partition=[1]),
         ace_page=_facts(
             time_s=[5.0, 6.0, 19.0, 40.0], start_s=[4.9, 5.9, 11.0, 39.9], error=["", "", "504", ""], tries=[1, 1, 2, 1]
@@ -118,13 +118,13 @@ def test_a_layer_is_back_when_all_that_it_had_lost_is_back_for_the_first_time() 
     # The partition is moved later, for balance.
     partitions = _link(
         "OTS",
-        fuxi_partition_unloaded=_facts(time_s=[10.0, 80.0], partition=[1, 1], why=["died", "moved"]),
+        fuxi_partition_unloaded=_facts(time_s=[10.0, 80.0], partition=[1, 1], reason=["died", "moved"]),
         fuxi_partition_loaded=_facts(time_s=[30.0, 81.0], partition=[1, 1]),
     )
     # The user of the second instance stops it.
     instances = _link(
         "ECS",
-        ecs_instance_down=_facts(time_s=[10.0, 70.0], instance=["a", "b"], why=["host-died", "stopped"]),
+        ecs_instance_down=_facts(time_s=[10.0, 70.0], instance=["a", "b"], reason=["host-died", "stopped"]),
         ecs_instance_running=_facts(time_s=[35.0], instance=["a"], host=["r0/m0"]),
     )
     assert [link and link.end_s for link in (databases, partitions, instances)] == [45.0, 30.0, 35.0]

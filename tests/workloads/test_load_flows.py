@@ -11,7 +11,7 @@ from started_loads import started
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.hardware.metrics import METRICS
 from feitian_sim.kernel import HOUR, SECOND, FactTables, ScenarioError, Simulation
-from feitian_sim.kernel.metric import Tables, measure, most
+from feitian_sim.kernel.metric import Tables, measure, upper_bound
 from feitian_sim.workloads.hardware.config import FlowsLoad
 
 
@@ -92,5 +92,5 @@ def test_flows_that_had_not_ended_and_flows_that_failed_are_measured(tmp_path: P
         sim.emit(reported)
     values = measure(METRICS, Tables(tables.columns, duration_s=100.0))
     assert (values["hardware.flow_s.count"], values["hardware.flow_s.open"]) == (1, 1)
-    assert (values["hardware.flow_s.max"], most(values["hardware.flow_s.max"])) == (100, inf)
+    assert (values["hardware.flow_s.max"], upper_bound(values["hardware.flow_s.max"])) == (100, inf)
     assert values["hardware.flows_failed_count"] == 1

@@ -11,7 +11,7 @@ from started_loads import started
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, FactTables, Simulation
-from feitian_sim.kernel.metric import Tables, measure, most
+from feitian_sim.kernel.metric import Tables, measure, upper_bound
 from feitian_sim.workloads.hardware.config import RequestsLoad
 from feitian_sim.workloads.hardware.metrics import REQUEST_METRICS as METRICS
 
@@ -96,7 +96,7 @@ def test_requests_that_still_wait_count() -> None:
 def test_requests_lost_with_their_machine_are_never_served() -> None:
     values = measured_after(30, crash_s=3)
     assert values["workloads.request_wait_s.count"] == pytest.approx(9, abs=1)
-    assert (values["workloads.request_wait_s.p95"], most(values["workloads.request_wait_s.p95"])) == (
+    assert (values["workloads.request_wait_s.p95"], upper_bound(values["workloads.request_wait_s.p95"])) == (
         pytest.approx(27, abs=1.5),
         np.inf,
     )

@@ -99,7 +99,7 @@ def requests_of(tables: Tables, load: str, ended: Sequence[LoadRequests]) -> Req
             failed = ~columns["ok"] if "ok" in columns else columns["error"] != ""
             parts.append((columns["start_s"][found.rows], columns["time_s"][found.rows], failed[found.rows]))
     if dropped := rows(tables.columns("workloads.dropped"), load=load):
-        times_s = dropped["time_s"][np.char.endswith(dropped["why"].astype(str), "in flight")]
+        times_s = dropped["time_s"][np.char.endswith(dropped["reason"].astype(str), "in flight")]
         parts.append((times_s, times_s, np.ones(len(times_s), dtype=bool)))
     if unfinished := rows(tables.columns("run.unfinished"), load=load):
         is_request = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)

@@ -63,11 +63,11 @@ _REPLACE_AFTER = "faults.replace_after"
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The cross-checked findings of the methods, and the answer; ``why_none``: the remedy if there is none."""
+    """The cross-checked findings of the methods, and the answer; ``none_reason``: the remedy if there is none."""
 
     findings: dict[Method, Finding]
     answer: Finding | None
-    why_none: str
+    none_reason: str
 
 
 class Assessment:

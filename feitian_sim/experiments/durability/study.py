@@ -133,7 +133,7 @@ def _variant(loaded: Loaded, label: str, target: float | None, notify: Callable[
         "data_bytes": assessment.runs.layout.data_bytes,
         "method": None if answer is None else answer.method,
         "left_out": "" if answer is None else answer.left_out,
-        "remedy": verdict.why_none,
+        "remedy": verdict.none_reason,
         "figures": {**of_losses, **of_runs},
         "methods": methods,
         "reaches_target": None if target is None else _reaches(of_losses, answer, target),

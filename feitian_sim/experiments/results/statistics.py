@@ -11,7 +11,7 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from feitian_sim.kernel.metric import AtLeast, most
+from feitian_sim.kernel.metric import AtLeast, upper_bound
 
 CONFIDENCE = 0.95
 
@@ -34,7 +34,7 @@ def mean(values: Sequence[float]) -> float:
     """The arithmetic mean, the same on every Python version; a lower bound if one of the values is one."""
     found = math.fsum(values) / len(values)
     if any(isinstance(value, AtLeast) for value in values):
-        return AtLeast(found, math.fsum(map(most, values)) / len(values))
+        return AtLeast(found, math.fsum(map(upper_bound, values)) / len(values))
     return found
 
 
@@ -45,7 +45,7 @@ def interval(values: Sequence[float], confidence: float = CONFIDENCE) -> tuple[f
     """
     if len(values) < 2 or not all(map(math.isfinite, values)):
         return None
-    highest = list(map(most, values))
+    highest = list(map(upper_bound, values))
     if highest != list(values):
         low, _ = interval(list(map(float, values)), confidence) or (math.nan, math.nan)
         above = interval(highest, confidence)

@@ -19,7 +19,7 @@ from feitian_sim.experiments.results.summary import Verdict, expectation_row, pl
 from feitian_sim.experiments.studies.comparison_answer import answer_of
 from feitian_sim.experiments.studies.comparison_table import expectation_label
 from feitian_sim.experiments.studies.paired import Difference, difference, interval_of
-from feitian_sim.kernel.metric import AtLeast, Metric, most
+from feitian_sim.kernel.metric import AtLeast, Metric, upper_bound
 from feitian_sim.scenario.metrics import MetricTable, declared
 
 #: The metric for which the share of runs with any loss is reported.
@@ -150,7 +150,7 @@ class Comparison:
             for label in self.labels
             for values in self.runs[label].values()
             for name, value in values.items()
-            if most(value) > value and self.goal(name).category == "total"
+            if upper_bound(value) > value and self.goal(name).category == "total"
         }
 
     def beats(self, goal: Goal, winner: str, loser: str) -> bool:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.experiments.studies.comparison_table import expectation_label
-from feitian_sim.kernel.metric import most
+from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.number_format import format_quantity
 
 if TYPE_CHECKING:
@@ -207,7 +207,7 @@ def _caveats(
         (goal, label)
         for goal in goals
         for label in finished
-        if (cell := comparison.cell(goal.metric, label)) and most(cell.estimate.value) > cell.estimate.value
+        if (cell := comparison.cell(goal.metric, label)) and upper_bound(cell.estimate.value) > cell.estimate.value
     ]
     if unfinished:
         who = _joined([label for label in finished if any(label == other for _, other in unfinished)])

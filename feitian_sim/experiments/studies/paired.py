@@ -19,7 +19,7 @@ from typing import Literal
 import numpy as np
 
 from feitian_sim.experiments.results.statistics import CONFIDENCE, interval, mean
-from feitian_sim.kernel.metric import AtLeast, most
+from feitian_sim.kernel.metric import AtLeast, upper_bound
 
 Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "none"]
 #: Minimum number of runs for a bootstrap: with fewer, the resamples hardly differ.
@@ -54,8 +54,8 @@ def difference(name: str, ours: Sequence[float], baseline: Sequence[float], vari
     Where values are lower bounds, the interval covers all possible differences, and may be unbounded.
     """
     pairs = [float(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
-    minimum = [float(our_value) - most(other) for our_value, other in zip(ours, baseline, strict=True)]
-    greatest = [most(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
+    minimum = [float(our_value) - upper_bound(other) for our_value, other in zip(ours, baseline, strict=True)]
+    greatest = [upper_bound(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
     if minimum != greatest:
         edges = [difference(name, edge, [0.0] * len(edge), variants) for edge in (minimum, greatest)]
         low = -math.inf if edges[0].low is None else edges[0].low

@@ -21,7 +21,7 @@ from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.experiments.validation.recorded_alarms import counted_samples
 from feitian_sim.kernel import SECOND, MissingDataError, ScenarioError
 from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
-from feitian_sim.kernel.metric import AtLeast, Tables, most
+from feitian_sim.kernel.metric import AtLeast, Tables, upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.validation_config import (
@@ -78,7 +78,7 @@ class Validated:
         if self.ok or self.simulated is None:
             return False
         max_distance = abs(self.accepted - self.published) + (self.tolerance or 0.0)
-        return all(abs(value - self.published) <= max_distance for value in (self.simulated, most(self.simulated)))
+        return all(abs(value - self.published) <= max_distance for value in (self.simulated, upper_bound(self.simulated)))
 
     @property
     def verdict(self) -> str:
@@ -243,7 +243,7 @@ def _more(value: float, other: float, is_share: bool) -> float:
     """The excess of the first value over ``other``; a lower bound if either of them is one."""
     minimum, greatest = (
         (high / low - 1 if low else math.inf) if is_share else high - low
-        for high, low in ((float(value), most(other)), (most(value), float(other)))
+        for high, low in ((float(value), upper_bound(other)), (upper_bound(value), float(other)))
     )
     return minimum if minimum == greatest else AtLeast(minimum, greatest)
 
@@ -261,7 +261,7 @@ def _validated(
     # If the simulated value is a lower bound, all possible values must agree.
     ok = simulated is not None and all(
         value <= reference if bound else allowed is not None and abs(value - reference) <= allowed
-        for value in (float(simulated), most(simulated))
+        for value in (float(simulated), upper_bound(simulated))
     )
     return Validated(
         name=loaded.scenario.name,

@@ -177,7 +177,7 @@ class AppMasterServer(ABC):
         call.reply(Heard(self.link.epoch))
         if message.unused:
             self.link.given_back(message.unit, message.machine, message.unused)
-        self.update_core("workers_gone", self._place(message.machine), message.workers, message.why)
+        self.update_core("workers_gone", self._place(message.machine), message.workers, message.reason)
 
     # The core
 

@@ -76,7 +76,7 @@ class HealthyProcessesContinue(Invariant):
 
     @on("fuxi.machine_enabled")
     def _returned(self, now_ns: int, fact: facts.MachineEnabled) -> None:
-        if fact.why == "drained":
+        if fact.reason == "drained":
             self._drained.pop(fact.machine, None)
 
     @on("fuxi.granted")
@@ -129,13 +129,13 @@ class HealthyProcessesContinue(Invariant):
             return
         self.evaluated += 1
         text = f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine}"
-        if fact.why == "ended":
+        if fact.reason == "ended":
             self.violate(now_ns, f"{text} was ended while its application still runs")
-        if fact.why == "replaced" and doubled:
+        if fact.reason == "replaced" and doubled:
             self.violate(now_ns, f"{text} was healthy and known, and {doubled}")
-        if fact.why == "revoked" and not self._taken(fact):
+        if fact.reason == "revoked" and not self._taken(fact):
             self.violate(now_ns, f"{text} was killed as revoked, and its resources had not been revoked")
-        if fact.why == "stopped" and piece and not self._may_stop(fact, piece):
+        if fact.reason == "stopped" and piece and not self._may_stop(fact, piece):
             self.violate(now_ns, f"{text} was stopped at instance {piece}, which no other worker has run or runs")
 
     def _taken(self, fact: facts.ProcessEnded) -> bool:

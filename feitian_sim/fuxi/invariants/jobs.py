@@ -243,7 +243,7 @@ class OnlyFailuresCount(Invariant):
 
     @on("fuxi.instance_ended")
     def _attempt(self, now_ns: int, fact: job_facts.InstanceEnded) -> None:
-        if not fact.ok and fact.why not in _NO_FAILURES:
+        if not fact.ok and fact.reason not in _NO_FAILURES:
             self._failed[fact.job] += 1
 
     @on("fuxi.job_ended")

@@ -117,7 +117,7 @@ class TheLeastGoesFirst(Invariant):
         for line in fact.spared.split():
             app, unit, group, priority = line.rsplit(":", 3)
             if int(unit) and group == fact.group and int(priority) < fact.priority:
-                text = f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.why})"
+                text = f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.reason})"
                 self.violate(now_ns, f"{text}, and {app}/{unit} of priority {priority} stays")
 
 

@@ -50,7 +50,7 @@ class Attempt(NamedTuple):
     began_ns: int
     ok: bool
     backup: bool
-    why: str
+    reason: str
     ended_ns: int
     held_ns: int = -1
     output: Any = None

@@ -53,7 +53,7 @@ class JobEnded(Fact):
     job: str
     attempt: int
     ok: bool
-    why: str
+    reason: str
     ran_ns: int
     critical_ns: int
     #: The computing time of all instances, added up.
@@ -127,7 +127,7 @@ class InstanceOpen(Fact):
 
 @fact("fuxi.instance_ended", canonical=False)
 class InstanceEnded(Fact):
-    """An attempt of an instance has ended. ``why``: the reason if it was not ok; ``raced``: the other attempt was
+    """An attempt of an instance has ended. ``reason``: the reason if it was not ok; ``raced``: the other attempt was
     faster."""
 
     job: str
@@ -138,7 +138,7 @@ class InstanceEnded(Fact):
     began_ns: int
     ok: bool
     backup: bool
-    why: str
+    reason: str
 
 
 @fact("fuxi.phases", canonical=False, detail=True)
@@ -258,4 +258,4 @@ class BadMachineFound(Fact):
 
     job: str
     machine: str
-    why: str
+    reason: str

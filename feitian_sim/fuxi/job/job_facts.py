@@ -177,7 +177,7 @@ class JobRecorder:
                 job=self._app,
                 attempt=core.attempt,
                 ok=ok,
-                why=reason,
+                reason=reason,
                 ran_ns=self._sim.now - self._started_ns,
                 critical_ns=critical_path(core.plan.after(), longest)[0],
                 work_ns=sum(int(times_ns.sum()) for times_ns in computed.values()),

@@ -280,7 +280,7 @@ class JobMaster:
                 self._ended_well(task, machine, result, worker, now_ns)
             else:
                 self._ended_badly(task, machine, result, worker, now_ns)
-            started_ns, ok, reason, output = result.began_ns, result.ok, result.why, result.output
+            started_ns, ok, reason, output = result.began_ns, result.ok, result.reason, result.output
             pool.effects.attempts.append(
                 Attempt(number, instance, attempt, machine, started_ns, ok, backup, reason, ended_ns, held_ns, output)
             )
@@ -335,8 +335,8 @@ class JobMaster:
             return
         instance = worker.instance
         task.leave(worker)
-        if result.why != INPUT_LOST:
-            self._instance_failed(task, instance, machine, result.why)
+        if result.reason != INPUT_LOST:
+            self._instance_failed(task, instance, machine, result.reason)
 
     # Failures (F9). An instance that failed runs again on another machine, until it has failed often enough to fail its
     # job. Workers that do not start count against their machine. Workers that find no package count against the job

@@ -14,7 +14,7 @@ from feitian_sim.hardware.disk import Disk
 class RunMerge:
     """Writes and reads what one instance spills, on as many of its machine's disks as it has runs.
 
-    ``done(why)`` is called once, with an empty text when it has succeeded. The runs take no space: they are gone when
+    ``done(reason)`` is called once, with an empty text when it has succeeded. The runs take no space: they are gone when
     the instance ends.
     """
 

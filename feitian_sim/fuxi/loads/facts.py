@@ -24,7 +24,7 @@ class TraceDropped(Fact):
     """This number of rows of a trace were left out, for one reason."""
 
     load: str
-    why: str
+    reason: str
     rows: int
 
 
@@ -47,11 +47,11 @@ class JobStopAsked(Fact):
 
 @fact("fuxi.job_refused")
 class JobRefused(Fact):
-    """The FuxiMaster rejected a job; ``why`` is the reason."""
+    """The FuxiMaster rejected a job; ``reason`` is the reason."""
 
     load: str
     app: str
-    why: str
+    reason: str
 
 
 @fact("fuxi.load_account")

@@ -96,7 +96,7 @@ class Submissions:
 
     def _ended(self, app: str, ended: Ended, status: object) -> None:
         ok = isinstance(status, Status) and status.state == "finished"
-        error = "" if ok else (status.why or status.state) if isinstance(status, Status) else str(status)
+        error = "" if ok else (status.reason or status.state) if isinstance(status, Status) else str(status)
         self._sim.emit(RequestEnded(self._name, self._kept.pop(app), ok, error))
         if ok:
             self.finished += 1

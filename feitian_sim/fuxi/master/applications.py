@@ -260,22 +260,22 @@ class Applications:
                 context.emit(AppStarted(app.name, place, app.attempt, now_ns - app.since_ns))
             app.state, app.address = "running", address
 
-    def master_ended(self, name: str, attempt: int, why: str, now_ns: int) -> None:
+    def master_ended(self, name: str, attempt: int, reason: str, now_ns: int) -> None:
         """An application master has ended; if it was the latest attempt, another is started."""
         context = self._context
         app = context.apps.get(name)
         if app is None or attempt != app.attempt or app.state not in ("starting", "running"):
             return
         place = context.machines[app.machine].name
-        context.emit(AppMasterEnded(name, place, attempt, why))
+        context.emit(AppMasterEnded(name, place, attempt, reason))
         app.failures += 1
-        if why == "launch-failed":
+        if reason == "launch-failed":
             app.avoid[place] = None
             # Drop the oldest entry, or a brief fault on all machines would block the application forever.
             if len(app.avoid) > max(1, len(context.machines) // _AVOIDED_PART):
                 del app.avoid[next(iter(app.avoid))]
         if app.failures >= context.config.application_master.attempts:
-            self.end(app, False, f"its master ended {app.failures} times, the last time: {why}", 0)
+            self.end(app, False, f"its master ended {app.failures} times, the last time: {reason}", 0)
         else:
             self.want_master(app, now_ns)
 
@@ -331,7 +331,7 @@ class Applications:
         elif message.attempt < app.attempt:
             context.do(Refuse(ticket, f"{message.app} has had attempt {app.attempt}"))
         else:
-            self.end(app, message.ok, message.why, ticket)
+            self.end(app, message.ok, message.reason, ticket)
 
     def end(self, app: AppState, ok: bool, reason: str, ticket: int = 0) -> None:
         """End an application once the end record is durable; the request ``ticket`` is answered then."""
@@ -346,12 +346,12 @@ class Applications:
         context = self._context
         app = context.apps.pop(record.app)
         context.changed_apps[record.app] = None
-        context.outcomes[record.app] = (record.ok, record.why)
+        context.outcomes[record.app] = (record.ok, record.reason)
         for ticket in app.asked:
             context.do(Reply(ticket, Heard(context.epoch)))
         for ticket in app.watching:
             self.status(ticket, AskStatus(record.app))
-        context.emit(AppEnded(record.app, record.ok, record.why, now_ns - app.record.submitted_ns))
+        context.emit(AppEnded(record.app, record.ok, record.reason, now_ns - app.record.submitted_ns))
         places = dict.fromkeys(machine for _, machine in context.scheduler.holdings(record.app))
         if app.machine >= 0:
             places[app.machine] = None

@@ -106,7 +106,7 @@ class MachineState:
 
     __slots__ = (
         "allow", "boot", "capacity", "disabled_ns", "ends", "health", "heard", "incarnation", "index", "marks", "name",
-        "standing", "surprised", "why",
+        "standing", "surprised", "reason",
     )  # fmt: skip
 
     def __init__(self, index: int, name: str, capacity: Vector) -> None:
@@ -122,7 +122,7 @@ class MachineState:
         self.health = 100
         #: Since when it is disabled, and why; -1 while it is not.
         self.disabled_ns = -1
-        self.why = ""
+        self.reason = ""
         #: Applications that have marked it as bad, and when.
         self.marks: dict[str, int] = {}
         self.allow = AllowBox()
@@ -139,7 +139,7 @@ class MachineState:
     @property
     def drained(self) -> bool:
         """Whether the operator has drained it, and not returned it."""
-        return self.why == DRAINED
+        return self.reason == DRAINED
 
 
 class MasterContext:
@@ -198,10 +198,10 @@ class MasterContext:
         for move in moves:
             app = self.apps.get(move.app)
             machine = self.machines[move.machine]
-            if app is None or move.why == "machine-gone":
+            if app is None or move.reason == "machine-gone":
                 # The application has ended; or the loss of the machine is reported as a whole.
                 continue
-            if move.why == "fairness":
+            if move.reason == "fairness":
                 # The Tubo learns nothing: the units stay allowed until the application has ended the workers.
                 self.emit(UnitsAskedBack(move.app, move.unit, machine.name, -move.count))
                 app.grants.query(move.unit, machine.name, -move.count)
@@ -209,7 +209,7 @@ class MasterContext:
                 continue
             if self.emit_grants:
                 self._emit_grant(move, machine, now_ns)
-            if self.is_checked and move.why != "drained":
+            if self.is_checked and move.reason != "drained":
                 self._emit_reason(move, app, machine)
             if move.unit == 0:
                 machine.allow.add(move.app, 0, self.config.master_unit, move.count)
@@ -226,7 +226,7 @@ class MasterContext:
 
     def _emit_grant(self, move: Move, machine: MachineState, now_ns: int) -> None:
         waited_ns = now_ns - move.since_ns if move.count > 0 else 0
-        reason = "" if move.count > 0 else move.why
+        reason = "" if move.count > 0 else move.reason
         self.emit(UnitsGranted(move.app, move.unit, machine.name, move.count, waited_ns, reason))
 
     def _emit_reason(self, move: Move, app: AppState, machine: MachineState) -> None:
@@ -240,7 +240,7 @@ class MasterContext:
         spared = " ".join(f"{name}:{unit}:{group}:{priority}" for name, unit, group, priority in there)
         priority = app.units[move.unit].priority if move.unit else self.config.application_master.priority
         place = (machine.name, move.app, move.unit, app.record.group)
-        self.emit(Displaced(*place, priority, move.why, spared))
+        self.emit(Displaced(*place, priority, move.reason, spared))
 
     # Holdings from the time of another FuxiMaster
 

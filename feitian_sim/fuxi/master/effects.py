@@ -24,7 +24,7 @@ class Refuse:
     """Reject the request with this ticket, with a reason."""
 
     ticket: int
-    why: str
+    reason: str
 
 
 @record

@@ -33,7 +33,7 @@ class EndRecord:
     number: int
     app: str
     ok: bool
-    why: str
+    reason: str
 
 
 @dataclass(frozen=True, slots=True)

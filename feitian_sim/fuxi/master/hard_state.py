@@ -79,7 +79,7 @@ class Writer:
                 self._shelf.put(record.app, record.description)
                 self._client.create(APPS + record.app, _app_bytes(record), ended)
             case EndRecord():
-                value = json.dumps([record.number, record.ok, record.why]).encode()
+                value = json.dumps([record.number, record.ok, record.reason]).encode()
                 changes = (Create(ENDED + record.app, value), Delete(APPS + record.app))
 
                 def gone(answer: Answer) -> None:

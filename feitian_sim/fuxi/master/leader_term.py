@@ -227,7 +227,7 @@ class LeaderTerm:
         if isinstance(effect, Reply):
             entry[0].reply(effect.message)
         else:
-            entry[0].fail(effect.why)
+            entry[0].fail(effect.reason)
 
     def _flush(self) -> None:
         self._flushing = False

@@ -71,7 +71,7 @@ class Disabling:
             return
         wanted = self._wanted(now_ns)
         now = {
-            machine.index: (machine.disabled_ns, machine.why) for machine in self._context.machines if machine.disabled
+            machine.index: (machine.disabled_ns, machine.reason) for machine in self._context.machines if machine.disabled
         }
         if wanted != now:
             self._writing = True
@@ -87,7 +87,7 @@ class Disabling:
         """The machines that should be disabled, in their order: since when, and why."""
         machines = [machine for machine in self._context.machines if machine.index not in self._drained]
         stay = {
-            machine.index: (machine.disabled_ns, machine.why)
+            machine.index: (machine.disabled_ns, machine.reason)
             for machine in machines
             if machine.disabled and self._stays(machine, now_ns)
         }
@@ -112,7 +112,7 @@ class Disabling:
     def _stays(self, machine: MachineState, now_ns: int) -> bool:
         if machine.drained:
             return False
-        if machine.why == "health":
+        if machine.reason == "health":
             return machine.health < self._config.health
         return now_ns - machine.disabled_ns < self._config.reenable_after
 
@@ -123,8 +123,8 @@ class Disabling:
         wanted = {context.index[name]: (since_ns, reason) for name, since_ns, reason in record.machines}
         for machine in context.machines:
             if machine.disabled and machine.index not in wanted:
-                context.emit(MachineEnabled(machine.name, machine.why))
-                machine.disabled_ns, machine.why = -1, ""
+                context.emit(MachineEnabled(machine.name, machine.reason))
+                machine.disabled_ns, machine.reason = -1, ""
                 machine.marks.clear()
                 for app in context.apps.values():
                     if app.registered:
@@ -133,7 +133,7 @@ class Disabling:
                 context.apply(context.scheduler.open(machine.index), now_ns)
         for index, (since_ns, cause) in wanted.items():
             machine = context.machines[index]
-            if (machine.disabled_ns, machine.why) != (since_ns, cause):
+            if (machine.disabled_ns, machine.reason) != (since_ns, cause):
                 context.emit(MachineDisabled(machine.name, cause))
                 self._set(machine, since_ns, cause)
                 for app in context.apps.values():
@@ -145,6 +145,6 @@ class Disabling:
             self.check(now_ns)
 
     def _set(self, machine: MachineState, since_ns: int, reason: str) -> None:
-        machine.disabled_ns, machine.why = since_ns, reason
+        machine.disabled_ns, machine.reason = since_ns, reason
         # Closing a machine leads to no grants.
         self._context.scheduler.close(machine.index)

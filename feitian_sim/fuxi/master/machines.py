@@ -175,7 +175,7 @@ class Machines:
             return
         machine.heard = message.seq
         for freed in message.freed:
-            if freed.why != "stopped":
+            if freed.reason != "stopped":
                 machine.surprised[freed.app] = None
             context.apply(context.scheduler.freed(freed.app, freed.unit, machine.index, freed.count, now_ns), now_ns)
         for name, attempt, reason in message.masters_ended:

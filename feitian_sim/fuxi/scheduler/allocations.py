@@ -21,7 +21,7 @@ from feitian_sim.fuxi.scheduler.quota import Group, add
 Entry: TypeAlias = "tuple[int, float, tuple[int, int, int, int], int, Unit]"
 
 #: ``fairness``: to be returned between two instances; the application keeps it until then.
-Why = Literal["granted", "preempted", "quota", "fairness", "drained", "machine-gone"]
+Reason = Literal["granted", "preempted", "quota", "fairness", "drained", "machine-gone"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +43,7 @@ class Move:
     unit: int
     machine: int
     count: int
-    why: Why = "granted"
+    reason: Reason = "granted"
     since_ns: int = 0
 
 
@@ -269,16 +269,16 @@ class Moves:
     __slots__ = ("_lines",)
 
     def __init__(self) -> None:
-        self._lines: dict[tuple[Unit, int, Why], Move] = {}
+        self._lines: dict[tuple[Unit, int, Reason], Move] = {}
 
-    def add(self, unit: Unit, machine: int, count: int, why: Why = "granted") -> None:
+    def add(self, unit: Unit, machine: int, count: int, reason: Reason = "granted") -> None:
         """Add ``count`` to a move (negative: taken back)."""
-        key = (unit, machine, why)
+        key = (unit, machine, reason)
         line = self._lines.get(key)
         if line is not None:
             count += line.count
         since_ns = unit.since_ns if line is None else line.since_ns
-        self._lines[key] = Move(unit.app.name, unit.number, machine, count, why, since_ns)
+        self._lines[key] = Move(unit.app.name, unit.number, machine, count, reason, since_ns)
 
     def all(self) -> list[Move]:
         """All moves, in order."""

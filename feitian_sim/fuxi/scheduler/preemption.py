@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from heapq import heappop, heappush
 from itertools import islice
 
-from feitian_sim.fuxi.scheduler.allocations import Accounting, Machine, Moves, Unit, Why, total
+from feitian_sim.fuxi.scheduler.allocations import Accounting, Machine, Moves, Unit, Reason, total
 from feitian_sim.fuxi.scheduler.free_index import Shape, machines_of
 from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
 from feitian_sim.fuxi.scheduler.quota import Group
@@ -66,10 +66,10 @@ class Preemption:
         """Preempt for all waiting units, as far as they have a right to it; returns the machines with new
         reservations."""
         touched: dict[Machine, None] = {}
-        searches: dict[tuple[Why, Group, Shape, int], _Search] = {}
-        places: dict[tuple[Why, Group, int], dict[int, int]] = {}
+        searches: dict[tuple[Reason, Group, Shape, int], _Search] = {}
+        places: dict[tuple[Reason, Group, int], dict[int, int]] = {}
         # The highest priority for which nothing was found; then there is nothing for a lower one either.
-        vain: dict[tuple[Why, Group, Shape], int] = {}
+        vain: dict[tuple[Reason, Group, Shape], int] = {}
         waiting = sorted(self._tree.waiting(), key=self._tree.precedence)
         if self._accounting.asked and any(True for unit in waiting for _ in self._rights(unit)):
             self._withdraw(moves, touched)
@@ -94,7 +94,7 @@ class Preemption:
                 moves.add(unit, machine.index, count, "fairness")
                 touched[machine] = None
 
-    def _rights(self, unit: Unit) -> Iterator[Why]:
+    def _rights(self, unit: Unit) -> Iterator[Reason]:
         if any(held and priority < unit.priority for priority, held in unit.group.holding.items()):
             yield "preempted"
         borrowed = any(group is not unit.group and group.over_minimum() for group in self._groups)
@@ -102,7 +102,7 @@ class Preemption:
             yield "quota"
 
     def _displace(
-        self, unit: Unit, left: int, reason: Why, search: _Search, moves: Moves, touched: dict[Machine, None]
+        self, unit: Unit, left: int, reason: Reason, search: _Search, moves: Moves, touched: dict[Machine, None]
     ) -> None:
         """Preempt and reserve for up to ``left`` of a unit."""
         avoided: list[_Plan] = []
@@ -126,7 +126,7 @@ class Preemption:
         for skipped in avoided:
             search.push(skipped)
 
-    def _places(self, unit: Unit, reason: Why, known: dict[tuple[Why, Group, int], dict[int, int]]) -> Iterator[Machine]:
+    def _places(self, unit: Unit, reason: Reason, known: dict[tuple[Reason, Group, int], dict[int, int]]) -> Iterator[Machine]:
         """Machines with units that may be displaced, those with the lowest priorities first."""
         # With a right by quota, the priority of the unit does not matter.
         kind = (reason, unit.group, unit.priority if reason == "preempted" else 0)
@@ -137,7 +137,7 @@ class Preemption:
             for index in machines_of(found[priority]):
                 yield self._accounting.machines[index]
 
-    def _victims_by_priority(self, unit: Unit, reason: Why) -> dict[int, int]:
+    def _victims_by_priority(self, unit: Unit, reason: Reason) -> dict[int, int]:
         """Sets of machines by the lowest priority that may be displaced there."""
         found: dict[int, int] = {}
         for machine in self._accounting.machines:
@@ -155,16 +155,16 @@ class Preemption:
         return found
 
     @staticmethod
-    def _may_go(unit: Unit, other: Unit, reason: Why) -> bool:
+    def _may_go(unit: Unit, other: Unit, reason: Reason) -> bool:
         if other.number == _MASTER:
             return False
         if reason == "preempted":
             return other.group is unit.group and other.priority < unit.priority
         return other.group is not unit.group and other.group.over_minimum()
 
-    def _plan(self, unit: Unit, machine: Machine, why: Why) -> _Plan | None:
+    def _plan(self, unit: Unit, machine: Machine, reason: Reason) -> _Plan | None:
         """The units that must end on a machine for one more of the unit; None when that is impossible."""
-        if why == "quota" and not _planned(unit.group, unit.group.minimum, unit.shape):
+        if reason == "quota" and not _planned(unit.group, unit.group.minimum, unit.shape):
             return None
         ending = machine.ending()
         short = machine.missing(unit.shape, ending)
@@ -172,13 +172,13 @@ class Preemption:
         # Victims in the unit's own group count against its maximum; other groups give only what is above their minimum.
         excess = {unit.group: over}
         victims: list[tuple[Unit, int]] = []
-        for other in self._in_order(unit, machine, why) if max(*short, *over) > 0 else ():
+        for other in self._in_order(unit, machine, reason) if max(*short, *over) > 0 else ():
             spare = excess.get(other.group)
             if spare is None:
                 spare = excess[other.group] = other.group.above_minimum()
             count = 0
             while count < other.held[machine.index] and max(*short, *over) > 0:
-                if why == "quota" and max(spare) <= 0:
+                if reason == "quota" and max(spare) <= 0:
                     break
                 for dimension, amount in other.shape.needs:
                     short[dimension] -= amount
@@ -191,7 +191,7 @@ class Preemption:
                 victims.append((other, count))
         return _Plan(machine, tuple(victims), self._reported) if max(*short, *over) <= 0 else None
 
-    def _in_order(self, unit: Unit, machine: Machine, reason: Why) -> list[Unit]:
+    def _in_order(self, unit: Unit, machine: Machine, reason: Reason) -> list[Unit]:
         """The possible victims on a machine, in the order in which they go."""
         ranked: list[tuple[int, tuple[float, ...], int, Unit]] = []
         for arrival, other in enumerate(machine.units):

@@ -50,7 +50,7 @@ class PartitionUnloaded(Fact):
     worker: int
     machine: str
     token: int
-    why: str
+    reason: str
     closed_ns: int
 
 
@@ -73,7 +73,7 @@ class PartitionMoved(Fact):
     worker: int
     machine: str
     token: int
-    why: str
+    reason: str
 
 
 @fact("fuxi.partition_split")

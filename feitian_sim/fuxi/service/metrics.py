@@ -22,13 +22,13 @@ def _failed(tables: Tables) -> Measured:
     submitted = rows(tables.columns("fuxi.app_submitted"), app_kind="service")
     if not submitted or not len(submitted["app"]):
         return None
-    ended = _tuples(tables, "fuxi.app_ended", "why", ok=False, app=tuple(submitted["app"].tolist()))
+    ended = _tuples(tables, "fuxi.app_ended", "reason", ok=False, app=tuple(submitted["app"].tolist()))
     return float(sum(reason != "stopped" for (reason,) in ended))
 
 
 def wanted_services(tables: Tables) -> dict[str, float]:
     """Submission times of services, by name, without those that were stopped; also if no FuxiMaster has answered."""
-    stopped = dict.fromkeys(app for (app,) in _tuples(tables, "fuxi.app_ended", "app", why="stopped"))
+    stopped = dict.fromkeys(app for (app,) in _tuples(tables, "fuxi.app_ended", "app", reason="stopped"))
     requested = _tuples(tables, "run.unfinished", "what", "start_s", ends_as="fuxi.app_submitted")
     submitted = _tuples(tables, "fuxi.app_submitted", "app", "time_s", app_kind="service")
     return {app: time_s for app, time_s in (*requested, *submitted) if app not in stopped}
@@ -224,16 +224,16 @@ SERVICE_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.partitions_migrated_count",
         "",
-        "Partitions that moved from one worker to another (fuxi.partition_moved with why=moved).",
-        count(_MOVED, if_any=_STARTED, why="moved"),
+        "Partitions that moved from one worker to another (fuxi.partition_moved with reason=moved).",
+        count(_MOVED, if_any=_STARTED, reason="moved"),
         label="partition migrations",
         category="total",
     ),
     Metric(
         "fuxi.leases_expired_count",
         "",
-        "Partitions that a worker dropped because its lease had expired (fuxi.partition_unloaded with why=lease).",
-        count(_UNLOADED, if_any=_STARTED, why="lease"),
+        "Partitions that a worker dropped because its lease had expired (fuxi.partition_unloaded with reason=lease).",
+        count(_UNLOADED, if_any=_STARTED, reason="lease"),
         label="expired partition leases",
         category="failure",
         better="lower",
@@ -242,8 +242,8 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "fuxi.writes_fenced_count",
         "",
         "Times that a worker stopped serving a partition because a write was rejected: another worker had taken over the "
-        "partition's log (fuxi.partition_unloaded with why=fenced).",
-        count(_UNLOADED, if_any=_STARTED, why="fenced"),
+        "partition's log (fuxi.partition_unloaded with reason=fenced).",
+        count(_UNLOADED, if_any=_STARTED, reason="fenced"),
         label="fenced partition owners",
         category="failure",
     ),

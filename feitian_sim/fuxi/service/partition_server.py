@@ -260,7 +260,7 @@ class PartitionServer:
 
     def _close(self, held: ServedPartition, reason: str) -> None:
         """Stop accepting requests and reject queued ones; unload the partition once the running ones are answered."""
-        held.why, held.closed_ns = reason, self._sim.now
+        held.reason, held.closed_ns = reason, self._sim.now
         self.partitions.close(held)
         for pending in self._queue:
             if pending in held.in_flight:
@@ -279,7 +279,7 @@ class PartitionServer:
         with suppress(PanguError):
             yield from held.loaded.unload()
         if held.state == UNLOADING:
-            self._drop(held, held.why)
+            self._drop(held, held.reason)
             self._report()
 
     def _give_up(self, held: ServedPartition, reason: str) -> None:

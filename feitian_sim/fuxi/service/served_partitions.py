@@ -17,7 +17,7 @@ LOADING, SERVING, UNLOADING, GONE = range(4)
 class ServedPartition:
     """One partition under one token."""
 
-    __slots__ = ("asked", "closed_ns", "in_flight", "loaded", "owner", "row", "since_ns", "state", "why")
+    __slots__ = ("asked", "closed_ns", "in_flight", "loaded", "owner", "row", "since_ns", "state", "reason")
 
     def __init__(self, row: Row, since_ns: int) -> None:
         self.row = row
@@ -25,7 +25,7 @@ class ServedPartition:
         self.since_ns = since_ns
         #: Since when it has accepted no requests, and why it is unloaded.
         self.closed_ns = 0
-        self.why = ""
+        self.reason = ""
         #: Owner of its activity, a part of the worker's process; None until it starts loading.
         self.owner: Owner | None = None
         #: The loaded partition; None while it loads.

@@ -190,7 +190,7 @@ class ServiceServer(AppMasterServer):
             self.link.want(role + 1, delta, vector=self._vectors[role], priority=wanted.priority, preferences=racks)
         self._serve_partitions(effects)
         for moved in effects.moved:
-            row = (moved.partition, moved.source, moved.worker, moved.machine, moved.token, moved.why)
+            row = (moved.partition, moved.source, moved.worker, moved.machine, moved.token, moved.reason)
             self._sim.emit(PartitionMoved(self._app, *row))
         for split in effects.splits:
             keys = split.row.low.hex(), split.middle.hex(), split.row.high.hex()

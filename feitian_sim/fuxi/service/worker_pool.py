@@ -62,7 +62,7 @@ class Moved:
     worker: int
     machine: str
     token: int
-    why: str
+    reason: str
 
 
 @dataclass(frozen=True, slots=True)

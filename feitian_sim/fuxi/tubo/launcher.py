@@ -19,7 +19,7 @@ from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kernel.distributions import Constant, Distribution
-from feitian_sim.runtime.packages.cache import PackageCache, Why
+from feitian_sim.runtime.packages.cache import PackageCache, Reason
 
 
 class Launcher:
@@ -66,7 +66,7 @@ class Launcher:
         else:
             self._fetched(process, "")
 
-    def _fetched(self, process: Process, rejection_reason: Why) -> None:
+    def _fetched(self, process: Process, rejection_reason: Reason) -> None:
         if process.state != STARTING:
             return
         if rejection_reason:
@@ -101,7 +101,7 @@ class Launcher:
     def _killed(self, process: Process) -> None:
         assert process.owner is not None, process
         process.owner.kill()
-        self.emit_ended(process, process.why)
+        self.emit_ended(process, process.reason)
         self._gone(process)
 
     def _drawn(self, distribution: Distribution, what: str, process: Process) -> int:

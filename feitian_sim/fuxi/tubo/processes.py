@@ -100,7 +100,7 @@ class Processes:
     def gone(self, process: Process) -> list[Effect]:
         """A process that was being killed is gone."""
         if process.state == ENDING:
-            self._release(process, process.why)
+            self._release(process, process.reason)
         return self._take()
 
     def _end_process(self, process: Process, reason: str) -> None:
@@ -112,10 +112,10 @@ class Processes:
         elif process.state in (STARTING, RUNNING):
             process.state = ENDING
             process.unit.add_ending(1)
-            process.why = reason
+            process.reason = reason
             self._effects.append(Kill(process))
         elif process.state == ENDING and reason == "ended":
-            process.why = reason
+            process.reason = reason
 
     def _not_allowed(self, process: Process) -> None:
         """The allowance for a process does not come: report that to the master that requested it."""

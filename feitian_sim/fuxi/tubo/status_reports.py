@@ -44,9 +44,9 @@ class Outgoing:
         """Report that an application master runs."""
         self._started.append(MasterProcess(process.app.name, process.number, process.address))
 
-    def master_ended(self, process: Process, why: str) -> None:
+    def master_ended(self, process: Process, reason: str) -> None:
         """Report that an application master is gone, or never came up."""
-        self._ended.append((process.app.name, process.number, why))
+        self._ended.append((process.app.name, process.number, reason))
 
     def unreported(self) -> list[tuple[str, int, int]]:
         """Freed resources that are in no message yet: application, unit, count."""

@@ -123,7 +123,7 @@ class StateIsTheLog(Invariant):
         self.evaluated += 1
         if fact.sum != expected:
             self.violate(
-                now_ns, f"server {fact.server} has another tree at slot {fact.slot} ({fact.why}) than the log makes"
+                now_ns, f"server {fact.server} has another tree at slot {fact.slot} ({fact.reason}) than the log makes"
             )
 
 

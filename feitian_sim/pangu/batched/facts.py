@@ -25,9 +25,9 @@ class DataLost(Fact):
 
 @fact("pangu.move_batch")
 class MovedInBatch(Fact):
-    """A batch of pieces moved to other servers; ``why`` is balance or drain. ``started_ns``: the first start."""
+    """A batch of pieces moved to other servers; ``reason`` is balance or drain. ``started_ns``: the first start."""
 
-    why: str
+    reason: str
     moves: int
     size_bytes: int
     started_ns: int

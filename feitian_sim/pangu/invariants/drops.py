@@ -60,7 +60,7 @@ class _Drops(Invariant):
 
     @on("pangu.replica_held")
     def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
-        if fact.why == "copied":
+        if fact.reason == "copied":
             for known in (self._gone, self._reported, self._condemned):
                 known.pop((fact.server, fact.chunk), None)
 

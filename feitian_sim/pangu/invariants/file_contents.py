@@ -88,7 +88,7 @@ class TreeIsTheLog(Invariant):
             return
         self.evaluated += 1
         if fact.sum != expected:
-            self.violate(now_ns, f"{fact.member} {fact.why} with another tree than its {fact.records} records make")
+            self.violate(now_ns, f"{fact.member} {fact.reason} with another tree than its {fact.records} records make")
 
 
 #: How long commands to delete replicas may be in flight.

@@ -58,7 +58,7 @@ class ReplicasHoldThePromise(Invariant):
         elif is_current:
             wrong = wrong or self._model.missing(fact.chunk, fact.content, 0, fact.length_bytes, now_ns + 1)
         if wrong:
-            self.violate(now_ns, f"in the replica of {fact.server} ({fact.why}), which matches its checksum, {wrong}")
+            self.violate(now_ns, f"in the replica of {fact.server} ({fact.reason}), which matches its checksum, {wrong}")
 
 
 class DamageIsNotServed(Invariant):
@@ -94,7 +94,7 @@ class DamageIsNotServed(Invariant):
 
     @on("pangu.replica_held")
     def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
-        if fact.why == "copied":
+        if fact.reason == "copied":
             self._gone(now_ns, fact)
 
     @on("pangu.replica_dropped")

@@ -81,7 +81,7 @@ class SealOpenChunk:
 class Grant:
     """A round of :class:`NewVersion` in progress for one chunk, and the requests that wait for its end."""
 
-    why: GrantReason
+    reason: GrantReason
     path: str
     version: int
     servers: tuple[int, ...]
@@ -192,7 +192,7 @@ class ChunkRequests:
             return None
         lease = self._context.leases.current(chunk, now_ns)
         grant = self._grants.get(chunk)
-        if grant is not None and grant.why != "new" and chunk in self._context.state.chunks.direct:
+        if grant is not None and grant.reason != "new" and chunk in self._context.state.chunks.direct:
             grant.tickets.append((ticket, request))
             return []
         if grant is not None or (lease is not None and lease.whole):
@@ -310,7 +310,7 @@ class ChunkRequests:
         if not self._context.state.chunks.knows(chunk):
             # The file was deleted meanwhile.
             return self._handle_all_again(grant, now_ns)
-        if grant.why == "new":
+        if grant.reason == "new":
             return self._end_new(chunk, grant)
         return self._end_old(chunk, grant, now_ns)
 
@@ -358,15 +358,15 @@ class ChunkRequests:
 
     def _end_old(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
         took = tuple(server for server in grant.servers if server in grant.taken)
-        if grant.why == "renew" and took:
+        if grant.reason == "renew" and took:
             return self._grant_to_all(chunk, grant)
-        if grant.why == "look":
+        if grant.reason == "look":
             return self._on_polled(chunk, grant, took, now_ns)
         if not took:
             self._context.leases.end(chunk)
             failed = Failed(f"no replica of chunk {chunk} answers", final=False)
             return [Reply(ticket, failed) for ticket, _ in grant.tickets]
-        if grant.why == "raise" and took == grant.servers and not grant.was_ahead:
+        if grant.reason == "raise" and took == grant.servers and not grant.was_ahead:
             return self._lease_raised(chunk, grant, now_ns)
         return self._seal_and_continue(chunk, grant, took, now_ns)
 

@@ -309,7 +309,7 @@ class Master:
     def open_moves(self) -> Iterator[Unfinished]:
         """Moves, copies of hot chunks and stripes in progress, each with its start."""
         for moving in self._migration.moves.all():
-            yield Unfinished(ReplicaMoved.kind, moving.why, "", moving.started_ns, 1)
+            yield Unfinished(ReplicaMoved.kind, moving.reason, "", moving.started_ns, 1)
         for since_ns in self._hot.open_since():
             yield Unfinished(HotCopyMade.kind, "", "", since_ns, 1)
         for since_ns in self._coder.open_since() if self._coder is not None else ():

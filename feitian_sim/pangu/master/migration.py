@@ -19,7 +19,7 @@ from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send, WakeAt
 from feitian_sim.pangu.master.log_records import ServerModeSet
-from feitian_sim.pangu.master.moves import Limits, Moves, Running, Why
+from feitian_sim.pangu.master.moves import Limits, Moves, Running, Reason
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages import CloneChunk, Cloned, CloneFailed, Done
 from feitian_sim.pangu.move_facts import DrainBlocked, MoveFailed, ReplicaMoved, ServerDrained
@@ -166,7 +166,7 @@ class Migration:
         is_whole = len(holders) == context.wanted(move.chunk)
         return bool(usable) and move.source in holders and move.target not in context.group(move.chunk) and is_whole
 
-    def _start(self, move: Move, reason: Why, reader: int, now_ns: int) -> Send:
+    def _start(self, move: Move, reason: Reason, reader: int, now_ns: int) -> Send:
         config, limits = self._context.config, self.moves.limits[reason]
         version = int(self._context.state.chunks.versions[move.chunk])
         self.moves.start(Running(move, reason, reader, now_ns))
@@ -245,7 +245,7 @@ class Migration:
         effects = self._context.clone_without_use(running.move.target, requested.chunk, reply, now_ns)
         reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"
         effects.append(self._failed(running, reason))
-        if running.why == "drain":
+        if running.reason == "drain":
             self._drains.move_failed(running.move.source, now_ns)
         if isinstance(reply, CloneFailed) and reply.source_damaged:
             target = self._name(running.move.target)
@@ -280,7 +280,7 @@ class Migration:
             source=self._name(move.source),
             target=self._name(move.target),
             read_from=self._name(running.reader),
-            why=running.why,
+            reason=running.reason,
             size_bytes=reply.length_bytes,
             started_ns=running.started_ns,
         )
@@ -309,7 +309,7 @@ class Migration:
 
     def _failed(self, running: Running, reason: str) -> Emit:
         move = running.move
-        return Emit(MoveFailed(move.chunk, self._name(move.source), self._name(move.target), running.why, reason))
+        return Emit(MoveFailed(move.chunk, self._name(move.source), self._name(move.target), running.reason, reason))
 
     def _name(self, server: int) -> str:
         return self._context.view.names[server]

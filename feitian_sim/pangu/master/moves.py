@@ -15,7 +15,7 @@ import numpy.typing as npt
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.rebalance import Move
 
-Why = Literal["balance", "drain"]
+Reason = Literal["balance", "drain"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Running:
     """A move in progress."""
 
     move: Move
-    why: Why
+    reason: Reason
     #: The server from which the target copies.
     reader: int
     started_ns: int
@@ -47,15 +47,15 @@ class Running:
 class Moves:
     """All moves in progress, and the slots that they take on each server."""
 
-    def __init__(self, view: ClusterView, limits: dict[Why, Limits]) -> None:
+    def __init__(self, view: ClusterView, limits: dict[Reason, Limits]) -> None:
         self._view = view
         self.limits = limits
         self._maximum = {reason: view.by_disks(limit.per_server) for reason, limit in limits.items()}
         self._running: dict[int, Running] = {}
-        self._parts: dict[Why, npt.NDArray[np.int64]] = {
+        self._parts: dict[Reason, npt.NDArray[np.int64]] = {
             reason: np.zeros(view.count, dtype=np.int64) for reason in limits
         }
-        self._counts: dict[Why, int] = dict.fromkeys(limits, 0)
+        self._counts: dict[Reason, int] = dict.fromkeys(limits, 0)
 
     def __len__(self) -> int:
         return len(self._running)
@@ -67,17 +67,17 @@ class Moves:
         """Every move in progress, in the order of their start."""
         return list(self._running.values())
 
-    def is_full(self, reason: Why) -> bool:
+    def is_full(self, reason: Reason) -> bool:
         """Whether the cluster runs as many moves of this kind as it may."""
         return self._counts[reason] >= self.limits[reason].per_cluster
 
-    def busy(self, reason: Why) -> npt.NDArray[np.bool_]:
+    def busy(self, reason: Reason) -> npt.NDArray[np.bool_]:
         """For each server whether it can take part in no further move of this kind now."""
         repairing = (self._view.clones_in + self._view.clones_out) > 0
         full: npt.NDArray[np.bool_] = repairing | (self._parts[reason] >= self._maximum[reason])
         return full
 
-    def reader(self, reason: Why, holders: tuple[int, ...], turn: int) -> int | None:
+    def reader(self, reason: Reason, holders: tuple[int, ...], turn: int) -> int | None:
         """The server to copy from: the live holder with the fewest moves, ties in turn; None if all are busy."""
         busy, parts, count = self.busy(reason), self._parts[reason], self._view.count
         free = [server for server in holders if self._view.alive[server] and not busy[server]]
@@ -96,5 +96,5 @@ class Moves:
         return running
 
     def _change(self, running: Running, by: int) -> None:
-        self._counts[running.why] += by
-        self._parts[running.why][[running.reader, running.move.target]] += by
+        self._counts[running.reason] += by
+        self._parts[running.reason][[running.reader, running.move.target]] += by

@@ -95,9 +95,9 @@ def _table(run: StoredRun, kind: str, rows: Ints, packer: Packer) -> dict[str, A
 
 
 def _is_trouble(kind: str, columns: Mapping[str, Column]) -> Column:
-    if kind == "nuwa.session_lost" and "why" in columns:
+    if kind == "nuwa.session_lost" and "reason" in columns:
         # A session that its client has closed is no loss.
-        return np.asarray(columns["why"] != "closed")
+        return np.asarray(columns["reason"] != "closed")
     return np.asarray(failed(columns) | bool(_TROUBLE.fullmatch(kind)))
 
 

@@ -113,7 +113,7 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
 def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
     good, backup = attempts["ok"].astype(bool), attempts["backup"].astype(bool)
     still = attempts["is_open"]
-    killed = ~good & np.isin(attempts["why"].astype(str), KILLED)
+    killed = ~good & np.isin(attempts["reason"].astype(str), KILLED)
     retry = ~backup & (_tries(attempts) > 0)
     marks = (
         ("retry begins", retry, "began_s", "o", "white", BLACK),

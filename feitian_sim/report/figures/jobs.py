@@ -66,7 +66,7 @@ def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
     ended, still = _of_job(run, ATTEMPTS, job), _of_job(run, OPEN, job)
     count = len(still["time_s"]) if still else 0
     if still:
-        still = still | {"ok": np.zeros(count, dtype=np.bool_), "why": np.full(count, "", dtype=object)}
+        still = still | {"ok": np.zeros(count, dtype=np.bool_), "reason": np.full(count, "", dtype=object)}
     both = {name: np.concatenate([part[name] for part in (ended, still) if part]) for name in ended or still}
     return both | {"is_open": np.arange(len(both["time_s"])) >= len(both["time_s"]) - count}
 

@@ -99,7 +99,7 @@ def _when(run: Tables, kind: str) -> Floats:
     """Times of the facts of one kind; placing a partition that had no worker before does not count as a move."""
     times_s: Floats = run.column(kind, "time_s")
     if kind == _MOVED:
-        times_s = times_s[run.column(kind, "why").astype(str) != "placed"]
+        times_s = times_s[run.column(kind, "reason").astype(str) != "placed"]
     return times_s
 
 

@@ -52,7 +52,7 @@ class _PartitionUnloaded(Protocol):
     app: str
     worker: int
     machine: str
-    why: str
+    reason: str
 
 
 class _MachineLost(Protocol):
@@ -173,7 +173,7 @@ class LeasesAreRenewed(Invariant):
 
     @on("fuxi.partition_unloaded")
     def _unloaded(self, now_ns: int, fact: _PartitionUnloaded) -> None:
-        if fact.why == "lease" and fact.machine in self._core.machines:
+        if fact.reason == "lease" and fact.machine in self._core.machines:
             self._expired(now_ns, f"the lease of worker {fact.worker} of {fact.app} on {fact.machine}")
 
     @on("fuxi.machine_lost")
@@ -188,7 +188,7 @@ class LeasesAreRenewed(Invariant):
 
     @on("nuwa.session_lost")
     def _ended(self, now_ns: int, fact: nuwa_facts.SessionLost) -> None:
-        if fact.why == "expired" and fact.owner.rpartition("@")[2].partition("#")[0] in self._core.machines:
+        if fact.reason == "expired" and fact.owner.rpartition("@")[2].partition("#")[0] in self._core.machines:
             self._expired(now_ns, f"the session of {fact.owner}")
 
     def _expired(self, now_ns: int, what: str) -> None:

@@ -19,8 +19,8 @@ from feitian_sim.runtime.packages.settings import CacheSettings
 from feitian_sim.runtime.packages.source import PackageMissing, PackageSource, SourceUnavailable
 
 #: Why a package is unavailable: no disk of the machine has it, or the source has no such package. Empty on success.
-Why = Literal["", "no-disk", "no-package"]
-Then = Callable[[Why], object]
+Reason = Literal["", "no-disk", "no-package"]
+Then = Callable[[Reason], object]
 
 
 class PackageCache:
@@ -65,7 +65,7 @@ class PackageCache:
         return self._store.has(name)
 
     def fetch(self, name: str, then: Then) -> None:
-        """Call ``then(why)`` when the package is ready or its download has failed.
+        """Call ``then(reason)`` when the package is ready or its download has failed.
 
         Without a name or without a source no package is needed.
         """
@@ -133,7 +133,7 @@ class PackageCache:
             self._store.lose(name)
             self._ended(name, "no-disk")
 
-    def _ended(self, name: str, reason: Why) -> None:
+    def _ended(self, name: str, reason: Reason) -> None:
         self._came(name)
         for then in self._waiting.pop(name, ()):
             then(reason)

@@ -84,7 +84,7 @@ def _reason(load: Any, name: str, errors: Sequence[str], tables: Tables) -> str:
     if open_count:
         return f"its requests never ended ({open_count:,} in flight at the end of the run)"
     if tables.count("workloads.dropped", load=name):
-        reasons = rows(tables.columns("workloads.dropped"), load=name)["why"]
+        reasons = rows(tables.columns("workloads.dropped"), load=name)["reason"]
         return f"its arrivals were dropped{_commonest(reasons.tolist())}"
     # An open load may have had no arrival yet, and other kinds may record no requests.
     is_closed = isinstance(load, PacedLoad) and load.arrival is None

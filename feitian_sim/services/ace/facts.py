@@ -46,7 +46,7 @@ class InstanceLeaving(Fact):
     application: str
     instance: str
     version: str
-    why: str
+    reason: str
 
 
 @fact("ace.instance_gone")
@@ -89,14 +89,14 @@ class ReleaseBegan(Fact):
 class ReleaseEnded(Fact):
     """A release has ended: ``outcome`` is ``done``, ``rolled-back``, or ``replaced`` by another release.
 
-    ``why``: what was wrong with the version.
+    ``reason``: what was wrong with the version.
     """
 
     application: str
     version: str
     start_ns: int
     outcome: str
-    why: str
+    reason: str
 
 
 @fact("ace.sampled", canonical=False)

@@ -204,7 +204,7 @@ class OldLeavesAfterNewServes(Invariant):
         staying = self._staying[fact.application]
         self.evaluated += 1
         versions = {*staying.values()}
-        is_last_old = fact.why == "replaced" and len(versions) == 1 and fact.version not in versions
+        is_last_old = fact.reason == "replaced" and len(versions) == 1 and fact.version not in versions
         if is_last_old and not any(name in self._served for name in staying):
             self.violate(now_ns, f"{fact.instance} is replaced by {' '.join(staying)}, of which none has served yet")
 

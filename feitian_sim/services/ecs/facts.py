@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("ecs.instance_placed")
 class InstancePlaced(Fact):
-    """The master has chosen a host for an instance. ``why``: created, started, host-lost, ended (its host says so), or
+    """The master has chosen a host for an instance. ``reason``: created, started, host-lost, ended (its host says so), or
     moved."""
 
     instance: str
@@ -15,7 +15,7 @@ class InstancePlaced(Fact):
     host: str
     cores: int
     memory_bytes: int
-    why: str
+    reason: str
 
 
 @fact("ecs.refused")
@@ -39,13 +39,13 @@ class InstanceRunning(Fact):
 
 @fact("ecs.instance_down")
 class InstanceDown(Fact):
-    """An instance that runs or boots has ended. ``why``: stopped, host-died, lease (its host was cut off), moved (to
+    """An instance that runs or boots has ended. ``reason``: stopped, host-died, lease (its host was cut off), moved (to
     boot on another host), fenced (another host has its disks), or what failed."""
 
     instance: str
     boot: int
     host: str
-    why: str
+    reason: str
 
 
 @fact("ecs.instance_recovered")
@@ -243,7 +243,7 @@ class DiskFailed(Fact):
     boot: int
     host: str
     code: str
-    why: str
+    reason: str
 
 
 @fact("ecs.host_opened", canonical=False, detail=True)

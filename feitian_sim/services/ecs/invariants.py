@@ -487,7 +487,7 @@ class DisksStay(Invariant):
     @on("ecs.disk_failed")
     def _failed(self, now_ns: int, fact: facts.DiskFailed) -> None:
         if fact.code in _TAKEN:
-            self.violate(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
+            self.violate(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.reason}")
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

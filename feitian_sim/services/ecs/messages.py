@@ -230,14 +230,14 @@ class BootInstance:
 class EndInstance:
     """Master to host: end a boot of an instance; after ``prepare_stop`` if it is ``gentle``. Answered when it is over.
 
-    ``why``: stopped, or moved (to boot on another host).
+    ``reason``: stopped, or moved (to boot on another host).
     """
 
     session: int
     instance: str
     boot: int
     gentle: bool = True
-    why: str = "stopped"
+    reason: str = "stopped"
 
 
 @record
@@ -311,7 +311,7 @@ class InstanceEnded:
     machine: str
     instance: str
     boot: int
-    why: str
+    reason: str
 
 
 @record

@@ -77,7 +77,7 @@ def _outages_of(history: list[tuple[str, dict[str, Any]]], unreachable: dict[str
         if (kind == _DOWN and event.get("boot", boot) < boot) or (kind == _MIGRATED and (event["error"] or not host)):
             continue
         advance(event["time_s"])
-        since_s, is_down = event["time_s"], kind == _DOWN and event["why"] != "stopped"
+        since_s, is_down = event["time_s"], kind == _DOWN and event["reason"] != "stopped"
         host = event.get("host", "") if kind == _RUNNING else event["target"] if kind == _MIGRATED else ""
         boot = event.get("boot", boot) if kind == _RUNNING else boot
     advance(math.inf)

@@ -127,8 +127,8 @@ class OdpsClient:
     def upload(self, table: Table, partitions: tuple[Partition, ...]) -> Steps:
         """Make a table of files that are in Pangu already."""
         answer = yield from self.query(m.UploadTable(self.project, table, partitions), self._deadline_ns)
-        if answer.why:
-            raise OdpsError(FORBIDDEN, answer.why)
+        if answer.reason:
+            raise OdpsError(FORBIDDEN, answer.reason)
 
     # Requests
 

@@ -67,7 +67,7 @@ class QueryCommitter:
             host.owner, lambda done, failed: finder.call(message, _CALL_NS, done, failed), _RETRY_NS, answered.arrived
         )
         answer: Committed = yield answered
-        return answer.why
+        return answer.reason
 
     def _check(self, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, list[WrittenFile]]:
         """The files that belong to the committed attempts, with their sizes and rows."""

@@ -64,11 +64,11 @@ class QueryEnded(Fact):
 
 @fact("odps.table_changed")
 class TableChanged(Fact):
-    """The files of a table's partition have changed, or it is gone. ``why``: insert, upload, drop, lifecycle ..."""
+    """The files of a table's partition have changed, or it is gone. ``reason``: insert, upload, drop, lifecycle ..."""
 
     table: str
     partition: str
-    why: str
+    reason: str
     files: int
     size_bytes: int
 

@@ -86,7 +86,7 @@ class CommitQuery:
 class Committed:
     """Master to JobMaster: the files are committed, or the reason why not."""
 
-    why: str = ""
+    reason: str = ""
 
 
 @record

@@ -169,7 +169,7 @@ class Queries:
     def _job_ended(self, query: str, status: object) -> None:
         """The job has ended. If it has succeeded, its result has been committed before."""
         if self._log.all(Query)[query].state == "running":
-            reason = status.why if isinstance(status, Status) else str(status)
+            reason = status.reason if isinstance(status, Status) else str(status)
             self._fail(
                 query, errors.RUNTIME if "of task" in reason else errors.FAILED, reason or "its job has disappeared"
             )

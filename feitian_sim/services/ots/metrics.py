@@ -57,7 +57,7 @@ def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) ->
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
     """The layer of OTS in the timeline of an incident: partitions that lost their worker, until they are loaded again."""
-    lost = incident.after("fuxi.partition_unloaded", why=("died", "lease"))
+    lost = incident.after("fuxi.partition_unloaded", reason=("died", "lease"))
     if lost:
         cause = f"{counted(len(np.unique(lost['partition'])), 'partition')} to load on other workers"
         yield (

@@ -69,7 +69,7 @@ class Keep:
     """Commits the files by keeping their names."""
 
     def __init__(self, reason: str = "") -> None:
-        self.why = reason
+        self.reason = reason
         self.files: list[str] = []
         self.calls = 0
 
@@ -77,7 +77,7 @@ class Keep:
         self.calls += 1
         yield host.sim.timeout(5 * SECOND)
         self.files = list(files)
-        return self.why
+        return self.reason
 
 
 def _bench(**options: Any) -> JobBench:
@@ -156,7 +156,7 @@ def test_a_job_whose_files_cannot_count_has_failed() -> None:
     bench, keep = _bench(), Keep("the table has been dropped")
     bench.submit(_plan(keep), at_s=10)
     bench.run("job")
-    assert (bench.ends["job"].state, bench.ends["job"].why) == ("failed", "the table has been dropped")
+    assert (bench.ends["job"].state, bench.ends["job"].reason) == ("failed", "the table has been dropped")
 
 
 def test_a_program_that_fails_on_its_data_fails_the_job_with_its_reason() -> None:
@@ -168,4 +168,4 @@ def test_a_program_that_fails_on_its_data_fails_the_job_with_its_reason() -> Non
     bench.submit(_plan(Keep(), Fail()), at_s=10)
     bench.run("job")
     assert bench.ends["job"].state == "failed"
-    assert "division by zero in word17" in bench.ends["job"].why
+    assert "division by zero in word17" in bench.ends["job"].reason

@@ -41,6 +41,6 @@ def test_a_drain_fails_no_instance(of_master: bool, kill_after_s: float | None) 
     assert bench.ends["job"].state == "finished"
     (ended,) = bench.table("fuxi.job_ended")
     assert ended["failed"] == 0
-    again = [row["why"] for row in bench.table("fuxi.instance_ended") if not row["ok"]]
+    again = [row["reason"] for row in bench.table("fuxi.instance_ended") if not row["ok"]]
     assert again == ["taken back"] * at.count(machine)
-    assert [row["why"] for row in bench.table("fuxi.app_master_ended")] == ["drained"] * of_master
+    assert [row["reason"] for row in bench.table("fuxi.app_master_ended")] == ["drained"] * of_master

@@ -230,7 +230,7 @@ def test_an_input_whose_directory_is_not_there_fails_the_job_with_its_name() -> 
     bench.submit(job_of({"name": "job", "tasks": {"map": {"input": {"files": "/none/x*"}}}}))
     bench.run("job")
     assert bench.ends["job"].state == "failed"
-    assert bench.ends["job"].why == "there is no directory /none/"
+    assert bench.ends["job"].reason == "there is no directory /none/"
 
 
 def test_f6_threads_start_at_once_and_processes_do_not() -> None:
@@ -429,11 +429,11 @@ def test_consumers_keep_their_input_while_lost_outputs_are_recomputed() -> None:
     lost = _lose_outputs_at_the_barrier(bench, _plan())
     attempts = bench.table("fuxi.instance_ended")
     assert sum(row["task"] == "map" and row["ok"] for row in attempts) == 40 + lost
-    assert not [row for row in attempts if row["why"] == INPUT_LOST]
+    assert not [row for row in attempts if row["reason"] == INPUT_LOST]
     assert bench.datacenter.network.traffic()["disk-read"] == pytest.approx(40 * 20 * MIB, rel=0.01)
 
 
 def test_consumers_that_hold_every_worker_release_some_for_the_producers() -> None:
     bench = JobBench(machine={"cores": 3}, per_rack=2)
     _lose_outputs_at_the_barrier(bench, _plan(reduces=40))
-    assert [row for row in bench.table("fuxi.instance_ended") if row["why"] == INPUT_LOST]
+    assert [row for row in bench.table("fuxi.instance_ended") if row["reason"] == INPUT_LOST]

@@ -61,7 +61,7 @@ def test_a_higher_priority_displaces_the_lowest_of_its_group():
     moves = scheduler.wake(0)
     scheduler.check()
     assert _sums(moves) == {"low": -8}
-    assert all(move.why == "preempted" for move in moves)
+    assert all(move.reason == "preempted" for move in moves)
     assert _sums(_go(scheduler, moves)) == {"high": 4}
 
 
@@ -111,7 +111,7 @@ def test_an_owner_gets_its_minimum_back_and_no_more():
     assert _wants(scheduler, "owner", 40, group="owner") == []
     moves = scheduler.wake(0)
     assert _sums(moves) == {"guest": -10}
-    assert {move.why for move in moves} == {"quota"}
+    assert {move.reason for move in moves} == {"quota"}
     assert _sums(_go(scheduler, moves)) == {"owner": 10}
     assert scheduler.wake(1) == []
 
@@ -282,7 +282,7 @@ class _Walk:
 
     def check_victims(self, moves, before):
         reported = {(m.app, m.unit, m.machine): -m.count for m in moves if m.count < 0}
-        reason = {(m.app, m.unit, m.machine): m.why for m in moves if m.count < 0}
+        reason = {(m.app, m.unit, m.machine): m.reason for m in moves if m.count < 0}
         for (app, unit, machine), count in reported.items():
             assert unit, "a master was preempted"
             self.eviction_requested += count

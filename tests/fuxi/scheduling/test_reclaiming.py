@@ -34,7 +34,7 @@ def _reclaimed(scheduler):
         scheduler.check()
         for move in moves:
             if move.count < 0:
-                assert move.why == "fairness"
+                assert move.reason == "fairness"
                 requested[move.app] -= move.count
                 scheduler.freed(move.app, move.unit, move.machine, -move.count, 0)
                 scheduler.wants(move.app, [UnitDemand(move.unit, -move.count)], 0)
@@ -145,7 +145,7 @@ def test_priority_takes_at_once_what_fairness_had_requested():
     _wants(scheduler, "poor", 10)
     assert [(move.app, move.count) for move in scheduler.reclaim(0)] == [("rich", -5)]
     _wants(scheduler, "urgent", 8, priority=1)
-    moves = [(move.app, move.count, move.why) for move in scheduler.wake(0)]
+    moves = [(move.app, move.count, move.reason) for move in scheduler.wake(0)]
     assert moves == [("rich", 5, "fairness"), ("rich", -8, "preempted")]
     scheduler.check()
     assert [(move.app, move.count) for move in scheduler.freed("rich", 1, 0, 8, 0)] == [("urgent", 8)]

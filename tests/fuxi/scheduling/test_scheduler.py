@@ -97,7 +97,7 @@ def test_a_lost_machine_is_reported_and_requested_again():
     scheduler = _cell(2)
     _requests(scheduler, "app", 12, preferences=(Preference("machine", "m0", 8),))
     moves = scheduler.machine_gone(0)
-    assert [(move.machine, move.count, move.why) for move in moves] == [(0, -8, "machine-gone")]
+    assert [(move.machine, move.count, move.reason) for move in moves] == [(0, -8, "machine-gone")]
     assert scheduler.freed("app", 1, 0, 8, 0) == []
     assert scheduler.capacity() == (10, 10, 0)
     assert {m.machine: m.count for m in scheduler.wants("app", [UnitDemand(1, 8)], 1)} == {1: 6}

@@ -68,7 +68,7 @@ class Owners:
 
     def _unloaded(self, now_ns: int, fact: Any) -> None:
         del self.served[fact.partition, fact.token]
-        self.log.append((now_ns, fact.why, fact.partition, fact.worker, fact.token))
+        self.log.append((now_ns, fact.reason, fact.partition, fact.worker, fact.token))
 
     def _written(self, _: int, fact: Any) -> None:
         self.writes[fact.key] = fact.count

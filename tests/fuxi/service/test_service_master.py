@@ -346,7 +346,7 @@ def test_a_hot_partition_is_split_at_its_median_and_the_least_loaded_worker_gets
     assert hot not in {row.number for row in world.file.partitions}
     owners = {row.worker for row in world.file.partitions if row.low < integer_key(100)}
     assert len(owners) > 1
-    assert {move.why for move in world.moves} == {"placed", "moved"}
+    assert {move.reason for move in world.moves} == {"placed", "moved"}
 
 
 def test_a_partition_that_its_owner_cannot_split_is_not_requested_again_soon() -> None:

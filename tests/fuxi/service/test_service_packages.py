@@ -149,7 +149,7 @@ def test_a_service_whose_package_nobody_has_put_fails_and_all_that_waits_for_it_
     platform = _platform("/apps/kv", masters_die=masters_die)
     ran = platform.run()
     (ended,) = _rows(ran, "fuxi.app_ended")
-    assert (ended["app"], ended["ok"], ended["why"]) == ("kv", False, WHY.format(2))
+    assert (ended["app"], ended["ok"], ended["reason"]) == ("kv", False, WHY.format(2))
     # Each of the two waited for as long as a launch may take.
     assert ended["ran_s"] > 20
     assert ran.metrics["fuxi.services_failed_count"] == 1
@@ -170,7 +170,7 @@ def test_a_service_that_runs_outlives_the_loss_of_its_package_until_it_is_put_ag
     sim = platform.sim
     client = platform.cell(PanguCell).client(platform.datacenter.client_machines[0], "operator")
     gone: list[int] = []
-    sim.facts.subscribe(ProcessEnded, lambda now_ns, fact: gone.append(now_ns) if fact.why == "no-package" else None)
+    sim.facts.subscribe(ProcessEnded, lambda now_ns, fact: gone.append(now_ns) if fact.reason == "no-package" else None)
 
     def lose() -> None:
         sim.process(client.delete("/dataset/000000000"))

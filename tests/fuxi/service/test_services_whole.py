@@ -76,7 +76,7 @@ def test_a_machine_that_is_cut_off_stops_serving_before_another_starts(seconds: 
     else:
         over_ns = next(row[0] for row in ended if row[1] == "lease")
         assert over_ns <= cut_ns + bench.config.services.lease
-        taken = [row for row in bench.table("fuxi.partition_moved") if row["why"] == "expired" or row["source"] == 0]
+        taken = [row for row in bench.table("fuxi.partition_moved") if row["reason"] == "expired" or row["source"] == 0]
         assert any(cut_ns + 12 * SECOND < row["time_s"] * SECOND < cut_ns + 19 * SECOND for row in taken)
     assert bench.done[False] == 0 or seconds > 25
     assert bench.done[True] > 30 * 30
@@ -104,7 +104,7 @@ def test_a_process_that_is_paused_beyond_its_lease_serves_nothing_when_it_wakes_
     mine = [row for row in bench.owners.log if row[3] == worker.number and row[0] == woke_ns]
     assert (seconds < 15) == (not mine)
     assert all(row[1] == "lease" for row in mine)
-    closed_s = [row["closed_s"] for row in bench.table("fuxi.partition_unloaded") if row["why"] == "lease"]
+    closed_s = [row["closed_s"] for row in bench.table("fuxi.partition_unloaded") if row["reason"] == "lease"]
     # Its last lease began at most three seconds before the pause.
     assert all(seconds - 15 <= closed <= seconds - 12 for closed in closed_s)
     bench.run(25)
@@ -180,7 +180,7 @@ def test_f5_a_hot_range_is_split_and_spread_under_load() -> None:
     bench.run(62)
     assert bench.done[False] == 0
     assert bench.table("fuxi.partition_split")
-    assert any(row["why"] == "moved" for row in bench.table("fuxi.partition_moved"))
+    assert any(row["reason"] == "moved" for row in bench.table("fuxi.partition_moved"))
     owners = {row[2] for row in bench.owners.served.values() if row[0] < integer_key(KEYS // 6).hex()}
     assert len(owners) > 1
     assert bench.owners.whole()
@@ -246,7 +246,7 @@ def test_a_worker_whose_log_was_taken_over_gives_the_partition_up() -> None:
     for name in ("manifest", f"log-{before}-1"):
         bench.sim.process(other.recover_log(f"/services/kv/1/{name}"))
     bench.run(15)
-    assert [(row["partition"], row["why"]) for row in bench.table("fuxi.partition_unloaded")] == [(1, "fenced")]
+    assert [(row["partition"], row["reason"]) for row in bench.table("fuxi.partition_unloaded")] == [(1, "fenced")]
     assert bench.owners.whole()
     assert bench.done == {True: 2000, False: 0}
 
@@ -262,7 +262,7 @@ def test_partitions_are_served_again_when_pangu_is_back() -> None:
         bench.sim.call_later(5 * SECOND, daemon.kill)
         bench.sim.call_later(20 * SECOND, daemon.start)
     bench.run(80)
-    assert any(row["why"] == "failed" for row in bench.table("fuxi.partition_unloaded"))
+    assert any(row["reason"] == "failed" for row in bench.table("fuxi.partition_unloaded"))
     assert bench.owners.whole()
     assert bench.done[True] > 1900
 

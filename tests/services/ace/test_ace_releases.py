@@ -55,14 +55,14 @@ def test_as_many_instances_as_are_wanted_serve_all_the_time():
 
 
 @pytest.mark.parametrize(
-    ("version", "why"),
+    ("version", "reason"),
     [({"healthy": False}, "does not get healthy"), ({"errors": 0.5}, "requests ended with an error")],
 )
-def test_a_bad_version_is_taken_back(version, why):
+def test_a_bad_version_is_taken_back(version, reason):
     bench = released(version)
     (ended,) = bench.facts("ace.release_ended")
     assert ended["outcome"] == "rolled-back"
-    assert why in ended["why"]
+    assert reason in ended["reason"]
     assert versions_of(bench) == {"1.0": 4}
     errors = Counter(page["error"] for page in bench.facts("ace.page"))
     # Of one instance in five, half of the requests fail until the next report of a router.
@@ -156,7 +156,7 @@ def test_an_application_without_a_healthy_instance_is_said_at_the_end():
         for probe in bench.sim.probes:
             probe()
     (found,) = stalled(Tables(bench.tables.columns, duration_s=200))
-    assert (found.what, found.why) == ("application (app)", "its instances do not pass their health checks")
+    assert (found.what, found.reason) == ("application (app)", "its instances do not pass their health checks")
 
 
 def test_a_release_with_little_traffic_stays_open_until_its_errors_are_known():

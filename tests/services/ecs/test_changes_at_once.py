@@ -63,7 +63,7 @@ def test_an_instance_boots_again_when_a_host_is_paused_after_the_switch(bench: I
     source, paused = bench.host_of(name), []
 
     def switched(_: int, fact: Any) -> None:
-        if fact.why == "moved":
+        if fact.reason == "moved":
             paused.append(source if victim == "source" else fact.host)
             bench.pause(paused[0])
 
@@ -89,7 +89,7 @@ def test_an_instance_stays_when_the_master_dies_before_its_switch_is_in_the_log(
     master = bench.master
 
     def switched(_: int, fact: Any) -> None:
-        if fact.why == "moved":
+        if fact.reason == "moved":
             next(one for one in bench.cell.masters if one.machine.name == master).daemon.kill()
 
     bench.sim.facts.subscribe("ecs.instance_placed", switched)

@@ -12,7 +12,7 @@ from feitian_sim.services.ecs.metrics import METRICS, outages
 
 def tables(**facts: list[tuple[object, ...]]) -> Tables:
     """Tables of a run of 100 s, from rows (time, instance, ...)."""
-    names = {"instance_down": ("time_s", "instance", "why")}
+    names = {"instance_down": ("time_s", "instance", "reason")}
 
     def read(kind: str):
         found = facts.get(kind.removeprefix("ecs."), [])

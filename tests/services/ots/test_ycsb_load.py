@@ -108,7 +108,7 @@ def test_records_are_linearizable_while_workers_die() -> None:
     running.sim.facts.subscribe("history.invoked", invoked)
     running.sim.facts.subscribe("history.returned", returned)
     ran = running.run()
-    assert ran.facts.columns("fuxi.partition_unloaded")["why"].tolist().count("died") > 1
+    assert ran.facts.columns("fuxi.partition_unloaded")["reason"].tolist().count("died") > 1
     verdicts = check_all(history, Record)
     assert sorted(verdict.name for verdict in verdicts) == sorted(record_name(number) for number in range(4))
     assert all(verdict.legal for verdict in verdicts)

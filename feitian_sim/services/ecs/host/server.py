@@ -334,9 +334,9 @@ class EcsHost:
         if guest is None or guest.boot != order.boot:
             call.reply(m.Done())
         elif order.gentle and guest.is_up:
-            guest.program.prepare_stop(guest, partial(self._run, self._shut_down(guest, call, order.why)))
+            guest.program.prepare_stop(guest, partial(self._run, self._shut_down(guest, call, order.reason)))
         else:
-            self._run(self._shut_down(guest, call, order.why))
+            self._run(self._shut_down(guest, call, order.reason))
 
     def _shut_down(self, guest: Guest, call: IncomingCall, reason: str) -> Steps:
         """Shut an instance down cleanly: stop its computation, then flush and release its disks."""

@@ -423,7 +423,7 @@ class Controller:
 
         def order(session: int) -> object:
             name = session, instance.id, instance.boot
-            return m.SendInstance(*name, found) if is_live else m.EndInstance(*name, why="moved")
+            return m.SendInstance(*name, found) if is_live else m.EndInstance(*name, reason="moved")
 
         self._send_command(source, order, is_moving, over, _LONG_NS)
 
