@@ -41,14 +41,14 @@ def wfformat_command(directory: Path, job: str | None, output: Path | None) -> N
 @export_command.command("perfetto", cls=ResultsCommand, short_help="Write a run as a trace for Perfetto.")
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @run_and_span("what happened")
-@click.option("--calls", "most", type=click.IntRange(0), default=500_000, show_default=True, metavar="N",
+@click.option("--calls", "maximum", type=click.IntRange(0), default=500_000, show_default=True, metavar="N",
               help="Maximum calls. With 0 the run is not repeated, and the trace has no processes.")  # fmt: skip
 @click.option("-o", "--output", type=click.Path(path_type=Path, dir_okay=False), help="Default: trace.pftrace in DIR.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
 @trust_option()
 def perfetto_command(
-    directory: Path, run: int, from_s: float, to_s: float, most: int, output: Path | None, as_json: bool, quiet: bool
+    directory: Path, run: int, from_s: float, to_s: float, maximum: int, output: Path | None, as_json: bool, quiet: bool
 ) -> None:
     """Write a run from the results folder DIR as a trace that ui.perfetto.dev opens.
 
@@ -64,10 +64,10 @@ def perfetto_command(
     from feitian_sim.report.stored_run import StoredRun
 
     check_installed()
-    stored, recording = StoredRun(directory, run), CallRecording(from_s, to_s, most)
+    stored, recording = StoredRun(directory, run), CallRecording(from_s, to_s, maximum)
     stored.check_span(from_s, to_s)
     with interruptible():
-        if most:
+        if maximum:
             with shown_progress(quiet) as listener:
                 record_calls(stored.results, stored.made, recording, listener)
         done = write_trace(stored, recording, output, from_s, to_s)

@@ -239,7 +239,7 @@ class DisabledCounted(Fact):
 
     epoch: int
     machines: str
-    most: int
+    maximum: int
 
 
 # Accounting

@@ -45,7 +45,7 @@ class Net(NamedTuple):
 
     ``flow_ints`` int64[6, flows], ``flow_floats`` float64[6, flows], ``crossings`` int64[4, crossings], ``link_ints``
     int64[6, links], ``link_floats`` float64[4, links]: the rows are named above. ``capacity`` float64[links], bytes per
-    second; ``most`` float64[links], the sum of the highest possible rates of the flows on each link. ``heap_share`` and
+    second; ``maximum`` float64[links], the sum of the highest possible rates of the flows on each link. ``heap_share`` and
     ``heap_entry``: room for the heap of a region's links and caps.
     """
 
@@ -54,7 +54,7 @@ class Net(NamedTuple):
     crossings: Ints
     link_ints: Ints
     capacity: Floats
-    most: Floats
+    maximum: Floats
     link_floats: Floats
     heap_share: Floats
     heap_entry: Ints

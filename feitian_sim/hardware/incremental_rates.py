@@ -324,7 +324,7 @@ def _relist(net: Net, flows: Ints) -> None:
 
 def _classify_links(net: Net, flows: Ints) -> None:
     """Mark which of these flows' links are free: not full even if all flows on them had their highest possible rate."""
-    crossings, link_ints, maximum, capacity = net.crossings, net.link_ints, net.most, net.capacity
+    crossings, link_ints, maximum, capacity = net.crossings, net.link_ints, net.maximum, net.capacity
     for flow in flows:
         first = net.flow_ints[FIRST, flow]
         for step in range(first, first + net.flow_ints[LENGTH, flow]):
@@ -334,7 +334,7 @@ def _classify_links(net: Net, flows: Ints) -> None:
 
 def _enter_lists(net: Net, flow: int) -> bool:
     """Put a flow's crossings at the end of the lists of their links; returns whether it is alone."""
-    crossings, link_ints, max_on, capacity = net.crossings, net.link_ints, net.most, net.capacity
+    crossings, link_ints, max_on, capacity = net.crossings, net.link_ints, net.maximum, net.capacity
     first, end = net.flow_ints[FIRST, flow], net.flow_ints[FIRST, flow] + net.flow_ints[LENGTH, flow]
     maximum = net.flow_floats[CAP, flow]
     for step in range(first, end):
@@ -363,7 +363,7 @@ def _leave_lists(net: Net, flow: int) -> bool:
     alone = True
     for step in range(first, first + net.flow_ints[LENGTH, flow]):
         link = crossings[LINK, step]
-        net.most[link] -= maximum
+        net.maximum[link] -= maximum
         before, after = crossings[PREVIOUS, step], crossings[NEXT, step]
         if (before != NONE or after != NONE) and not link_ints[IS_FREE, link]:
             alone = False

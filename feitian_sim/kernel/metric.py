@@ -37,28 +37,28 @@ _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
 class AtLeast(float):
     """A lower bound: something that it measures had not ended when the run did.
 
-    ``most`` is the upper bound; infinity when it is not known. Operations of a continuous load are assumed to end soon: a
-    value that only they could raise has itself as ``most``.
+    ``maximum`` is the upper bound; infinity when it is not known. Operations of a continuous load are assumed to end soon: a
+    value that only they could raise has itself as ``maximum``.
     """
 
-    __slots__ = ("most",)
-    most: float
+    __slots__ = ("maximum",)
+    maximum: float
 
-    def __new__(cls, value: float, most: float = math.inf) -> AtLeast:  # noqa: D102
+    def __new__(cls, value: float, maximum: float = math.inf) -> AtLeast:  # noqa: D102
         made = super().__new__(cls, value)
-        made.most = most
+        made.maximum = maximum
         return made
 
     def __repr__(self) -> str:
         return f"AtLeast({float(self)!r})"
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return AtLeast, (float(self), self.most)
+        return AtLeast, (float(self), self.maximum)
 
 
 def upper_bound(value: float) -> float:
     """The upper bound of a measured value: itself, unless it is a lower bound."""
-    return value.most if isinstance(value, AtLeast) else value
+    return value.maximum if isinstance(value, AtLeast) else value
 
 
 def _none() -> Floats:

@@ -27,7 +27,7 @@ class Connections(Fact):
     """A sample of the open connections: the total, and the maximum per machine."""
 
     total: int
-    most: int
+    maximum: int
 
 
 @fact("kuafu.method", canonical=False)

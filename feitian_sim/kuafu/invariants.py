@@ -50,7 +50,7 @@ class _InboxFilled(Protocol):
     server: str
     size_bytes: int
     held_bytes: int
-    most_bytes: int
+    max_bytes: int
 
 
 class AtMostOnce(Invariant):
@@ -370,9 +370,9 @@ class QueuesAreBounded(Invariant):
     @on("kuafu.inbox_filled")
     def _filled(self, now_ns: int, fact: _InboxFilled) -> None:
         self.evaluated += 1
-        if fact.held_bytes > max(fact.most_bytes, fact.size_bytes):
+        if fact.held_bytes > max(fact.max_bytes, fact.size_bytes):
             self.violate(
-                now_ns, f"{fact.server} holds {fact.held_bytes} bytes of requests, {fact.most_bytes} are the most"
+                now_ns, f"{fact.server} holds {fact.held_bytes} bytes of requests, {fact.max_bytes} are the most"
             )
 
 

@@ -74,7 +74,7 @@ METRICS: tuple[Metric, ...] = (
         "kuafu.machine_connections_max_count",
         "",
         "Peak number of connections that one machine had open at one sample, or needs for a counted load.",
-        largest("most", *_CONNECTIONS),
+        largest("maximum", *_CONNECTIONS),
         label="peak connections of one machine",
         category="level",
         better="lower",

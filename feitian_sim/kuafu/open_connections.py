@@ -47,7 +47,7 @@ class OpenConnections:
         return len(self._open)
 
     @property
-    def most(self) -> int:
+    def maximum(self) -> int:
         """The maximum number of connections at one machine."""
         self._remove_idle()
         return self._maximum

@@ -357,7 +357,7 @@ class Kuafu:
 
     def _sample(self) -> None:
         if self.sim.facts.wants(Connections):
-            self.sim.emit(Connections(len(self.open_connections), self.open_connections.most))
+            self.sim.emit(Connections(len(self.open_connections), self.open_connections.maximum))
 
     def check(self) -> None:
         """Raise AssertionError when the credits of any connection do not balance."""

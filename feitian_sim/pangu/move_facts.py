@@ -93,10 +93,10 @@ class Balance(Fact):
     """Sampled: disk use of the live servers in service, from what is on their working disks."""
 
     servers: int
-    least: float
+    minimum: float
     median: float
     mean: float
-    most: float
+    maximum: float
     deviation: float
 
     @classmethod

@@ -59,13 +59,13 @@ def _latest(tables: Tables, kind: str, machine: str, /, **values: object) -> dic
 
 
 def _spread(tables: Tables) -> float | None:
-    maximum, minimum = (tables.last(_BALANCE, column) for column in ("most", "least"))
+    maximum, minimum = (tables.last(_BALANCE, column) for column in ("maximum", "minimum"))
     return None if maximum is None or minimum is None else maximum - minimum
 
 
 def _widest(tables: Tables) -> Measured:
     samples = tables.columns(_BALANCE)
-    return float(np.max(samples["most"] - samples["least"])) if samples else None
+    return float(np.max(samples["maximum"] - samples["minimum"])) if samples else None
 
 
 def _hot(tables: Tables) -> Measured:
@@ -226,8 +226,8 @@ METRICS: tuple[Metric, ...] = (
             category="share",
         )
         for name, column, what, label in (
-            ("max", "most", "Highest disk use", "disk use, fullest server"),
-            ("min", "least", "Lowest disk use", "disk use, emptiest server"),
+            ("max", "maximum", "Highest disk use", "disk use, fullest server"),
+            ("min", "minimum", "Lowest disk use", "disk use, emptiest server"),
             ("p50", "median", "Median disk use", "disk use, median server"),
             ("sd", "deviation", "Standard deviation of disk use", "disk use deviation"),
         )
@@ -245,7 +245,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.used_spread_max_ratio",
         "ratio",
-        f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: most - least).",
+        f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: maximum - minimum).",
         _widest,
         label="peak disk use spread",
         category="share",

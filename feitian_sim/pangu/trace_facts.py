@@ -266,9 +266,9 @@ class CloneOrdered(Fact):
     from_source: int
     into_target: int
     running: int
-    most_from_source: int
-    most_into_target: int
-    most_running: int
+    max_from_source: int
+    max_into_target: int
+    max_running: int
     instead: int
     #: Slots of all servers that the master counts as taken, and those that its running clones need.
     slots_taken: int
@@ -283,7 +283,7 @@ class CloneStored(Fact):
     chunk: int
     size_bytes: int
     took_ns: int
-    most_bps: int
+    max_bps: int
 
 
 @fact("pangu.scrub_begun", canonical=False, detail=True)

@@ -164,7 +164,7 @@ def test_requests_that_hang_are_no_success() -> None:
     )
     errors = found["ace.errors_ratio"]
     assert isinstance(errors, AtLeast)
-    assert (float(errors), errors.most) == (0, 0.75)
+    assert (float(errors), errors.maximum) == (0, 0.75)
     assert is_bound(found["ace.longest_pause_s"], 60)
 
 

@@ -28,15 +28,15 @@ def test_a_machine_that_returns_waits_for_the_batch():
 
 @pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 2), st.integers(0, 3)), unique=True), st.integers(1, 4), st.randoms())
-def test_everybody_has_a_turn_and_the_limits_hold(places: list[tuple[int, int]], most: int, dice: object):
+def test_everybody_has_a_turn_and_the_limits_hold(places: list[tuple[int, int]], maximum: int, dice: object):
     down: list[str] = []
     had: list[str] = []
-    budget = DisruptionBudget(lambda _: most)
+    budget = DisruptionBudget(lambda _: maximum)
 
     def start(machine: str) -> None:
         down.append(machine)
         had.append(machine)
-        assert len(down) <= most
+        assert len(down) <= maximum
         assert len({rack_of(one) for one in down}) == 1
 
     machines = [f"r{rack}/m{place}" for rack, place in places]

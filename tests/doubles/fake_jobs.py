@@ -28,7 +28,7 @@ class PlainJobCell:
         self.fails: Callable[[JobPlan], bool] = lambda plan: False
         self.known: dict[str, None] = {}
         self.running = 0
-        self.most_running = 0
+        self.max_running = 0
 
     def client(self, machine: Machine, user: str) -> PlainJobClient:
         """See JobTaker."""
@@ -67,7 +67,7 @@ class PlainJobClient:
         self._ends_ns[app] = None if takes_ns is None else cell.sim.now + takes_ns
         self._oks[app] = not cell.fails(description)
         cell.running += 1
-        cell.most_running = max(cell.most_running, cell.running)
+        cell.max_running = max(cell.max_running, cell.running)
         cell.sim.call_later(MILLISECOND, done, Submitted(app))
 
     def end_of(self, app: str, done: Callable[[Any], object]) -> None:

@@ -224,12 +224,12 @@ def test_two_halves_meet_at_the_bridge() -> None:
     assert all(sorted(seen[name]) == sorted({*right, bridge} - {name}) for name in right)
 
 
-@pytest.mark.parametrize(("split", "least"), [("ring", 4), ("bridge", 3)])
-def test_a_split_that_cuts_nobody_off_is_rejected(split: str, least: int) -> None:
+@pytest.mark.parametrize(("split", "minimum"), [("ring", 4), ("bridge", 3)])
+def test_a_split_that_cuts_nobody_off_is_rejected(split: str, minimum: int) -> None:
     target = {"machine": "r0/*"} if split == "ring" else {"machine": ["r0/m0", "r0/m1"]}
     fault = FAULT.validate_python({"kind": "network-partition", "at": "1s", "split": split, "target": target})
     (problem,) = check_target(fault, SMALL, {})
-    assert f"it needs {least} machines" in problem
+    assert f"it needs {minimum} machines" in problem
 
 
 def test_a_peer_that_is_not_there_is_rejected() -> None:

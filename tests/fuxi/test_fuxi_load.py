@@ -72,7 +72,7 @@ def test_a_closed_load_keeps_so_many_jobs_running(tmp_path: Path) -> None:
     """Another begins when one ends."""
     bench = Bench(tmp_path, jobs(clients=5))
     measured = bench.run(95)
-    assert bench.cell.most_running == 5
+    assert bench.cell.max_running == 5
     assert measured["fuxi.jobs_running_count"] == 5
     assert measured["fuxi.jobs_offered_count"] == 5 * 10
     assert measured["fuxi.jobs_unaccounted_count"] == measured["fuxi.jobs_lost_count"] == 0

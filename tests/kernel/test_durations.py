@@ -128,4 +128,4 @@ def test_a_leader_that_nobody_follows_is_a_failover_until_the_end():
 
 def test_a_lower_bound_travels_between_processes():
     found = pickle.loads(pickle.dumps(AtLeast(3.0, 5.0)))
-    assert (found, found.most) == (3.0, 5.0)
+    assert (found, found.maximum) == (3.0, 5.0)

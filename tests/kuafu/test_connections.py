@@ -170,7 +170,7 @@ def test_the_open_connections_are_those_of_all_proxies() -> None:
         maximum = max(
             (sum(end.machine is one.machine for each in there for end in each.ends) for one in callers), default=0
         )
-        assert (len(kuafu.open_connections), kuafu.open_connections.most) == (len(there), maximum)
+        assert (len(kuafu.open_connections), kuafu.open_connections.maximum) == (len(there), maximum)
         seen.append(len(there))
     assert min(seen) == 0
     assert max(seen) > 3

@@ -143,12 +143,12 @@ def _sealed_at_what_was_sent(patch: Patch, hit: Hit) -> None:
 
 
 def _sealed_at_the_least(patch: Patch, hit: Hit) -> None:
-    def least(self: ChunkRequests, chunk: int, grant: Any) -> int | None:
+    def minimum(self: ChunkRequests, chunk: int, grant: Any) -> int | None:
         if len({*grant.taken.values()}) > 1:
             hit()
         return min(grant.taken.values(), default=None)
 
-    patch.setattr(ChunkRequests, "_acknowledged_bytes", least)
+    patch.setattr(ChunkRequests, "_acknowledged_bytes", minimum)
 
 
 MUTANTS: tuple[Mutant, ...] = (

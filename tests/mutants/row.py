@@ -25,7 +25,7 @@ class Plan:
     """Plan of a hunt: its beginnings, the most seeds from each, and what is done with a bug that is found."""
 
     beginnings: int = BEGINNINGS
-    most: int = MAXIMUM
+    maximum: int = MAXIMUM
     shrink: bool = True
     replay: bool = True
     ablate: bool = False
@@ -80,7 +80,7 @@ class Row:
 def row_of(number: int, plan: Plan) -> Row:
     """Hunt one bug."""
     mutant: Mutant = MUTANTS[number]
-    hunts = [hunted(mutant, start * _APART, plan.most) for start in range(plan.beginnings)]
+    hunts = [hunted(mutant, start * _APART, plan.maximum) for start in range(plan.beginnings)]
     found = [hunt for hunt in hunts if hunt.caught]
     by = dict(Counter(hunt.finding.invariant for hunt in found))
     faults, operations, runs, started_s, again = -1, -1, 0, time.process_time(), "-"

@@ -72,7 +72,7 @@ def test_p6_growth_is_balanced_with_little_more_than_the_optimum(rebalance: Any,
     assert 0.5 * total / 4 < moved <= factor * total / 4
     last = bench.table("pangu.balance")[-1]
     assert last["servers"] == 20
-    assert last["most"] - last["least"] < spread
+    assert last["maximum"] - last["minimum"] < spread
     assert min(redundancy(bench)) == max(redundancy(bench)) == 3
     context = bench.core.context
     for chunk in range(context.state.chunks.count):
@@ -86,7 +86,7 @@ def test_p6_without_moves_new_servers_stay_empty(kind: str):
     grow(bench, until_s=600)
     assert not bench.table("pangu.move")
     assert all(bench.machines.machine(name).used_bytes == 0 for name in NEW)
-    assert bench.table("pangu.balance")[-1]["least"] == 0
+    assert bench.table("pangu.balance")[-1]["minimum"] == 0
 
 
 def test_p6_lazy_fills_the_new_servers_with_what_is_written():

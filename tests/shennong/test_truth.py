@@ -121,7 +121,7 @@ def test_recall_is_a_lower_bound_while_a_fault_can_still_be_noticed() -> None:
     found = of(run([SLOW, ("disk-slow", "r2/m2/d0", 3000.0, None)], [("slow-disk", "r1/m1/d0", 660.0)]))
     recall = found["shennong.recall_ratio"]
     assert isinstance(recall, AtLeast)
-    assert (float(recall), recall.most) == (0.5, 1.0)
+    assert (float(recall), recall.maximum) == (0.5, 1.0)
     assert not isinstance(of(run([SLOW], []))["shennong.recall_ratio"], AtLeast)
 
 

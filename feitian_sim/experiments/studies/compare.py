@@ -48,7 +48,7 @@ class Precision:
 
     ratio: float
     metric: str | None
-    most_runs: int
+    max_runs: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +116,7 @@ def _more_runs(study: Study, found: Found, precision: Precision) -> int:
         )
     needed = max(runs_needed(sample, precision.ratio) for sample in known)
     # An estimate from a few runs is itself uncertain: at most three times as many at once.
-    return min(needed, 3 * study.run_count, precision.most_runs)
+    return min(needed, 3 * study.run_count, precision.max_runs)
 
 
 def _first_that_varies(comparison: Comparison) -> str | None:

@@ -186,8 +186,8 @@ class DisabledGetNothing(Invariant):
     def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self.evaluated += 1
         self._disabled = dict.fromkeys(fact.machines.split())
-        if len(self._disabled) > fact.most:
-            self.violate(now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.most}: {fact.machines}")
+        if len(self._disabled) > fact.maximum:
+            self.violate(now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.maximum}: {fact.machines}")
 
     @on("fuxi.granted")
     def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:

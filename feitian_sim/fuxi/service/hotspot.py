@@ -48,18 +48,18 @@ class HotLimits:
     """The limits from the service's description.
 
     ``split_above``, ``move_above``: requests per second of a partition, of a worker. ``imbalance``: maximum multiple of
-    the mean load, for workers above a tenth of ``move_above``. ``most``: maximum number of partitions. ``split_bytes``: a
+    the mean load, for workers above a tenth of ``move_above``. ``maximum``: maximum number of partitions. ``split_bytes``: a
     larger partition is split. ``merge_below``: two neighbours with fewer requests per second are merged, if more than
-    ``least`` partitions are left.
+    ``minimum`` partitions are left.
     """
 
     split_above: float
     move_above: float
     imbalance: float
-    most: int
+    maximum: int
     split_bytes: int = _ANY_SIZE
     merge_below: float = 0.0
-    least: int = 1
+    minimum: int = 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +115,7 @@ class SplitOrMove:
     ) -> list[Step]:
         """The steps to take now."""
         steps: list[Step] = []
-        room = limits.most - sum(worker.partitions for worker in workers)
+        room = limits.maximum - sum(worker.partitions for worker in workers)
         hot = sorted(partitions, key=lambda hot_partition: (-hot_partition.per_s, hot_partition.number))
         for partition in hot:
             is_large = partition.per_s > limits.split_above or partition.size_bytes > limits.split_bytes
@@ -141,7 +141,7 @@ class SplitOrMove:
         if not limits.merge_below:
             return steps
         known = {partition.number: partition for partition in partitions}
-        spare = len(partitions) - limits.least
+        spare = len(partitions) - limits.minimum
         for first in partitions:
             second = known.get(first.next)
             if second is None or spare <= 0 or first.number in busy or second.number in busy:

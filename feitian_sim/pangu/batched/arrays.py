@@ -130,9 +130,9 @@ class Copies(NamedTuple):
     log: Ints
     #: The time that each ticket represents.
     ticket_ns: Ints
-    # By server; ``most`` and ``taken`` by lane too. The slots of repairs as a target are ``clones_in``.
+    # By server; ``maximum`` and ``taken`` by lane too. The slots of repairs as a target are ``clones_in``.
     rack: Numbers
-    most: Ints
+    maximum: Ints
     taken: Numbers
     clones_in: Numbers
     is_full: Mask

@@ -467,7 +467,7 @@ def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Int
 def _is_busy(c: Copies, lane: int, server: int) -> bool:
     """Whether a server has no slot to be read from, or for a move. A server that repairs takes part in no move."""
     is_repairing = lane != a.REPAIR and c.taken[a.REPAIR, server] + c.clones_in[server] > 0
-    return bool(is_repairing or c.taken[lane, server] >= c.most[lane, server])
+    return bool(is_repairing or c.taken[lane, server] >= c.maximum[lane, server])
 
 
 @_inlined
@@ -695,7 +695,7 @@ def _free_target(c: Copies, lane: int, place: int) -> int:
         target: int = c.planned[lane, place, column]
         if target < 0:
             break
-        if c.clones_in[target] < c.most[lane, target] if lane == a.REPAIR else not _is_busy(c, lane, target):
+        if c.clones_in[target] < c.maximum[lane, target] if lane == a.REPAIR else not _is_busy(c, lane, target):
             return target
     return -1
 

@@ -407,7 +407,7 @@ def _copies(
         log=np.empty((log_rows, a.LOG_COLUMNS), dtype=np.int64),
         ticket_ns=np.zeros(1024, dtype=np.int64),
         rack=view.rack,
-        most=maximum,
+        maximum=maximum,
         taken=np.zeros((len(a.LANES), view.count), dtype=np.int32),
         clones_in=np.zeros(view.count, dtype=np.int32),
         is_full=np.zeros(view.count, dtype=np.bool_),
@@ -436,7 +436,7 @@ def _links(disk: Disk) -> tuple[int, int, int]:
 
 def _is_network_ample(copies: Copies) -> bool:
     """Whether no NIC or uplink saturates even with every slot in use; False if the core has a limit."""
-    maximum = (copies.most * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
+    maximum = (copies.maximum * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
     by_rack = np.bincount(copies.rack, weights=maximum, minlength=len(copies.rack_links))
     fit = [maximum <= copies.capacity[copies.nic_links[:, 0]], by_rack <= copies.capacity[copies.rack_links[:, 0, 0]]]
     return bool(np.concatenate(fit).all() and copies.counts[a.CORE_LINK] < 0)

@@ -37,7 +37,7 @@ class _Room:
     disk: Disk
     began_ns: int
     moved_bytes: int
-    most_bps: int
+    max_bps: int
 
 
 class StripeCoding:
@@ -193,7 +193,7 @@ class StripeCoding:
         self._replicas.put_clone(order.chunk, version, room.disk, extents, crc)
         if sim.facts.wants(CloneStored):
             name = self._endpoint.machine.name
-            sim.emit(CloneStored(name, order.chunk, room.moved_bytes, sim.now - room.began_ns, room.most_bps))
+            sim.emit(CloneStored(name, order.chunk, room.moved_bytes, sim.now - room.began_ns, room.max_bps))
         call.reply(Cloned(order.chunk, version, order.length_bytes))
 
     def _fail(self, call: IncomingCall, reason: str, at_fault: tuple[int, ...] = ()) -> None:

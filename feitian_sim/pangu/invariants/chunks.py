@@ -159,12 +159,12 @@ class RepairKeepsItsPlace(Invariant):
     @on("pangu.clone_ordered")
     def _ordered(self, now_ns: int, fact: trace_facts.CloneOrdered) -> None:
         self.evaluated += 1
-        if fact.from_source > fact.most_from_source:
-            self.violate(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.most_from_source}")
-        if fact.into_target > fact.most_into_target:
-            self.violate(now_ns, f"{fact.target} receives {fact.into_target} clones, of at most {fact.most_into_target}")
-        if fact.running > fact.most_running:
-            self.violate(now_ns, f"{fact.running} clones run at once, of at most {fact.most_running}")
+        if fact.from_source > fact.max_from_source:
+            self.violate(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.max_from_source}")
+        if fact.into_target > fact.max_into_target:
+            self.violate(now_ns, f"{fact.target} receives {fact.into_target} clones, of at most {fact.max_into_target}")
+        if fact.running > fact.max_running:
+            self.violate(now_ns, f"{fact.running} clones run at once, of at most {fact.max_running}")
         if fact.slots_taken != fact.slots_used:
             self.violate(now_ns, f"{fact.slots_taken} slots for repairs are taken, and clones use {fact.slots_used}")
         if fact.instead >= 0:
@@ -175,10 +175,10 @@ class RepairKeepsItsPlace(Invariant):
     def _stored(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
         self.evaluated += 1
         # The network counts in whole nanoseconds.
-        min_ns = fact.size_bytes * 8 * 1_000_000_000 // fact.most_bps
+        min_ns = fact.size_bytes * 8 * 1_000_000_000 // fact.max_bps
         if fact.took_ns < min_ns - 1000:
             text = f"{fact.server} copied {fact.size_bytes} bytes of chunk {fact.chunk} in {fact.took_ns} ns"
-            self.violate(now_ns, f"{text}, with at most {fact.most_bps} bit/s")
+            self.violate(now_ns, f"{text}, with at most {fact.max_bps} bit/s")
 
 
 class ScrubFindsDamage(Invariant):

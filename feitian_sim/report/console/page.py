@@ -172,7 +172,7 @@ def _view(view: View, packer: Packer) -> dict[str, Any]:
         choices.append(
             {
                 "label": label,
-                "most": int(changes.values.max(initial=0)),
+                "maximum": int(changes.values.max(initial=0)),
                 "places": packer.integers(changes.places),
                 "instants": packer.seconds(times_s),
                 "which": packer.integers(which),

@@ -21,12 +21,12 @@ class PageEnded(Fact):
 
 @fact("ace.instance_ordered")
 class InstanceOrdered(Fact):
-    """The control server has requested another instance. ``most``: the maximum number of instances at a time."""
+    """The control server has requested another instance. ``maximum``: the maximum number of instances at a time."""
 
     application: str
     instance: str
     version: str
-    most: int
+    maximum: int
 
 
 @fact("ace.instance_serving")
@@ -169,7 +169,7 @@ class InstanceClosed(Fact):
 
     address: str
     waited_ns: int
-    most_ns: int
+    max_ns: int
 
 
 @fact("ace.checked", canonical=False, detail=True)

@@ -137,7 +137,7 @@ class NothingIsCutOff(Invariant):
     @on("ace.closed")
     def _ended(self, now_ns: int, fact: facts.InstanceClosed) -> None:
         self.evaluated += 1
-        if self._open[fact.address] > 0 and fact.waited_ns < fact.most_ns:
+        if self._open[fact.address] > 0 and fact.waited_ns < fact.max_ns:
             self.violate(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages in flight")
 
 
@@ -161,8 +161,8 @@ class InstancesAreLimited(Invariant):
         there[fact.instance] = None
         if fact.instance in self._names:
             self.violate(now_ns, f"{fact.instance} is requested a second time")
-        if len(there) > fact.most:
-            self.violate(now_ns, f"{fact.application} has {len(there)} instances, and may have {fact.most}")
+        if len(there) > fact.maximum:
+            self.violate(now_ns, f"{fact.application} has {len(there)} instances, and may have {fact.maximum}")
         self._names[fact.instance] = None
 
     @on("ace.instance_leaving", "ace.instance_still_leaving")

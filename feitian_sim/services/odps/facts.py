@@ -121,10 +121,10 @@ class FilesCommitted(Fact):
 
 @fact("odps.quota_stands", canonical=False, detail=True)
 class QuotaStands(Fact):
-    """A project's usage after a change, and its quota: for checkers. ``most_bytes`` is -1 without a limit."""
+    """A project's usage after a change, and its quota: for checkers. ``max_bytes`` is -1 without a limit."""
 
     project: str
     running: int
-    most_queries: int
+    max_queries: int
     size_bytes: int
-    most_bytes: int
+    max_bytes: int

@@ -210,11 +210,11 @@ class QuotasHold(Invariant):
     @on("odps.quota_stands")
     def _stands(self, now_ns: int, fact: facts.QuotaStands) -> None:
         self.evaluated += 1
-        if fact.running > fact.most_queries:
-            self.violate(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.most_queries} may")
-        if 0 <= fact.most_bytes < fact.size_bytes:
+        if fact.running > fact.max_queries:
+            self.violate(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.max_queries} may")
+        if 0 <= fact.max_bytes < fact.size_bytes:
             self.violate(
-                now_ns, f"{fact.project} has {fact.size_bytes} bytes in its tables, and may have {fact.most_bytes}"
+                now_ns, f"{fact.project} has {fact.size_bytes} bytes in its tables, and may have {fact.max_bytes}"
             )
 
 

@@ -289,14 +289,14 @@ class ObjectClient:
         return deleted.errors
 
     def list(
-        self, bucket: str, prefix: str = "", delimiter: str = "", after: str = "", most: int = 1000
+        self, bucket: str, prefix: str = "", delimiter: str = "", after: str = "", maximum: int = 1000
     ) -> Generator[Any, Any, m.ObjectsListed]:
         """One page of the objects whose names start with ``prefix``, sorted by name.
 
         Names with the ``delimiter`` after the prefix are shown as one common prefix. ``after``: the ``next`` of the
         previous page.
         """
-        requested = m.ListObjects(bucket, prefix, delimiter, after, most)
+        requested = m.ListObjects(bucket, prefix, delimiter, after, maximum)
         listed: m.ObjectsListed = yield from self._operation("list", bucket, self.query(requested))
         return listed
 

@@ -204,7 +204,7 @@ class CopyObject:
 
 @record
 class ListObjects:
-    """Client to server: list at most ``most`` objects whose names start with ``prefix`` and follow ``after``.
+    """Client to server: list at most ``maximum`` objects whose names start with ``prefix`` and follow ``after``.
 
     Names that have the ``delimiter`` after the prefix are shown as one common prefix, which ends with it.
     """
@@ -213,7 +213,7 @@ class ListObjects:
     prefix: str = ""
     delimiter: str = ""
     after: str = ""
-    most: int = 1000
+    maximum: int = 1000
 
 
 @record
@@ -223,7 +223,7 @@ class ListVersions:
     bucket: str
     prefix: str = ""
     after: str = ""
-    most: int = 1000
+    maximum: int = 1000
 
 
 @record
@@ -340,7 +340,7 @@ class ListUploads:
 
     bucket: str
     prefix: str = ""
-    most: int = 1000
+    maximum: int = 1000
 
 
 @record

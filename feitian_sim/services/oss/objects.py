@@ -216,9 +216,9 @@ class Objects:
         columns: tuple[str, ...],
         shown: Callable[[Row], Iterable[Version]],
     ) -> Generator[Any, Any, m.ObjectsListed]:
-        check_page_size(requested.most)
+        check_page_size(requested.maximum)
         bucket = yield from self._index.bucket(requested.bucket)
-        page = Page(partial(path_of, bucket.id), requested.prefix, delimiter, requested.after, requested.most)
+        page = Page(partial(path_of, bucket.id), requested.prefix, delimiter, requested.after, requested.maximum)
         while not page.is_full:
             wanted = page.wanted
             rows: Any = yield from self._index.tables.scan(

@@ -262,11 +262,11 @@ class Uploads:
 
     def list(self, asked: m.ListUploads) -> Generator[Any, Any, m.UploadsListed]:
         """List the uploads in progress."""
-        check_page_size(asked.most)
+        check_page_size(asked.maximum)
         bucket = yield from self._index.bucket(asked.bucket)
         path = path_of(bucket.id, asked.prefix)
         rows: Any = yield from self._index.tables.scan(
-            UPLOADS, scan_key(path), scan_key(behind(path)), limit=asked.most, columns=(_INITIATED,)
+            UPLOADS, scan_key(path), scan_key(behind(path)), limit=asked.maximum, columns=(_INITIATED,)
         )
         uploads = [m.UploadInfo(name_in((path, rest)), upload, row[_INITIATED]) for (path, rest, upload), row in rows]
         return m.UploadsListed(tuple(uploads))

@@ -68,7 +68,7 @@ class RpcServer:
         self._port = port
         self.address = str(TcpAddress(machine.name, port))
         self._credential = load.identities.module(f"rpc.{load.name}", machine.name)
-        self.most_bytes = 0
+        self.max_bytes = 0
         self.served = 0
         self.registration: Registration | None = None
         self._leaving = False
@@ -109,7 +109,7 @@ class RpcServer:
     def _serve(self, call: IncomingCall) -> None:
         self._unanswered_bytes += call.request.size_bytes
         self._load.emit_run(self, call, self._unanswered_bytes)
-        self.most_bytes = max(self.most_bytes, self.endpoint.held_bytes)
+        self.max_bytes = max(self.max_bytes, self.endpoint.held_bytes)
         if self._load.config.service is None:
             self._answer(call)
             return
@@ -297,7 +297,7 @@ class RpcProcesses:
 
     def _emit_servers(self) -> None:
         for server in self._servers:
-            self.sim.emit(ServerHeld(self.name, f"{server.machine.name}/{server.name}", server.most_bytes, server.served))
+            self.sim.emit(ServerHeld(self.name, f"{server.machine.name}/{server.name}", server.max_bytes, server.served))
 
     # Discovery
 

@@ -48,13 +48,13 @@ class RpcRun(Fact):
 class InboxFilled(Fact):
     """A server process of an rpc load received a request: the bytes that it holds unanswered, by its own count.
 
-    ``most_bytes``: the limit beyond which it should receive no more, except for a single larger request.
+    ``max_bytes``: the limit beyond which it should receive no more, except for a single larger request.
     """
 
     server: str
     size_bytes: int
     held_bytes: int
-    most_bytes: int
+    max_bytes: int
 
 
 @fact("kuafu.rpc_begun", canonical=False, detail=True)
@@ -86,7 +86,7 @@ class ServerHeld(Fact):
 
     load: str
     server: str
-    most_bytes: int
+    max_bytes: int
     served: int
 
 
@@ -105,4 +105,4 @@ class ConnectionsCounted(Fact):
 
     load: str
     total: int
-    most: int
+    maximum: int

@@ -59,7 +59,7 @@ RPC_METRICS: tuple[Metric, ...] = (
         "kuafu.server_held_bytes",
         "B",
         "Peak bytes of unanswered requests that one server process of an rpc load held at any time (kuafu.server_held).",
-        largest("most_bytes", "kuafu.server_held"),
+        largest("max_bytes", "kuafu.server_held"),
         label="peak backlog of an RPC server",
         category="level",
         better="lower",

@@ -431,7 +431,7 @@ def test_the_policy_leaves_idle_workers_alone_though_chance_makes_them_differ() 
 
 def test_the_policy_merges_cold_neighbours_on_one_worker_and_brings_others_together() -> None:
     policy = SplitOrMove()
-    limits = HotLimits(100, 150, 9.0, 10, split_bytes=100, merge_below=10, least=3)
+    limits = HotLimits(100, 150, 9.0, 10, split_bytes=100, merge_below=10, minimum=3)
     workers = [WorkerSight(1, 6, 3), WorkerSight(2, 6, 3)]
 
     def steps(*sights: tuple[int, float, int]) -> list[Any]:

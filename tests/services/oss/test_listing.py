@@ -34,15 +34,15 @@ def listed(names, prefix, delimiter, maximum):
 
 @settings(max_examples=300, deadline=None)
 @given(st.sets(NAMES, max_size=30), st.text("ab/", max_size=2), st.sampled_from(["", "/", "a/"]), st.integers(1, 7))
-def test_pages_have_all_entries_in_order_and_each_once(names, prefix, delimiter, most):
+def test_pages_have_all_entries_in_order_and_each_once(names, prefix, delimiter, maximum):
     entries = {}
     for name in sorted(names, key=str.encode):
         if name.startswith(prefix):
             place = name.find(delimiter, len(prefix)) if delimiter else -1
             entries[name if place < 0 else name[: place + len(delimiter)]] = None
-    pages, _ = listed(names, prefix, delimiter, most)
+    pages, _ = listed(names, prefix, delimiter, maximum)
     assert [entry for page in pages for entry in page] == sorted(entries, key=str.encode)
-    assert all(len(page) == most for page in pages[:-1])
+    assert all(len(page) == maximum for page in pages[:-1])
 
 
 def test_a_folder_costs_a_few_rows_however_many_objects_it_has():

@@ -153,11 +153,11 @@ def test_pages_and_folders(bench):
             if not after:
                 return found
 
-    assert bench.do(walk(most=10)) == [[names[at : at + 10] for at in range(0, 34, 10)]]
+    assert bench.do(walk(maximum=10)) == [[names[at : at + 10] for at in range(0, 34, 10)]]
     assert bench.do(walk(delimiter="/")) == [[["a", "b/", "b0", "c/"]]]
-    assert bench.do(walk(delimiter="/", most=1)) == [[["a"], ["b/"], ["b0"], ["c/"]]]
+    assert bench.do(walk(delimiter="/", maximum=1)) == [[["a"], ["b/"], ["b0"], ["c/"]]]
     assert bench.do(walk(delimiter="/", prefix="c/")) == [[["c/d/", "c/f"]]]
-    assert bench.do(walk(prefix="b/0", most=4)) == [[names[1:5], names[5:9], names[9:11]]]
+    assert bench.do(walk(prefix="b/0", maximum=4)) == [[names[1:5], names[5:9], names[9:11]]]
 
 
 def test_versions(bench):

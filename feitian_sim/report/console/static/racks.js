@@ -132,7 +132,7 @@ class Racks {
     const legend = [...this.entries];
     if (this.choice && !view.categories.length) {
       const shades = Array.from({ length: SHADES }, (_, shade) => swatch(`s${shade}`));
-      legend.push(element("span", { class: "ramp" }, "0 ", shades, ` ${valueText(view, this.choice.most)}`));
+      legend.push(element("span", { class: "ramp" }, "0 ", shades, ` ${valueText(view, this.choice.maximum)}`));
     }
     if (view.id !== "state") legend.push(element("span", { class: "soft" }, element("i", { class: "swatch down", "data-tone": "calm" }), "down"));
     if (!view.categories.length) legend.push(element("span", { class: "soft" }, view.about));
@@ -155,7 +155,7 @@ class Racks {
         counts[value]++;
       } else if (value !== UNKNOWN) {
         // Only zero has the faintest shade: one chunk at risk must not look like none.
-        tone = `s${Math.ceil(((SHADES - 1) * value) / Math.max(choice.most, 1))}`;
+        tone = `s${Math.ceil(((SHADES - 1) * value) / Math.max(choice.maximum, 1))}`;
         if (this.showsNumbers && value) sign = view.unit === "%" ? `${rounded(value / 100, value < 100 ? 1 : 2)}%` : rounded(value);
       }
       const isDown = view !== state && state.choices.length > 0 && valueAt(block, state.choices[0], place, time) === down;

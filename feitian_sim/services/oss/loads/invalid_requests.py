@@ -97,8 +97,8 @@ class OssTenant(Tenant):
             },
             errors.INVALID_ARGUMENT: {
                 "switch versioning off": m.SetVersioning(bucket, ""),
-                "list no objects": m.ListObjects(bucket, most=0),
-                "list no uploads": m.ListUploads(bucket, most=0),
+                "list no objects": m.ListObjects(bucket, maximum=0),
+                "list no uploads": m.ListUploads(bucket, maximum=0),
                 "upload the part 0": m.UploadPart(*upload, 0, _WRONG),
             },
             errors.NO_SUCH_KEY: {"copy a deleted object": m.CopyObject(*there, bucket, _DELETED)},

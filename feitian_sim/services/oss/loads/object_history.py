@@ -148,7 +148,7 @@ class ObjectHistory(HistoryOfSteps):
         found: list[str] = []
         after = ""
         while True:
-            listed = yield from client.list(self.name, after=after, most=self.config.page)
+            listed = yield from client.list(self.name, after=after, maximum=self.config.page)
             found += [f"{info.key}={self._values.get(info.etag, info.etag)}" for info in listed.objects]
             after = listed.next
             if not after:

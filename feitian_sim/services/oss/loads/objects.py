@@ -197,7 +197,7 @@ def _executed(client: ObjectClient, bucket: str, request: ObjectRequest, content
         case "head":
             yield from client.head(bucket, key)
         case "list":
-            yield from client.list(bucket, after=key, most=_LISTED)
+            yield from client.list(bucket, after=key, maximum=_LISTED)
         case "delete":
             yield from client.delete(bucket, key)
         case "copy":
