@@ -340,11 +340,11 @@ def _again(source: Source) -> str:
 def _outcome(rollout: RolloutHistory) -> str:
     how = rollout.outcome
     if rollout.ended_s is not None:
-        how += f" after {quantity(rollout.ended_s - rollout.began_s, 's')}"
+        how += f" after {quantity(rollout.ended_s - rollout.started_s, 's')}"
     elif rollout.paused_s is not None:
         how += f" since {quantity(rollout.paused_s, 's')}"
     reason = f": {rollout.reason}" if rollout.reason else ""
-    return f"{rollout.what}, begun at {quantity(rollout.began_s, 's')}: {how}{reason}"
+    return f"{rollout.what}, begun at {quantity(rollout.started_s, 's')}: {how}{reason}"
 
 
 def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:

@@ -364,7 +364,7 @@ class Controller:
             if not is_needed():
                 return
             touched = dict.fromkeys([machine for past in (*rollout.past, rollout.ordered) for machine in past])
-            if alarms := concerning(reply.alarms, role, touched, rollout.began_ns):
+            if alarms := concerning(reply.alarms, role, touched, rollout.started_ns):
                 self._decide(rollout, place, ", ".join(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
             elif machines:
                 self._query_all(replace(self._database.role(role), machines=machines), partial(probed, reply))

@@ -146,7 +146,7 @@ class Rollout:
     what: What
     versions: tuple[tuple[str, str], ...]
     batches: tuple[Batch, ...]
-    began_ns: int
+    started_ns: int
     place: int = 0
     ordered: tuple[str, ...] = ()
     is_paused: bool = False
@@ -174,7 +174,7 @@ class Ended:
     number: int
     what: What
     outcome: Outcome
-    began_ns: int
+    started_ns: int
     reason: str
 
 
@@ -446,7 +446,7 @@ class Database:
 
     def _end(self, rollout: Rollout, outcome: Outcome, reason: str) -> None:
         self.rollout = None
-        self.ended = Ended(rollout.number, rollout.what, outcome, rollout.began_ns, reason)
+        self.ended = Ended(rollout.number, rollout.what, outcome, rollout.started_ns, reason)
 
     def _steer(self, rollout: Rollout, command: Steer) -> str:
         if command.place >= 0 and command.place != rollout.place:

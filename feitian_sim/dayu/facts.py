@@ -72,13 +72,13 @@ class BatchWaits(Fact):
 class Installed(Fact):
     """A process runs another version, or could not be started in it (``error``).
 
-    ``began_ns``: when its machine received the command. ``down_s``: how long the process did not serve.
+    ``started_ns``: when its machine received the command. ``down_s``: how long the process did not serve.
     """
 
     machine: str
     role: str
     version: str
-    began_ns: int
+    started_ns: int
     down_s: float
     error: str
 
@@ -138,7 +138,7 @@ class NodeBack(Fact):
 
 @fact("dayu.rollout_ended")
 class RolloutEnded(Fact):
-    """A rollout has ended. ``outcome``: done, rolled-back or stopped; ``began_ns``: when it started.
+    """A rollout has ended. ``outcome``: done, rolled-back or stopped; ``started_ns``: when it started.
 
     ``machines_hit``: machines that ever ran one of its versions.
     """
@@ -146,7 +146,7 @@ class RolloutEnded(Fact):
     rollout: int
     what: str
     outcome: str
-    began_ns: int
+    started_ns: int
     machines_hit: int
     reason: str
 

@@ -38,7 +38,7 @@ class DatabaseHistory:
             self._started = rollout.number
             versions = format_text(dict(rollout.versions))
             self._sim.emit(RolloutBegun(rollout.number, rollout.what, versions, len(rollout.batches)))
-            self._open = self._sim.unfinished.start(rollout.began_ns, RolloutEnded.kind, rollout.what)
+            self._open = self._sim.unfinished.start(rollout.started_ns, RolloutEnded.kind, rollout.what)
         if rollout is not None and rollout.ordered and (rollout.number, rollout.place) > self._ordered:
             self._ordered = rollout.number, rollout.place
             batch, machines, is_back = rollout.batch, " ".join(rollout.ordered), bool(rollout.rollback_reason)
@@ -56,7 +56,7 @@ class DatabaseHistory:
             if self._open is not None:
                 self._sim.unfinished.end(self._open)
             hit, reason = database.machines_hit, ended.reason
-            self._sim.emit(RolloutEnded(ended.number, ended.what, ended.outcome, ended.began_ns, hit, reason))
+            self._sim.emit(RolloutEnded(ended.number, ended.what, ended.outcome, ended.started_ns, hit, reason))
 
     def _emit_offline(self, away: Mapping[str, int]) -> None:
         before, self._away = self._away, dict(away)

@@ -151,7 +151,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the request of a rollout to its end, however it ended (dayu.rollout_ended). One that had not ended "
         "counts with the time until the end of the run.",
-        lasted(_ENDED, "began_s"),
+        lasted(_ENDED, "started_s"),
         statistics=True,
         label="rollout time",
         category="duration",

@@ -46,7 +46,7 @@ class Process:
 class WorkerProcess(Process):
     """A worker. The worker runtime knows its work."""
 
-    __slots__ = ("batch", "began_ns", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec")
+    __slots__ = ("batch", "started_ns", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, requested_ns: int) -> None:
         super().__init__(app, unit, number, requested_ns)
@@ -56,7 +56,7 @@ class WorkerProcess(Process):
         self.context: Any = None
         #: The work that it is doing, None while it is idle, and the work that waits, by piece.
         self.piece: Any = None
-        self.began_ns = 0
+        self.started_ns = 0
         self.queue: dict[Any, Any] = {}
         #: While it does a batch: the timer that ends the batch, and the results that are reported when it ends.
         self.batch: Timer | None = None

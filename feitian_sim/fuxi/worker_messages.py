@@ -132,7 +132,7 @@ class Result:
     piece: Any
     ok: bool
     reason: str = ""
-    began_ns: int = 0
+    started_ns: int = 0
     output: Any = None
     ended_ns: int = 0
 
@@ -198,7 +198,7 @@ class WorkerState:
     worker: int
     unit: int
     piece: Any = None
-    began_ns: int = 0
+    started_ns: int = 0
 
 
 @record

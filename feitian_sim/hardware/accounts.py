@@ -81,7 +81,7 @@ class DiskAccount:
         self.bulk_bytes += size_bytes
         self._machine.of_disk_user(owner).disk_bytes += size_bytes
 
-    def began(self, job: Job) -> None:
+    def started(self, job: Job) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
         self.busy.change(1)
         if not hasattr(job, "since_ns"):
@@ -189,7 +189,7 @@ class MachineAccount:
         """CPU time of all processes, in thousandths of a core times nanoseconds."""
         return sum([process.cpu.total for process in self.processes.values()])
 
-    def began(self, job: Job) -> None:
+    def started(self, job: Job) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
         job.account = account = self.of(job.owner)
         account.cpu.change(ONE)
@@ -263,7 +263,7 @@ def keep_account(machine: Machine, network: Network) -> None:
 class FlowAccounting:
     """Notifies the accounts of the machines that a bulk transfer crosses."""
 
-    def began(self, flow: Flow) -> None:
+    def started(self, flow: Flow) -> None:
         """A transfer has started."""
         for machine in dict.fromkeys(flow.machines):
             machine.account.start(flow)

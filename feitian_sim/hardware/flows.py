@@ -143,7 +143,7 @@ class Flow:
 class Accounting(Protocol):
     """Observer of flows, which is notified of the start and end of each."""
 
-    def began(self, flow: Flow) -> None:
+    def started(self, flow: Flow) -> None:
         """A flow has started."""
         ...
 
@@ -230,9 +230,9 @@ class FlowEngine:
         self._flows[flow.slot] = flow
         flow.traffic_class = traffic_class
         if self.accounting is not None:
-            self.accounting.began(flow)
+            self.accounting.started(flow)
         if traffic_class == "background" and self.background is not None:
-            self.background.began(flow)
+            self.background.started(flow)
         if blocked:
             self._slots.limit(flow.slot, 0.0)
         if owner is not None:

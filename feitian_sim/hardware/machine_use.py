@@ -65,10 +65,10 @@ class _Use:
         machine.cpu.book(self)
         machine.on_occupied = self._update_occupied
 
-    def began(self, job: Job) -> None:
+    def started(self, job: Job) -> None:
         self._add_jobs(1)
         if self.machine.account is not None:
-            self.machine.account.began(job)
+            self.machine.account.started(job)
 
     def ended(self, job: Job, *, done: bool) -> None:
         self._add_jobs(-1)

@@ -58,7 +58,7 @@ class Job:
 class QueueAccount(Protocol):
     """Usage account of a queue, notified when a job is served."""
 
-    def began(self, job: Job) -> None:
+    def started(self, job: Job) -> None:
         """The service of a job starts."""
         ...
 
@@ -154,7 +154,7 @@ class ServiceQueue:
         if self.power is not None:
             self.power.load(ONE)
         if self.account is not None:
-            self.account.began(job)
+            self.account.started(job)
         service_ns = job.service
         if service_ns.__class__ is not int:
             service_ns = job.service()  # type: ignore[operator]

@@ -331,7 +331,7 @@ class ChunkRead(Fact):
     client: str
     path: str
     chunk: int
-    began_ns: int
+    started_ns: int
     content: str
     offset_bytes: int = 0
     end_bytes: int = -1
@@ -353,7 +353,7 @@ class RecordsRead(Fact):
 
     client: str
     path: str
-    began_ns: int
+    started_ns: int
     content: str
 
 
@@ -388,11 +388,11 @@ class BlocksWritten(Fact):
 
 @fact("pangu.blocks_flushed", canonical=False, detail=True)
 class BlocksFlushed(Fact):
-    """Every write to a random access file that was acknowledged before ``began_ns`` is durable."""
+    """Every write to a random access file that was acknowledged before ``started_ns`` is durable."""
 
     holder: str
     path: str
-    began_ns: int
+    started_ns: int
 
 
 @fact("pangu.blocks_read", canonical=False, detail=True)
@@ -401,7 +401,7 @@ class BlocksRead(Fact):
 
     holder: str
     path: str
-    began_ns: int
+    started_ns: int
     first: int
     contents: str
 

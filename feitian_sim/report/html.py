@@ -163,7 +163,7 @@ def _rollout_rows(data: RunData) -> list[dict[str, Any]]:
     return [
         {
             "what": rollout.what,
-            "began": format_seconds(rollout.began_s),
+            "started": format_seconds(rollout.started_s),
             "outcome": _outcome(rollout),
             "reason": rollout.reason,
             "hit": rollout.machines_hit,
@@ -180,7 +180,7 @@ def _outcome(rollout: RolloutHistory) -> str:
         return f"paused since {format_seconds(rollout.paused_s)}"
     if rollout.ended_s is None:
         return "in progress at the end of the run"
-    return f"{rollout.outcome} after {format_seconds(rollout.ended_s - rollout.began_s)}"
+    return f"{rollout.outcome} after {format_seconds(rollout.ended_s - rollout.started_s)}"
 
 
 def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
@@ -193,7 +193,7 @@ def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
         "version": first.version,
         "processes": reached(batches),
         "batches": len(batches),
-        "began": format_seconds(first.ordered_s),
+        "started": format_seconds(first.ordered_s),
         "took": format_seconds(max(got_s) - first.ordered_s) if got_s else "",
         "gates": "way back" if first.is_back else "".join(against[-1:]) or (f"{passed} passed" if passed else "none"),
     }

@@ -99,7 +99,7 @@ def _good_attempts(run: Tables, job: str) -> dict[tuple[str, int], tuple[float, 
     if not columns:
         return {}
     rows = zip(
-        *(columns[name].tolist() for name in ("task", "instance", "began_s", "time_s", "machine", "ok")), strict=True
+        *(columns[name].tolist() for name in ("task", "instance", "started_s", "time_s", "machine", "ok")), strict=True
     )
     return {
         (str(task), int(instance)): (started, ended, str(machine))

@@ -42,7 +42,7 @@ class LoadAccount(Fact):
     """
 
     load: str
-    begun: int
+    started: int
     ended: int
     lasted_ns: int
     results: int

@@ -63,7 +63,7 @@ class HistoryRecorder:
         for step in config.script or ():
             self._scripts[step.client].append(step)
         #: Operations started and ended.
-        self.begun = 0
+        self.started = 0
         self.ended = 0
         self._lasted_ns = 0
         self._results = 0
@@ -73,7 +73,7 @@ class HistoryRecorder:
     def finished(self) -> bool:
         """Whether every client has completed all its operations."""
         if self._config.script is not None:
-            return self.begun == self.ended and not any(self._scripts)
+            return self.started == self.ended and not any(self._scripts)
         return all(done >= self._config.operations for done in self._done)
 
     def start(self) -> None:
@@ -119,7 +119,7 @@ class HistoryRecorder:
     def _start(self, client: int, wish: PlannedOperation, then: Callable[[int], None]) -> None:
         number = self._started[client]
         self._started[client] += 1
-        self.begun += 1
+        self.started += 1
         who = f"{self._name}-{client}"
         wanted = self._sim.facts.wants(Invoked)
         if wanted:
@@ -139,7 +139,7 @@ class HistoryRecorder:
         self._doer.do(client, wish, ended)
 
     def _emit_account(self) -> None:
-        self._sim.emit(LoadAccount(self._name, self.begun, self.ended, self._lasted_ns, self._results))
+        self._sim.emit(LoadAccount(self._name, self.started, self.ended, self._lasted_ns, self._results))
 
 
 class HistoryOfSteps(ABC):

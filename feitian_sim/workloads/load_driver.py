@@ -17,7 +17,7 @@ from feitian_sim.workloads.paced_config import Arrival, PacedLoad
 
 Ended = Callable[[bool], None]
 #: Starts one operation of a worker (or arrival number) and later calls back with its success.
-Begin = Callable[[int, Ended], object]
+StartRequest = Callable[[int, Ended], object]
 #: Backoff of a worker whose operation failed without taking time. Without it, instant errors would stop the clock.
 _ERROR_BACKOFF_NS = SECOND
 
@@ -29,7 +29,7 @@ class LoadDriver:
         self,
         context: LoadContext,
         name: str,
-        start: Begin,
+        start: StartRequest,
         *,
         workers: int | None,
         arrival: Arrival | None,
@@ -50,7 +50,7 @@ class LoadDriver:
         self._stop_ns = stop_ns
         self._limit = limit
         self._max_in_flight = max_in_flight
-        self.begun = 0
+        self.started = 0
         self.succeeded = 0
         self.failed = 0
         self.dropped = 0
@@ -59,7 +59,7 @@ class LoadDriver:
         self._sim.final_probes.append(self._emit_complete)
 
     @classmethod
-    def of(cls, context: LoadContext, name: str, start: Begin, config: PacedLoad) -> LoadDriver:
+    def of(cls, context: LoadContext, name: str, start: StartRequest, config: PacedLoad) -> LoadDriver:
         """The driver for a load's configuration."""
         return cls(
             context,
@@ -77,7 +77,7 @@ class LoadDriver:
     @property
     def in_flight(self) -> int:
         """Operations that have started and not ended."""
-        return self.begun - self.succeeded - self.failed
+        return self.started - self.succeeded - self.failed
 
     def start(self) -> None:
         """Start the load now."""
@@ -118,16 +118,16 @@ class LoadDriver:
         """Inconsistencies in the counts."""
         if self.in_flight >= 0:
             return []
-        return [f"load {self._name}: {self.begun} begun, {self.succeeded} succeeded and {self.failed} failed"]
+        return [f"load {self._name}: {self.started} begun, {self.succeeded} succeeded and {self.failed} failed"]
 
     def emit_account(self) -> None:
         """Emit the load's totals as a canonical fact, for loads whose single operations are not canonical."""
         ended = self.succeeded + self.failed
-        self._sim.emit(LoadAccount(self._name, self.begun, ended, self._lasted_ns, 0))
+        self._sim.emit(LoadAccount(self._name, self.started, ended, self._lasted_ns, 0))
 
     def _may_start(self) -> bool:
         in_time = self._stop_ns is None or self._sim.now < self._stop_ns
-        return in_time and (self._limit is None or self.begun + self.dropped < self._limit)
+        return in_time and (self._limit is None or self.started + self.dropped < self._limit)
 
     def _emit_complete(self) -> None:
         if not self._may_start():
@@ -136,7 +136,7 @@ class LoadDriver:
     def _next(self, worker: int) -> None:
         if not self._may_start():
             return
-        self.begun += 1
+        self.started += 1
         started_ns = self._sim.now
 
         def ended(ok: bool) -> None:
@@ -163,7 +163,7 @@ class LoadDriver:
             self.dropped += 1
             self._sim.emit(OperationDropped(self._name, number, "call", f"{self.in_flight} were in flight"))
         else:
-            self.begun += 1
+            self.started += 1
             self._start(number, partial(self._ended, self._sim.now))
         self._schedule_arrival()
 

@@ -192,7 +192,7 @@ def test_a_process_with_a_broken_version_is_down_until_the_rollback() -> None:
         {
             "dayu.installed": ("time_s machine role version down_s error", installs),
             "dayu.rollout_begun": ("time_s rollout what versions", [(5.0, 1, "upgrade", "x 2")]),
-            "dayu.rollout_ended": ("time_s began_s rollout outcome machines_hit", [(51.0, 5.0, 1, "rolled-back", 1)]),
+            "dayu.rollout_ended": ("time_s started_s rollout outcome machines_hit", [(51.0, 5.0, 1, "rolled-back", 1)]),
         },
     )
     assert (found["dayu.down_s.count"], found["dayu.down_s.max"]) == (1, 40)

@@ -149,7 +149,7 @@ def test_rollout_removes_folder(site: Site, capsys: pytest.CaptureFixture[str]):
         assert "rollout.json: results: " in capsys.readouterr().err
     site.restore()
     last = json.loads((folder / "rollout.json").read_text())["rollouts"][-1]
-    for change in ({"scenario": {}}, {"rollouts": []}, {"rollouts": [last | {"began_s": 1e308}]}):
+    for change in ({"scenario": {}}, {"rollouts": []}, {"rollouts": [last | {"started_s": 1e308}]}):
         site.restore()
         edit(folder / "rollout.json", **change)
         site.check(commands, change, rejected=True)

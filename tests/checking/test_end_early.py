@@ -111,8 +111,8 @@ def test_without_a_healed_core_a_run_has_its_whole_length():
     assert _run(generator, replace(generator.trial(1), after=None))[1] == _END_NS
 
 
-@pytest.mark.parametrize(("until_answered", "begun"), [(False, 2), (True, 4)])
-def test_operations_that_were_not_answered_count_only_where_nobody_insists(until_answered: bool, begun: int):
+@pytest.mark.parametrize(("until_answered", "started"), [(False, 2), (True, 4)])
+def test_operations_that_were_not_answered_count_only_where_nobody_insists(until_answered: bool, started: int):
     outcomes = ["unknown", "fail", "ok", "ok"]
 
     class Doer:
@@ -134,7 +134,7 @@ def test_operations_that_were_not_answered_count_only_where_nobody_insists(until
     recorder.start()
     sim.run_until(SECOND)
     assert recorder.finished
-    assert recorder.begun == begun
+    assert recorder.started == started
 
 
 # What each still waits for

@@ -99,7 +99,7 @@ def test_a_rollback_after_the_end_is_a_new_order(source: Source):
     found = roll_back(source, None, None)
     assert outcomes(found) == ["done", "done"]
     assert found.kept.rollouts[1].versions == {"kuafu": "1.0"}
-    assert found.kept.rollouts[1].began_s > 60
+    assert found.kept.rollouts[1].started_s > 60
 
 
 def test_a_version_without_a_rollback_is_not_rolled_back(source: Source):

@@ -190,7 +190,7 @@ load:
     assert 95 < metrics["fuxi.job_completion_s.mean"] < 100
     in_flight = ran.tables.columns("fuxi.instance_open")
     assert len(in_flight["instance"]) == 4
-    assert in_flight["began_s"].min() > 60
+    assert in_flight["started_s"].min() > 60
 
 
 def test_a_job_in_flight_counts_also_if_no_fuxi_master_saw_its_job_master_start() -> None:

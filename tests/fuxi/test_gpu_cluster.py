@@ -79,8 +79,8 @@ def test_real_pods_run_on_a_fifth_of_their_machines_in_proportion(data_dir: Path
     done = feitian_sim.run(tmp_path / "openb.yaml", output=tmp_path, data=data_dir)
     read, account = done.table("fuxi.trace_read").iloc[0], done.table("fuxi.load_account").iloc[-1]
     assert read["rows"] == 4076 == read["kept"] + read["dropped"]
-    assert account["begun"] == read["jobs"] > 500
-    assert account["begun"] == account[["asking", "refused", "finished", "failed", "running"]].sum()
+    assert account["started"] == read["jobs"] > 500
+    assert account["started"] == account[["asking", "refused", "finished", "failed", "running"]].sum()
     assert account["finished"] > 100
     assert account["refused"] == account["failed"] == account["lost"] == 0
     machines, used = done.table("hardware.machine_installed"), done.table("hardware.machine_use")

@@ -25,8 +25,8 @@ class Lives:
     """A process that holds so many bytes, and the instants in seconds at which its lives began."""
 
     def __init__(self, machine: Machine, role: str, held_bytes: int) -> None:
-        self.began: list[float] = []
-        self.daemon = Daemon(machine, role, role, lambda _: self.began.append(machine.sim.now / SECOND))
+        self.started: list[float] = []
+        self.daemon = Daemon(machine, role, role, lambda _: self.started.append(machine.sim.now / SECOND))
         self.daemon.holds = lambda: held_bytes
         self.daemon.start()
 
@@ -45,8 +45,8 @@ def test_a_leak_kills_when_memory_is_full_and_again_in_the_next_life(sim: Simula
     assert leaking.daemon.memory_bytes == 0
     sim.run_until(int((5 + 2.5 * lasts_s) * SECOND))
     first, second = 5 + lasts_s + RESTART_S, 5 + 2 * lasts_s + 2 * RESTART_S
-    assert leaking.began == pytest.approx([0, first, second])
-    assert other.began == [0]
+    assert leaking.started == pytest.approx([0, first, second])
+    assert other.started == [0]
 
 
 def test_what_leaked_is_given_back_when_the_leak_ends(sim: Simulation, machine: Machine) -> None:
@@ -60,7 +60,7 @@ def test_what_leaked_is_given_back_when_the_leak_ends(sim: Simulation, machine: 
     more()
     sim.run_until(1000 * SECOND)
     assert leaking.daemon.memory_bytes == BASE_BYTES
-    assert leaking.began == [0]
+    assert leaking.started == [0]
 
 
 def test_the_process_that_holds_most_dies_also_when_another_leaks(sim: Simulation, machine: Machine) -> None:
@@ -77,8 +77,8 @@ def test_the_process_that_holds_most_dies_also_when_another_leaks(sim: Simulatio
     sim.run_until(int((room_s + 1) * SECOND))
     assert [owner.name for owner in workers] == ["small"]
     sim.run_until(int((room_s + 59) * SECOND))
-    assert leaking.began == [0]
+    assert leaking.started == [0]
     sim.run_until(int((room_s + 61) * SECOND))
-    assert leaking.began == pytest.approx([0, room_s + 60 + RESTART_S])
-    assert hosting.began == [0]
+    assert leaking.started == pytest.approx([0, room_s + 60 + RESTART_S])
+    assert hosting.started == [0]
     assert killed == [("hosting", 6 * GB), ("leaking", pytest.approx(9 * GB - BASE_BYTES, abs=1))]

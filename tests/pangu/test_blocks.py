@@ -25,7 +25,7 @@ def evaluate(*events: str) -> int:
         numbers[holder] = numbers.get(holder, 0) + (action == "sends")
         fact: Any = SimpleNamespace(
             holder=holder, path="/v", number=numbers[holder], first=0, contents=value, is_new=action == "creates",
-            began_ns=now_ns - 1,
+            started_ns=now_ns - 1,
         )  # fmt: skip
         kind = {
             "creates": "opened", "opens": "opened", "sends": "sent", "has": "written", "flushes": "flushed",

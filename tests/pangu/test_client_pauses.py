@@ -19,10 +19,10 @@ from feitian_sim.pangu.messages import Failed
 BLOCK = 4096
 START_S = 30
 #: What a client does, given a log of its own and a random access file that is not flushed.
-Begin = Callable[[Any, Any, Any], Iterable[Any]]
+StartRequest = Callable[[Any, Any, Any], Iterable[Any]]
 
 
-def outage(start: Begin, *, master_s: float = 0, servers_s: float = 0) -> CellBench:
+def outage(start: StartRequest, *, master_s: float = 0, servers_s: float = 0) -> CellBench:
     """A cell after an operation that began when its master, or all its chunk servers, stopped for so long."""
     bench = CellBench(
         masters=1,
@@ -68,7 +68,7 @@ def pauses(bench: CellBench) -> list[float]:
     ],
     ids=["read", "write", "create-log", "append", "block-read", "block-write", "block-flush"],
 )
-def test_an_outage_of_all_chunk_servers_is_one_interruption(begin: Begin, master_s: float):
+def test_an_outage_of_all_chunk_servers_is_one_interruption(begin: StartRequest, master_s: float):
     (pause_s,) = pauses(outage(begin, master_s=master_s, servers_s=20))
     assert 20 <= pause_s < 40
 
@@ -82,7 +82,7 @@ def test_an_outage_of_all_chunk_servers_is_one_interruption(begin: Begin, master
     ],
     ids=["make-directory", "exists", "close-log"],
 )
-def test_an_operation_of_the_master_is_interrupted_until_it_answers(begin: Begin):
+def test_an_operation_of_the_master_is_interrupted_until_it_answers(begin: StartRequest):
     (pause_s,) = pauses(outage(begin, master_s=20))
     assert 20 <= pause_s < 40
 

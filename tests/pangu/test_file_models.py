@@ -14,7 +14,7 @@ from tests.checking.rows import evaluated
 
 
 def _read(content: str, started_ns: int = 100, start: int = 0, end: int = -1) -> SimpleNamespace:
-    return SimpleNamespace(chunk=1, content=content, began_ns=started_ns, offset_bytes=start, end_bytes=end)
+    return SimpleNamespace(chunk=1, content=content, started_ns=started_ns, offset_bytes=start, end_bytes=end)
 
 
 def _log(*acknowledged: tuple[int, int, str], sent: str = "a#1+0:4 b#1+0:2 b#2+0:2") -> FileModel:

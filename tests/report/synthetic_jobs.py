@@ -184,7 +184,7 @@ def _jobs(chance: np.random.Generator, tasks: int) -> dict[str, dict[str, Column
     ran_s = [*chance.gamma(4, 40, len(names)).tolist(), 290.0, 700.0]
     ends = [(took_s, app, True, "", took_s) for app, took_s in zip(apps, ran_s, strict=True)]
     critical = [(took_s, app, took_s / (1.0 + number % 4)) for number, (took_s, app, *_) in enumerate(ends)]
-    reported = ("time_s", "job", "task", "instance", "attempt", "machine", "began_s", "ok", "backup", "reason")
+    reported = ("time_s", "job", "task", "instance", "attempt", "machine", "started_s", "ok", "backup", "reason")
     return {
         "fuxi.task_started": _columns(("time_s", "job", "task", "instances", "after"), started),
         "fuxi.task_ended": _columns(("time_s", "job", "task"), ended),

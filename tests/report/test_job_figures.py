@@ -272,9 +272,9 @@ def test_completion_and_decisions_show_the_facts(drawings: dict[str, Drawing]) -
 
 def test_of_too_many_attempts_some_machines_are_shown():
     """Every n-th machine in the order of the figure, whole."""
-    attempts = {"machine": np.array([f"m{one % 10}" for one in range(40)]), "began_s": np.arange(40.0)}
+    attempts = {"machine": np.array([f"m{one % 10}" for one in range(40)]), "started_s": np.arange(40.0)}
     assert some_machines(attempts, 40) == (attempts, 1)
     shown, step = some_machines(attempts, 15)
     assert step == 3
     assert sorted(set(shown["machine"].tolist())) == ["m0", "m3", "m6", "m9"]
-    assert len(shown["machine"]) == len(shown["began_s"]) == 16
+    assert len(shown["machine"]) == len(shown["started_s"]) == 16

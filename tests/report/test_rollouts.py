@@ -33,7 +33,7 @@ def _batch(time_s: float, rollout: int, place: int, version: str, machines: str,
 
 def _installed(time_s: float, machine: str, version: str) -> dict[str, Any]:
     where = {"time_s": time_s, "machine": machine, "role": ROLE, "version": version}
-    return where | {"began_s": time_s - 2, "down_s": 2.0, "error": ""}
+    return where | {"started_s": time_s - 2, "down_s": 2.0, "error": ""}
 
 
 def _gate(time_s: float, rollout: int, place: int, reason: str = "") -> dict[str, Any]:
@@ -42,7 +42,7 @@ def _gate(time_s: float, rollout: int, place: int, reason: str = "") -> dict[str
 
 
 def _ended(time_s: float, rollout: int, started_s: float, outcome: str, hit: int, reason: str) -> dict[str, Any]:
-    found = {"time_s": time_s, "rollout": rollout, "what": "upgrade", "outcome": outcome, "began_s": started_s}
+    found = {"time_s": time_s, "rollout": rollout, "what": "upgrade", "outcome": outcome, "started_s": started_s}
     return found | {"machines_hit": hit, "reason": reason}
 
 

@@ -130,7 +130,7 @@ def test_the_account_of_a_load_adds_up() -> None:
     assert account["succeeded"] == len(operations) > 1500
     assert account["failed"] == account["lost"] == 0
     assert account["made"] == sum(row["op"] == "create" for row in operations)
-    assert account["begun"] - account["succeeded"] < 10
+    assert account["started"] - account["succeeded"] < 10
 
 
 @pytest.mark.slow

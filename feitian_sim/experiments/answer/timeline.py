@@ -116,7 +116,7 @@ def _rollout(run: Tables) -> Link | None:
     outcome = {"under way": "in progress", "done": "completed"}.get(first.outcome, first.outcome.replace("-", " "))
     cause = outcome + (f": {first.reason}" if first.reason else "")
     cause += f", then {len(rollouts) - 1} more" if rollouts[1:] else ""
-    return Link("Dayu", what, first.began_s, last.ended_s, cause)
+    return Link("Dayu", what, first.started_s, last.ended_s, cause)
 
 
 def _operation(run: Tables) -> Link | None:
@@ -187,10 +187,10 @@ def _fuxi(incident: Incident) -> Iterator[Span]:
         yield "detection", incident.start_s, first_time(lost), f"{counted(len(lost['time_s']), 'machine')} declared lost"
     ended = incident.after("fuxi.instance_ended")
     if ended:
-        rerun = ended["ok"] & ((ended["attempt"] % 100 > 1) | ended["backup"]) & (ended["began_s"] >= incident.start_s)
+        rerun = ended["ok"] & ((ended["attempt"] % 100 > 1) | ended["backup"]) & (ended["started_s"] >= incident.start_s)
         if rerun.any():
             cause = f"{counted(int(rerun.sum()), 'instance')} lost or late"
-            yield "reruns", float(ended["began_s"][rerun].min()), float(ended["time_s"][rerun].max()), cause
+            yield "reruns", float(ended["started_s"][rerun].min()), float(ended["time_s"][rerun].max()), cause
 
 
 def _users(incident: Incident, loads: Mapping[str, Requests]) -> Iterator[Span]:

@@ -185,7 +185,7 @@ def study(
     notify: Callable[[str], None] = lambda _: None,
 ) -> tuple[dict[str, Any], Path]:  # fmt: skip
     """Assess the variants and write the results; returns the document and its folder. Raises as :func:`assessed`."""
-    started = manifest.Began.now()
+    started = manifest.StartInfo.now()
     base, axes, variants = _variants(path, options)
     decides = repr((list(axes.items()), [loaded.config_hash for _, loaded in variants], options.target))
     name = f"{base.scenario.name}-{blake2b(decides.encode(), digest_size=4).hexdigest()}-durability"
@@ -201,7 +201,7 @@ def study(
             if render is not None:
                 render(folder.path)
             written = manifest.document(
-                status="finished", began=started, records=(), name=base.scenario.name, seed=base.scenario.seed,
+                status="finished", started=started, records=(), name=base.scenario.name, seed=base.scenario.seed,
                 runs=base.scenario.runs, axes=document["axes"], config_hash=base.config_hash, inputs=dict(base.inputs),
                 scenario_file=str(path.absolute()), base_dir=str(base.base_dir.absolute()),
                 data_dirs=[str(data_dir.absolute()) for data_dir in options.data],

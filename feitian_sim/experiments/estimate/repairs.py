@@ -21,13 +21,13 @@ _ROWS = 10
 class Repairs(NamedTuple):
     """The repairs that one fault causes, spread evenly over an interval of simulated seconds."""
 
-    begin_s: float
+    start_s: float
     end_s: float
     replicas: float
 
     def until(self, time_s: float) -> float:
         """The number of replicas that are repaired by this time."""
-        return self.replicas * min(1.0, max(0.0, time_s - self.begin_s) / max(self.end_s - self.begin_s, 1e-9))
+        return self.replicas * min(1.0, max(0.0, time_s - self.start_s) / max(self.end_s - self.start_s, 1e-9))
 
 
 def piece_count(scenario: Scenario) -> int:

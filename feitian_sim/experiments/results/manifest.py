@@ -43,15 +43,15 @@ class RunRecord:
 
 
 @dataclass(frozen=True, slots=True)
-class Began:
+class StartInfo:
     """Start of an experiment, by the wall clock."""
 
     at: str
 
     @staticmethod
-    def now() -> Began:
+    def now() -> StartInfo:
         """The present time."""
-        return Began(wall_clock())
+        return StartInfo(wall_clock())
 
 
 def wall_clock() -> str:
@@ -149,7 +149,7 @@ def command_line(arguments: Iterable[str] | None = None) -> str:
     return shlex.join([program, *given[1:]])
 
 
-def document(*, status: str, began: Began, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
+def document(*, status: str, started: StartInfo, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
     """The manifest of an experiment; ``about`` has its own entries (name, config hash, seed, ...)."""
     return {
         "schema_version": SCHEMA_VERSION,
@@ -159,7 +159,7 @@ def document(*, status: str, began: Began, records: Sequence[RunRecord], **about
         "digests": [record.digest for record in records],
         "events": sum(record.events for record in records),
         "runs_finished": [_without_metrics(record) for record in records],
-        "wall_start": began.at,
+        "wall_start": started.at,
         "wall_end": wall_clock(),
         "cpu_seconds": round(sum(record.cpu_seconds for record in records), 3),
         "command": command_line(),

@@ -48,7 +48,7 @@ class RolloutHistory(_Entry):
     """
 
     versions: dict[str, str]
-    began_s: _Seconds
+    started_s: _Seconds
     ended_s: _Seconds | None
     outcome: str
     reason: str = ""
@@ -89,7 +89,7 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
         found.append(
             RolloutHistory(
                 versions=_versions(started["versions"]),
-                began_s=started["time_s"],
+                started_s=started["time_s"],
                 ended_s=end.get("time_s"),
                 outcome=end.get("outcome", "paused" if is_paused else "under way"),
                 reason=end.get("reason", paused_by if is_paused else ""),
@@ -102,10 +102,10 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
         at_s = row["time_s"]
         found.append(
             RolloutHistory(
-                versions=_versions(row["versions"]), began_s=at_s, ended_s=at_s, outcome="refused", reason=row["reason"]
+                versions=_versions(row["versions"]), started_s=at_s, ended_s=at_s, outcome="refused", reason=row["reason"]
             )
         )
-    return tuple(sorted(found, key=lambda rollout: rollout.began_s))
+    return tuple(sorted(found, key=lambda rollout: rollout.started_s))
 
 
 def open_gate(tables: Tables) -> OpenGate | None:

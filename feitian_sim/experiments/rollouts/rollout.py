@@ -186,7 +186,7 @@ def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
     if not kept.rollouts:
         return ()
     last = kept.rollouts[-1]
-    before = [rollout for rollout in planned(scenario, scenario.dayu).rollouts if rollout.at_ns <= last.began_s * SECOND]
+    before = [rollout for rollout in planned(scenario, scenario.dayu).rollouts if rollout.at_ns <= last.started_s * SECOND]
     alike = [rollout for rollout in before if not last.versions or dict(rollout.versions) == last.versions]
     return alike[-1].batches if alike else ()
 
@@ -296,7 +296,7 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
             f"remove {_folder(source, loaded)} to begin anew"
         )
     longest_ns = max([rollout.min_ns for rollout in planned(scenario, config).rollouts])
-    took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.began_s) * SECOND)
+    took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.started_s) * SECOND)
     orders = (
         f"dayu.commands[{len(config.commands)}]={{{order}}}",
         f"duration={duration_past(scenario.duration + max(longest_ns, took_ns) * 3 // 2)}",

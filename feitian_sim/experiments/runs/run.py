@@ -18,7 +18,7 @@ from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.event_files import recorder_for
-from feitian_sim.experiments.results.manifest import Began, RunRecord, document, file_hashes, total_digest
+from feitian_sim.experiments.results.manifest import StartInfo, RunRecord, document, file_hashes, total_digest
 from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs
@@ -94,7 +94,7 @@ def run(path: str | Path, options: Options | None = None, listener: Listener | N
 
 def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = None) -> Experiment:
     """Run a scenario that is loaded already."""
-    wall_s, started = monotonic(), Began.now()
+    wall_s, started = monotonic(), StartInfo.now()
     loaded = replace(loaded, inputs_then=loaded.inputs)
     if options.baseline is not None:
         loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"baseline": options.baseline}))
@@ -161,7 +161,7 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
                 write_file(folder, target.as_posix(), file.read_bytes())
 
 
-def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, started: Began) -> Experiment:
+def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, started: StartInfo) -> Experiment:
     """Write the results over all runs; then the folder moves into place."""
     metrics, records = tuple(loaded.metrics), list(done.records)
     errors: list[Exception] = []
@@ -204,7 +204,7 @@ def _deferred(errors: list[Exception]) -> Iterator[None]:
         errors.append(error)
 
 
-def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], started: Began, error: KeyboardInterrupt) -> None:
+def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt) -> None:
     """Keep the finished runs of an interrupted experiment in a folder that cannot be taken for a complete result."""
     if folder.placed is not None:
         return
@@ -223,7 +223,7 @@ def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], started: B
     error.add_note(f"{len(records)} of {loaded.scenario.runs} runs were finished and are kept in {kept}")
 
 
-def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], started: Began, status: str) -> None:
+def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, status: str) -> None:
     scenario = loaded.scenario
     about = {
         "name": scenario.name,
@@ -239,7 +239,7 @@ def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], 
         "calibrated": list(scenario.calibrated),
         "warnings": _warnings(loaded, records),
     }
-    written = document(status=status, began=started, records=records, **about)
+    written = document(status=status, started=started, records=records, **about)
     written["files"] = file_hashes(folder.path)
     write_json(folder.path / "manifest.json", written)
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.manifest import Began, RunRecord
+from feitian_sim.experiments.results.manifest import StartInfo, RunRecord
 from feitian_sim.experiments.results.reader import BASE, Results
 from feitian_sim.experiments.results.store import Building
 from feitian_sim.experiments.runs.run_folder import read_record
@@ -81,7 +81,7 @@ def compare(
             study = study.with_runs(RUNS)
     if precision is not None:
         study = replace(study, until=repr(precision))
-    started = Began.now()
+    started = StartInfo.now()
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
         while precision is not None:
@@ -95,7 +95,7 @@ def compare(
 
 
 def completed(
-    study: Study, folder: Building, outcomes: dict[int, Outcome], started: Began, options: SweepOptions
+    study: Study, folder: Building, outcomes: dict[int, Outcome], started: StartInfo, options: SweepOptions
 ) -> Compared:
     """Write the results over all runs."""
     swept = complete(study, folder, outcomes, started, options.render)

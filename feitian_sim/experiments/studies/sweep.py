@@ -21,7 +21,7 @@ from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, Began, RunRecord, document, file_hashes, total_digest
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, StartInfo, RunRecord, document, file_hashes, total_digest
 from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import Engine, HereEngine
@@ -162,7 +162,7 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
     """
     data = (options.data,) if options.data else ()
     study = study_of("sweep", path, options.overrides, options.axes, options.seed, options.runs, data)
-    started = Began.now()
+    started = StartInfo.now()
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
         return complete(study, folder, outcomes, started, options.render)
@@ -177,7 +177,7 @@ def resume(directory: str | Path, options: SweepOptions, listener: Listener | No
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)
-    started = Began.now()
+    started = StartInfo.now()
     with building(root, name, take_up=True, keeping=True) as folder:
         if present != folder.path and study.path.parent == present:
             # The folder has moved, and the copy of the scenario with it.
@@ -230,7 +230,7 @@ def execute(
     study: Study,
     folder: Building,
     options: SweepOptions,
-    started: Began,
+    started: StartInfo,
     listener: Listener | None,
 ) -> dict[int, Outcome]:
     """Run the tasks of a study and return the outcomes by number; finished runs are read from the folder.
@@ -259,7 +259,7 @@ def execute(
 
 
 def complete(
-    study: Study, folder: Building, outcomes: Mapping[int, Outcome], started: Began, render: Render | None
+    study: Study, folder: Building, outcomes: Mapping[int, Outcome], started: StartInfo, render: Render | None
 ) -> Swept:
     """Write the results over all runs, and move the folder into place."""
     found = found_of(study, outcomes)
@@ -301,7 +301,7 @@ def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None
     return None
 
 
-def _keep(study: Study, folder: Building, found: Found, started: Began, error: KeyboardInterrupt) -> None:
+def _keep(study: Study, folder: Building, found: Found, started: StartInfo, error: KeyboardInterrupt) -> None:
     """Keep the finished runs of an interrupted sweep in a folder that cannot be taken for a complete result."""
     if not found.records:
         error.add_note("no run was finished, nothing was kept")
@@ -316,7 +316,7 @@ def _keep(study: Study, folder: Building, found: Found, started: Began, error: K
 
 
 def _write(
-    study: Study, folder: Building, found: Found, started: Began, status: str, render: Render | None
+    study: Study, folder: Building, found: Found, started: StartInfo, status: str, render: Render | None
 ) -> list[Path]:
     """Write the results over all runs; returns the figures."""
     base, axes, records = study.base, study.axes, found.records
@@ -351,7 +351,7 @@ def _write(
             ],
             "sim_duration_s": base.scenario.duration / SECOND,
         }
-        written = document(status=status, began=started, records=[record for _, record in records], **about)
+        written = document(status=status, started=started, records=[record for _, record in records], **about)
         written["files"] = file_hashes(folder.path)
         write_json(folder.path / "manifest.json", written)
     return figures

@@ -277,4 +277,4 @@ class JobsEnd(Invariant):
         for what in ("asking", "running", "lost"):
             count = getattr(fact, what)
             if count:
-                self.violate(now_ns, f"of {fact.begun} jobs of load {fact.load} {count} are still {what}")
+                self.violate(now_ns, f"of {fact.started} jobs of load {fact.load} {count} are still {what}")

@@ -25,5 +25,5 @@ def stragglers(table: InstanceTable, config: BackupConfig, normal_runtime_ns: in
     mean_ns = table.finished_ns / table.finished
     limit_ns = max(int(config.factor * mean_ns), normal_runtime_ns)
     running = table.with_state(RUNNING)
-    late: list[int] = running[now_ns - np.asarray(table.began_ns)[running] > limit_ns].tolist()
+    late: list[int] = running[now_ns - np.asarray(table.started_ns)[running] > limit_ns].tolist()
     return late

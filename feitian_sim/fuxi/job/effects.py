@@ -47,7 +47,7 @@ class Attempt(NamedTuple):
     instance: int
     attempt: int
     machine: int
-    began_ns: int
+    started_ns: int
     ok: bool
     backup: bool
     reason: str

@@ -121,7 +121,7 @@ class InstanceOpen(Fact):
     instance: int
     attempt: int
     machine: str
-    began_ns: int
+    started_ns: int
     backup: bool
 
 
@@ -135,7 +135,7 @@ class InstanceEnded(Fact):
     instance: int
     attempt: int
     machine: str
-    began_ns: int
+    started_ns: int
     ok: bool
     backup: bool
     reason: str

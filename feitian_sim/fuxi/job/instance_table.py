@@ -34,9 +34,9 @@ class InstanceTable:
         #: Number of the latest attempt; once there is a valid result, of the attempt that produced it.
         self.attempt = array("i", [first_attempt]) * instances
         #: Number of the attempt that was started last; no number is used twice.
-        self.begun = array("i", [first_attempt]) * instances
+        self.started = array("i", [first_attempt]) * instances
         self.failures = array("h", [0]) * instances
-        self.began_ns = array("q", [0]) * instances
+        self.started_ns = array("q", [0]) * instances
         self.by_state = [instances, 0, 0, 0]
         #: Successful attempts: their number, and the sum of their times.
         self.finished = 0

@@ -115,13 +115,13 @@ class JobMaster:
             task.idle[worker.number] = None
             return
         _, instance, attempt = state.piece
-        worker.instance, worker.attempt, worker.given_ns = instance, attempt, state.began_ns
+        worker.instance, worker.attempt, worker.given_ns = instance, attempt, state.started_ns
         table = task.table
         if table.state[instance] == WAITING:
             task.waiting.discard(instance)
             table.move(instance, RUNNING)
             table.worker[instance], table.machine[instance] = worker.number, machine
-            table.began_ns[instance] = state.began_ns
+            table.started_ns[instance] = state.started_ns
             self.adopted += 1
         elif table.state[instance] == RUNNING and instance not in task.backups:
             task.backups[instance] = worker.number
@@ -280,7 +280,7 @@ class JobMaster:
                 self._ended_well(task, machine, result, worker, now_ns)
             else:
                 self._ended_badly(task, machine, result, worker, now_ns)
-            started_ns, ok, reason, output = result.began_ns, result.ok, result.reason, result.output
+            started_ns, ok, reason, output = result.started_ns, result.ok, result.reason, result.output
             pool.effects.attempts.append(
                 Attempt(number, instance, attempt, machine, started_ns, ok, backup, reason, ended_ns, held_ns, output)
             )

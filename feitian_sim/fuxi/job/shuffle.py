@@ -107,7 +107,7 @@ class Shuffles:
     @property
     def bundles(self) -> int:
         """Bundles started so far."""
-        return self._bundles.begun
+        return self._bundles.started
 
     def pull(
         self, machine: Machine, owner: Owner, offer: Offer, consumers: int, done: Done, parts: Parts | None = None
@@ -267,7 +267,7 @@ class Bundles:
         self._racks = np.array([machine.rack for machine in datacenter.machines], dtype=np.int64)
         self._gathering: dict[int, _Batch] = {}
         self._links: dict[tuple[int, str], int] = {}
-        self.begun = 0
+        self.started = 0
 
     def pull(self, machine: Machine, owner: Owner, offer: Offer, done: Callable[[], object], parts: Parts | None) -> None:
         """Add a consumer to its rack's next bundles."""
@@ -297,8 +297,8 @@ class Bundles:
 
     def _send(self, batch: _Batch, source: int, target: int, size_bytes: int, weight: float, cap_bps: int) -> None:
         network = self._datacenter.network
-        way = network.topology.between_racks(source, target, self.begun)
-        self.begun += 1
+        way = network.topology.between_racks(source, target, self.started)
+        self.started += 1
         gpus = (self._link(source, "cards-up"), *way, self._link(target, "cards-down"))
         has_disks = any(machine.disks for machine in self._datacenter.racks[source].machines)
         links = (self._link(source, "disks"), *gpus) if has_disks else gpus

@@ -173,8 +173,8 @@ class TaskMaster:
 
     def _new_attempt(self, instance: int) -> int:
         table = self.table
-        attempt = table.begun[instance] + 1
-        table.begun[instance] = table.attempt[instance] = attempt
+        attempt = table.started[instance] + 1
+        table.started[instance] = table.attempt[instance] = attempt
         return attempt
 
     def _run_on(self, worker: Worker, instance: int, started_ns: int) -> int:
@@ -182,7 +182,7 @@ class TaskMaster:
         table.move(instance, RUNNING)
         table.worker[instance] = worker.number
         table.machine[instance] = worker.machine
-        table.began_ns[instance] = started_ns
+        table.started_ns[instance] = started_ns
         return self._new_attempt(instance)
 
     # Batches: a worker gets several short instances at once, so that they cost few messages. Factoring decides how many:
@@ -206,7 +206,7 @@ class TaskMaster:
         """A worker has ended its instance: it runs the next one of its batch since then."""
         worker.instance = instance = next(iter(worker.ahead))
         worker.attempt = worker.ahead.pop(instance)
-        worker.given_ns = self.table.began_ns[instance] = started_ns
+        worker.given_ns = self.table.started_ns[instance] = started_ns
         self.ahead -= 1
         self.attempts_started += 1
 
@@ -250,7 +250,7 @@ class TaskMaster:
         if backup is not None:
             table.worker[instance] = backup.number
             table.machine[instance] = backup.machine
-            table.began_ns[instance] = backup.given_ns
+            table.started_ns[instance] = backup.given_ns
             return False
         self.again(instance)
         return True

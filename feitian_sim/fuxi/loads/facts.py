@@ -56,14 +56,14 @@ class JobRefused(Fact):
 
 @fact("fuxi.load_account")
 class LoadAccount(Fact):
-    """Totals of a load of jobs at the end of a run: ``begun`` is the sum of all other counts except ``lost``.
+    """Totals of a load of jobs at the end of a run: ``started`` is the sum of all other counts except ``lost``.
 
     ``asking``: not yet answered; ``refused``: by the FuxiMaster; ``running``: accepted and not ended. ``lost``:
     accepted, but unknown to the active FuxiMaster.
     """
 
     load: str
-    begun: int
+    started: int
     asking: int
     refused: int
     finished: int
@@ -86,13 +86,13 @@ class ServiceRequest(Fact):
 
 @fact("fuxi.service_account")
 class ServiceAccount(Fact):
-    """Totals of a load of requests at the end of a run: ``begun`` = ``answered`` + ``failed`` + ``open``.
+    """Totals of a load of requests at the end of a run: ``started`` = ``answered`` + ``failed`` + ``open``.
 
     ``retries``: repeated requests; ``reads``: reads of the partition table.
     """
 
     load: str
-    begun: int
+    started: int
     answered: int
     failed: int
     open: int

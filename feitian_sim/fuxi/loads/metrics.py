@@ -15,7 +15,7 @@ def _unaccounted(tables: Tables) -> Measured:
     if not columns:
         return None
     reported = sum(columns[name] for name in ("asking", "refused", "finished", "failed", "running"))
-    return float(np.sum(columns["begun"] - reported))
+    return float(np.sum(columns["started"] - reported))
 
 
 _request_latency = lasted(_REQUEST, settled=True, ok=True)
@@ -122,7 +122,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_offered_count",
         "",
         "Jobs that loads have submitted (fuxi.load_account).",
-        total(_ACCOUNT, "begun"),
+        total(_ACCOUNT, "started"),
         label="jobs submitted by loads",
         category="total",
     ),

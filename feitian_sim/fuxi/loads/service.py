@@ -95,7 +95,7 @@ class FuxiService:
         retries = sum(client.retries for client in self._clients)
         reads = sum(client.reads for client in self._clients)
         self._sim.emit(
-            ServiceAccount(self.name, driver.begun, driver.succeeded, driver.failed, driver.in_flight, retries, reads)
+            ServiceAccount(self.name, driver.started, driver.succeeded, driver.failed, driver.in_flight, retries, reads)
         )
 
     def check(self) -> list[str]:

@@ -169,7 +169,7 @@ class WorkerRuntime:
 
     def _start(self, worker: WorkerProcess, work: Work) -> None:
         worker.piece = piece = work.piece
-        worker.began_ns = self.sim.now
+        worker.started_ns = self.sim.now
         if self.sim.facts.wants(WorkBegun):
             self.sim.emit(WorkBegun(*self._names(worker), _named(piece)))
         if worker.context is None:
@@ -181,7 +181,7 @@ class WorkerRuntime:
             return
         if self.sim.facts.wants(WorkDone):
             self.sim.emit(WorkDone(*self._names(worker), _named(piece), ok))
-        result = Result(worker.number, piece, ok, reason, worker.began_ns, output, self.sim.now)
+        result = Result(worker.number, piece, ok, reason, worker.started_ns, output, self.sim.now)
         worker.kept[piece] = result
         worker.piece = None
         worker.ended.append(result)
@@ -249,7 +249,7 @@ class WorkerRuntime:
             worker.ended.clear()
         running = [worker for worker in app.workers.values() if worker.state == RUNNING]
         states = tuple(
-            WorkerState(running_worker.number, running_worker.unit.number, running_worker.piece, running_worker.began_ns)
+            WorkerState(running_worker.number, running_worker.unit.number, running_worker.piece, running_worker.started_ns)
             for running_worker in running
         )
         kept = tuple(result for worker in running for result in worker.kept.values())

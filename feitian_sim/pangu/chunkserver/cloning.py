@@ -54,7 +54,7 @@ class _Room:
     call: IncomingCall
     disk: Disk
     size_bytes: int
-    began_ns: int
+    started_ns: int
     took_ns: int = 0
     # Once the sync has started, only a failure of the disk ends the clone.
     syncing: bool = False
@@ -120,7 +120,7 @@ class Cloning:
         else:
             room = self._rooms[order.chunk]
             room.syncing = True
-            room.took_ns = self._endpoint.sim.now - room.began_ns
+            room.took_ns = self._endpoint.sim.now - room.started_ns
             room.disk.sync(self._owner, self._synced, call, reply)
 
     def _emit(self, order: CloneChunk, pulled: ChunkPulled, took_ns: int) -> None:

@@ -35,7 +35,7 @@ class _Room:
     """Space that is reserved for a piece, and the bytes that come over the network for it, with their limit."""
 
     disk: Disk
-    began_ns: int
+    started_ns: int
     moved_bytes: int
     max_bps: int
 
@@ -193,7 +193,7 @@ class StripeCoding:
         self._replicas.put_clone(order.chunk, version, room.disk, extents, crc)
         if sim.facts.wants(CloneStored):
             name = self._endpoint.machine.name
-            sim.emit(CloneStored(name, order.chunk, room.moved_bytes, sim.now - room.began_ns, room.max_bps))
+            sim.emit(CloneStored(name, order.chunk, room.moved_bytes, sim.now - room.started_ns, room.max_bps))
         call.reply(Cloned(order.chunk, version, order.length_bytes))
 
     def _fail(self, call: IncomingCall, reason: str, at_fault: tuple[int, ...] = ()) -> None:

@@ -44,14 +44,14 @@ _NEVER = 1 << 62
 class _Append:
     """An append that is not acknowledged yet. ``end_bytes``: where it ends in the chunk to which it was sent last."""
 
-    __slots__ = ("began_ns", "crc", "end_bytes", "ended", "extent")
+    __slots__ = ("started_ns", "crc", "end_bytes", "ended", "extent")
 
     def __init__(self, extent: Extent, ended: Ended, started_ns: int) -> None:
         self.extent = extent
         self.crc = checksum((extent,))
         self.end_bytes = 0
         self.ended = ended
-        self.began_ns = started_ns
+        self.started_ns = started_ns
 
 
 class LogWriter:
@@ -327,7 +327,7 @@ class LogWriter:
             if self._retry is None:
                 self._retry = self._new_policy()
                 if self._at_fault:
-                    self._retry.failed_at(self._sent[0].began_ns if self._sent else self._sim.now)
+                    self._retry.failed_at(self._sent[0].started_ns if self._sent else self._sim.now)
             elif self._at_fault:
                 # The last chunk has failed before anything was acknowledged in it.
                 yield from self._retry.wait(self._sim.now, next(iter(self._at_fault.values())))

@@ -63,7 +63,7 @@ class _Cycles:
     step: Ints
     level: Ints
     #: When a piece's clock started, when the master detects the failure, when it is repaired, and when its outage ends.
-    begun: Floats
+    started: Floats
     known: Floats
     due: Floats
     back: Floats
@@ -98,7 +98,7 @@ def biased_losses(
     # Cycles start only while the group is whole.
     busy_ratio = sampler.busy_s / sampler.count / (span.bin_s * (span.after - span.first))
     ended.weight *= table.groups / (1 + busy_ratio)
-    length_s = sampler.busy_s / sampler.begun if sampler.begun else 0.0
+    length_s = sampler.busy_s / sampler.started if sampler.started else 0.0
     doubt = busy_ratio * length_s / span.horizon_s
     if doubt > _TOLERATED:
         raise Degenerate(
@@ -135,7 +135,7 @@ class _Sampler:
         self._is_scheduled = np.array([bool(source.times_s) for source in sources])
         self._is_damage = np.array([source.effect == "damage" for source in sources])
         #: Cycles drawn, and sums of their weights: of all, weighted by length, and of the abandoned ones.
-        self.count, self.begun, self.busy_s, self.given_up = 0, 0.0, 0.0, 0.0
+        self.count, self.started, self.busy_s, self.given_up = 0, 0.0, 0.0, 0.0
 
     def lean_towards(self, lost: _Cycles) -> None:
         """Bias the choice of sources towards those of the cycles that ended in a loss, by their weights."""
@@ -148,7 +148,7 @@ class _Sampler:
         """Draw ``count`` cycles; returns those that ended in a loss, in their state at the loss."""
         cycles = self._start(count)
         self.count += count
-        self.begun += float(cycles.weight.sum())
+        self.started += float(cycles.weight.sum())
         lost, estimate = [], 0.0
         for step in range(1, _MAX_STEPS):
             is_fatal = self._table.scheme.fatal(masks_of(cycles.lost))
@@ -334,7 +334,7 @@ class _Sampler:
         # The clock of a group that is lost has no part in its likelihood.
         cycles.weight[rows] *= np.where(self._table.scheme.fatal(masks_of(cycles.lost[rows])), 1.0, ratio)
         cycles.cause[rows, column], cycles.step[rows, column], cycles.level[rows, column] = source, step, level
-        cycles.begun[rows, column], cycles.known[rows, column], cycles.due[rows, column] = started, known, started + wait
+        cycles.started[rows, column], cycles.known[rows, column], cycles.due[rows, column] = started, known, started + wait
 
     def _repair(self, cycles: _Cycles, rows: Ints) -> None:
         """End the outages and the repairs that are due in these rows."""
@@ -354,7 +354,7 @@ class _Sampler:
         wait, ratio = self._waits.drawn(own, cycles.level[put_off], self._stream)
         np.multiply.at(cycles.weight, rows[at], ratio)
         detection = np.where(self._is_damage[own], wait, self._waits.known_s[own])
-        cycles.begun[put_off] = back.min(axis=1)[at] - detection
+        cycles.started[put_off] = back.min(axis=1)[at] - detection
         due[at, column] = back.min(axis=1)[at] + np.maximum(wait - detection, 0.0)
         cycles.lost[rows] = lost & ~whole
         cycles.due[rows], cycles.back[rows] = np.where(whole, math.inf, due), np.where(whole, math.inf, back)
@@ -401,7 +401,7 @@ def _incidents_per_group(
             injections.append(None if source.effect == "damage" else (source, source.completed(hit, spared, stream)))
         waiting = 1.0
         for column in () if waits.is_shared else columns[steps < steps.max()].tolist():
-            age_s = lost.now[row : row + 1] - lost.begun[row, column]
+            age_s = lost.now[row : row + 1] - lost.started[row, column]
             waiting *= float(waits.outlasting(lost.cause[row, column], lost.level[row, column], age_s)[0])
         earlier = tuple(injection for injection in injections[:-1] if injection is not None)
         return Episode(int(lost.group[row]), earlier, injections[-1], waiting, float(natural[row] / biased[row]))

@@ -102,7 +102,7 @@ class BlocksAreAsWritten(Invariant):
         if fact.holder != file.holder:
             return
         for writes in file.blocks.values():
-            last = _last(writes, fact.began_ns, file.turn)
+            last = _last(writes, fact.started_ns, file.turn)
             if writes[last].turn == file.turn:
                 del writes[:last]
 
@@ -111,12 +111,12 @@ class BlocksAreAsWritten(Invariant):
         self.evaluated += 1
         file = self.files[fact.path]
         if fact.holder != file.holder:
-            if fact.began_ns > file.opened_ns:
+            if fact.started_ns > file.opened_ns:
                 self.violate(now_ns, f"{fact.holder} read {fact.path} after {file.holder} had opened it")
             return
         for place, value in enumerate(fact.contents.split(), fact.first):
             writes = file.block(place)
-            first = _last(writes, fact.began_ns, file.turn)
+            first = _last(writes, fact.started_ns, file.turn)
             if writes[first].turn != file.turn and writes[first].acknowledged_ns <= self._crash_ns:
                 first = 0
             found = [write for write in writes[first:] if write.value == value]

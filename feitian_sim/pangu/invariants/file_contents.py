@@ -165,7 +165,7 @@ class FileModel:
     def read(self, fact: trace_facts.ChunkRead) -> str:
         """A description of the error in a read's result; empty if it is correct."""
         part = fact.offset_bytes, fact.end_bytes
-        return self.unsent(fact.chunk, fact.content) or self.missing(fact.chunk, fact.content, *part, fact.began_ns)
+        return self.unsent(fact.chunk, fact.content) or self.missing(fact.chunk, fact.content, *part, fact.started_ns)
 
     def unsent(self, chunk: int, content: str) -> str:
         """Describe the first extent that no client sent to the chunk; empty if there is none.

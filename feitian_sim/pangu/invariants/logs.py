@@ -59,7 +59,7 @@ class LogsAreWhole(Invariant):
             last[writer] = number
             offset_bytes += int(rest.partition(":")[2].partition("=")[0])
         for place, (since_ns, record) in self._acknowledged.get(fact.path, {}).items():
-            if since_ns < fact.began_ns and places.get(place) != record:
+            if since_ns < fact.started_ns and places.get(place) != record:
                 there = places.get(place, "nothing")
                 self.violate(
                     now_ns, f"{fact.client} read {there} at {place} of {fact.path}, where {record} was acknowledged"
@@ -98,7 +98,7 @@ class SealedLogsStay(Invariant):
 
     @on("pangu.records_read")
     def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
-        if fact.began_ns <= self._sealed_ns.get(fact.path, now_ns):
+        if fact.started_ns <= self._sealed_ns.get(fact.path, now_ns):
             return
         self.evaluated += 1
         first = self._contents.setdefault(fact.path, fact.content)

@@ -35,7 +35,7 @@ class FileLoad:
     def __init__(self, config: FileLoadConfig, name: str) -> None:
         self.config = config
         self.name = name
-        self.begun = 0
+        self.started = 0
         self.succeeded = 0
         self.failed = 0
         self.dropped = 0
@@ -68,9 +68,9 @@ class FileLoad:
         """See :class:`RunningLoad`: the counts are consistent, and each success was reported by its client."""
         problems = []
         limit = self.config.limit
-        if self.in_flight < 0 or (limit is not None and self.begun + self.dropped > limit):
+        if self.in_flight < 0 or (limit is not None and self.started + self.dropped > limit):
             problems.append(
-                f"load {self.name}: {self.begun} started, {self.succeeded} succeeded, {self.failed} failed, "
+                f"load {self.name}: {self.started} started, {self.succeeded} succeeded, {self.failed} failed, "
                 f"{self.dropped} dropped do not add up"
             )
         if self._reported < self.succeeded:
@@ -87,7 +87,7 @@ class FileLoad:
     @property
     def in_flight(self) -> int:
         """Number of operations that have started and not ended."""
-        return self.begun - self.succeeded - self.failed
+        return self.started - self.succeeded - self.failed
 
     def _start(self) -> None:
         if not isinstance(self.config, (WriteLoad, ReadLoad)) and self._appends():
@@ -154,7 +154,7 @@ class FileLoad:
     def _may_start(self) -> bool:
         config = self.config
         in_time = config.stop is None or self._sim.now < config.stop
-        return in_time and (config.limit is None or self.begun + self.dropped < config.limit)
+        return in_time and (config.limit is None or self.started + self.dropped < config.limit)
 
     def _emit_complete(self) -> None:
         if not self._may_start():
@@ -198,7 +198,7 @@ class FileLoad:
     # --- one operation ----------------------------------------------------------------------------
 
     def _operation(self, client: FileClient, planned: Planned, name: str) -> Steps:
-        self.begun += 1
+        self.started += 1
         try:
             yield from self._execute(client, planned, name)
         except SimulatedError:

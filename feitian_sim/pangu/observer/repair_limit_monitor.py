@@ -62,7 +62,7 @@ class RepairLimitMonitor:
         elif self._waits_for != limits.NONE:
             self._idle_ns[self._waits_for] += span_ns
 
-    def began(self, flow: Flow) -> None:
+    def started(self, flow: Flow) -> None:
         """A background transfer has started. It is a repair if its target receives one: such a server joins no move."""
         core = self._masters.core if self._running else None
         if core is None or not core.context.view.clones_in[flow.machines[-1].index]:

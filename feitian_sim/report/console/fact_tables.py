@@ -23,7 +23,7 @@ _TROUBLE = re.compile(
     r"|.*_(lost|crashed|failed|dead|damaged|unavailable|expired|refused|down|away|absent|stopped|disabled|blocked)"
 )
 #: Fields that are instants, and not durations.
-_INSTANTS = ("start_s", "started_s", "began_s", "queued_s", "since_s", "fired_s", "arrived_s", "finish_s", "written_s")
+_INSTANTS = ("start_s", "started_s", "queued_s", "since_s", "fired_s", "arrived_s", "finish_s", "written_s")
 #: The share of the facts of a thinned kind that is kept for its slowest requests.
 _SLOWEST_RATIO = 0.1
 

@@ -31,7 +31,7 @@ def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
     """The document of the page for a rollout as it is now. ``plan``: the batches of its last rollout."""
     kept = steered.kept
     run = StoredRun(child(steered.folder, kept.results))
-    last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, began_s=0, ended_s=None, outcome="")
+    last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, started_s=0, ended_s=None, outcome="")
     # Package installs restart nothing, and have a gate only if they fail.
     started = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
     to_come = [] if last.ended_s is not None else _to_come(plan, started)

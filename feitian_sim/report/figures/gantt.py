@@ -32,7 +32,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if job is None:
         return Omitted("no instance of a job ended: there is no fuxi.instance_ended")
     attempts, step = some_machines(all_attempts_of(run, job), _DRAWN)
-    started_s, ended_s = attempts["began_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
+    started_s, ended_s = attempts["started_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
     machines = [str(name) for name in attempts["machine"].tolist()]
     rows, starts = lanes(machines, started_s, ended_s)
     first_s, last_s = float(started_s.min()), float(ended_s.max())
@@ -89,7 +89,7 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
     scale = panel.x_scale
     tasks = [str(task) for task in attempts["task"].tolist()]
     # In order of their start.
-    started_s = attempts["began_s"]
+    started_s = attempts["started_s"]
     names = list(dict.fromkeys(tasks[attempt] for attempt in np.argsort(started_s, kind="stable").tolist()))
     width = max(0.5, min(4.0, 0.55 * 72 * builder.heights_in[0] / max(1, count)))
     for number, name in enumerate(names):
@@ -97,7 +97,7 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
         colour = _COLOURS[number] if own else TWIN_GREY
         label = name if own else "other tasks"
         chosen = [index for index, task in enumerate(tasks) if task == name]
-        started, ended = attempts["began_s"][chosen], attempts["time_s"][chosen]
+        started, ended = attempts["started_s"][chosen], attempts["time_s"][chosen]
         lines = [
             [(start / scale.factor, row), (end / scale.factor, row)]
             for start, end, row in zip(started, ended, rows[chosen], strict=True)
@@ -116,8 +116,8 @@ def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
     killed = ~good & np.isin(attempts["reason"].astype(str), KILLED)
     retry = ~backup & (_tries(attempts) > 0)
     marks = (
-        ("retry begins", retry, "began_s", "o", "white", BLACK),
-        ("backup begins", backup, "began_s", "D", "white", VERMILLION),
+        ("retry begins", retry, "started_s", "o", "white", BLACK),
+        ("backup begins", backup, "started_s", "D", "white", VERMILLION),
         ("failed", ~good & ~killed & ~still, "time_s", "x", BLACK, BLACK),
         ("killed", killed, "time_s", "s", VERMILLION, BLACK),
         ("had not ended", still, "time_s", ">", "white", BLACK),
@@ -138,7 +138,7 @@ def _tries(attempts: dict[str, Column]) -> Floats:
     tasks, instances = attempts["task"].tolist(), attempts["instance"].tolist()
     keys = [f"{task}\x1f{instance}" for task, instance in zip(tasks, instances, strict=True)]
     backup = attempts["backup"].astype(bool)
-    order = np.argsort(attempts["began_s"], kind="stable")
+    order = np.argsort(attempts["started_s"], kind="stable")
     tries, seen = np.zeros(len(keys)), dict[str, int]()
     for index in order.tolist():
         tries[index] = seen.get(keys[index], 0)

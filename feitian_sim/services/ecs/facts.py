@@ -322,11 +322,11 @@ class DiskWritten(Fact):
 
 @fact("ecs.disk_flushed", canonical=False, detail=True)
 class DiskFlushed(Fact):
-    """Every write that was acknowledged before ``began_ns`` is durable."""
+    """Every write that was acknowledged before ``started_ns`` is durable."""
 
     holder: str
     path: str
-    began_ns: int
+    started_ns: int
 
 
 @fact("ecs.disk_read", canonical=False, detail=True)
@@ -335,7 +335,7 @@ class DiskRead(Fact):
 
     holder: str
     path: str
-    began_ns: int
+    started_ns: int
     first: int
     contents: str
 

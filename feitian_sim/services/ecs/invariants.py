@@ -284,7 +284,7 @@ class SnapshotsAreOfOneInstant(Invariant):
     def _flushed(self, now_ns: int, fact: facts.DiskFlushed) -> None:
         for versions in self._versions.get(fact.path, {}).values():
             for version in versions:
-                if version.holder == fact.holder and version.acknowledged_ns <= fact.began_ns:
+                if version.holder == fact.holder and version.acknowledged_ns <= fact.started_ns:
                     version.flushed_ns = min(version.flushed_ns, now_ns)
 
     @on("ecs.snapshot_taken")

@@ -78,7 +78,7 @@ class Queries:
     def waiting_since_ns(self) -> list[int]:
         """For each query that waits for others of its project, when it was accepted."""
         queries = self._log.all(Query)
-        return [queries[query_id].began_ns for queue in self._waiting.values() for query_id in queue]
+        return [queries[query_id].started_ns for queue in self._waiting.values() for query_id in queue]
 
     def counts(self, project: str) -> tuple[int, int]:
         """The queries of a project that wait, and those that run."""
@@ -141,7 +141,7 @@ class Queries:
             own=compiled.own,
         )
         read_bytes = self._parts.builder.read_bytes(compiled.plan, compiled.tables)
-        waited_ns = self._sim.now - query.began_ns
+        waited_ns = self._sim.now - query.started_ns
         started = QueryBegun(query.id, project, len(job.tasks), read_bytes, waited_ns, not compiled.has_rows)
         self._sim.emit(started)
         self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)
@@ -192,7 +192,7 @@ class Queries:
         """Emit the end of a query, unless another master has done so."""
         rows, self._parts.ends[query.id] = self._parts.ends[query.id], None
         if rows is not None:
-            self._sim.emit(QueryEnded(query.id, query.project, query.began_ns, query.code, rows))
+            self._sim.emit(QueryEnded(query.id, query.project, query.started_ns, query.code, rows))
 
     def _ended(self, query: Query) -> None:
         """The end of a query is durable. The next one of its project may run."""

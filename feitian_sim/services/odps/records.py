@@ -51,7 +51,7 @@ class Query:
     project: str
     user: str
     text: str
-    began_ns: int
+    started_ns: int
     state: QueryState = "running"
     code: str = ""
     error: str = ""

@@ -237,7 +237,7 @@ class ObjectClient:
         return got
 
     def _get(self, requested: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
-        part_bytes, start = self._config.part, requested.begin_bytes
+        part_bytes, start = self._config.part, requested.start_bytes
         if start < 0:
             tail: m.ObjectGot = yield from self.query(requested)
             return tail
@@ -248,7 +248,7 @@ class ObjectClient:
             last = info.size_bytes if requested.end_bytes is None else min(requested.end_bytes, info.size_bytes)
             same = m.Conditions(if_match=info.etag)
             parts = [
-                replace(requested, begin_bytes=at, end_bytes=min(at + part_bytes, last), conditions=same)
+                replace(requested, start_bytes=at, end_bytes=min(at + part_bytes, last), conditions=same)
                 for at in range(end, last, part_bytes)
             ]
             if not parts:

@@ -20,10 +20,10 @@ from feitian_sim.kernel import record
 
 @record
 class Run:
-    """Run of bytes: those of a source from ``begin_bytes`` on."""
+    """Run of bytes: those of a source from ``start_bytes`` on."""
 
     source: str
-    begin_bytes: int
+    start_bytes: int
     size_bytes: int
 
 
@@ -46,8 +46,8 @@ def joined(contents: Iterable[Content]) -> Content:
     for content in contents:
         for run in content:
             last = runs[-1] if runs else None
-            if last and last.source == run.source and last.begin_bytes + last.size_bytes == run.begin_bytes:
-                runs[-1] = Run(run.source, last.begin_bytes, last.size_bytes + run.size_bytes)
+            if last and last.source == run.source and last.start_bytes + last.size_bytes == run.start_bytes:
+                runs[-1] = Run(run.source, last.start_bytes, last.size_bytes + run.size_bytes)
             elif run.size_bytes:
                 runs.append(run)
     return tuple(runs)
@@ -59,14 +59,14 @@ def part_of(content: Content, start_bytes: int, end_bytes: int) -> Content:
     for run in content:
         start, end = max(start_bytes, at), min(end_bytes, at + run.size_bytes)
         if start < end:
-            found.append(Run(run.source, run.begin_bytes + start - at, end - start))
+            found.append(Run(run.source, run.start_bytes + start - at, end - start))
         at += run.size_bytes
     return tuple(found)
 
 
 def etag_of(content: Content) -> str:
     """The entity tag of an object that was written in one request. It represents the MD5 of its bytes."""
-    return _hash("".join([f"{run.source}\x1f{run.begin_bytes}\x1f{run.size_bytes}\x1e" for run in content]))
+    return _hash("".join([f"{run.source}\x1f{run.start_bytes}\x1f{run.size_bytes}\x1e" for run in content]))
 
 
 def etag_of_parts(etags: Sequence[str]) -> str:
@@ -84,7 +84,7 @@ def to_records(content: Content, block_bytes: int, note: Sequence[object] = ()) 
     records = []
     for start in range(0, size_bytes, block_bytes):
         block = part_of(content, start, min(size_bytes, start + block_bytes))
-        runs = [(run.source, run.begin_bytes, run.size_bytes) for run in block]
+        runs = [(run.source, run.start_bytes, run.size_bytes) for run in block]
         records.append((size_of(block), msgpack.packb([runs, *note])))
     return records
 

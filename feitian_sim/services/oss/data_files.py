@@ -30,12 +30,12 @@ from feitian_sim.services.oss.space import Space
 class SharedFile:
     """Shared file: a log file to which this server appends small objects."""
 
-    __slots__ = ("began_ns", "path", "size_bytes", "unsettled", "unused_bytes", "waiting", "writer")
+    __slots__ = ("started_ns", "path", "size_bytes", "unsettled", "unused_bytes", "waiting", "writer")
 
     def __init__(self, path: str, writer: LogWriter, started_ns: int) -> None:
         self.path = path
         self.writer = writer
-        self.began_ns = started_ns
+        self.started_ns = started_ns
         self.size_bytes = 0
         #: Bytes of records that the index will never reference.
         self.unused_bytes = 0
@@ -132,7 +132,7 @@ class DataFiles:
             self._close(shared)
             raise
         piece = Piece(shared.path, offset_bytes, size_bytes, size_bytes, True)
-        return self._written((piece,), shared.began_ns + 2 * self._timeout_ns, shared)
+        return self._written((piece,), shared.started_ns + 2 * self._timeout_ns, shared)
 
     def name(
         self, written: Written, naming: Callable[[], Generator[Any, Any, bool | None]]

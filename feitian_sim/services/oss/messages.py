@@ -102,14 +102,14 @@ class PutObject:
 
 @record
 class GetObject:
-    """Client to server: read an object, or its bytes from ``begin_bytes`` up to ``end_bytes`` (None: the end).
+    """Client to server: read an object, or its bytes from ``start_bytes`` up to ``end_bytes`` (None: the end).
 
-    A negative ``begin_bytes`` counts from the end of the object.
+    A negative ``start_bytes`` counts from the end of the object.
     """
 
     bucket: str
     key: str
-    begin_bytes: int = 0
+    start_bytes: int = 0
     end_bytes: int | None = None
     version: str = ""
     conditions: Conditions | None = None

@@ -252,7 +252,7 @@ def _chosen(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> Version:
 
 def _range(requested: m.GetObject, size_bytes: int) -> tuple[int, int]:
     """Start and end of the requested range."""
-    start_bytes = requested.begin_bytes if requested.begin_bytes >= 0 else max(0, size_bytes + requested.begin_bytes)
+    start_bytes = requested.start_bytes if requested.start_bytes >= 0 else max(0, size_bytes + requested.start_bytes)
     end_bytes = size_bytes if requested.end_bytes is None else min(requested.end_bytes, size_bytes)
     if start_bytes >= end_bytes and (start_bytes or size_bytes):
         raise OssError(INVALID_RANGE, f"the object has {size_bytes} bytes")

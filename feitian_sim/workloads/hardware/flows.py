@@ -18,7 +18,7 @@ class FlowReplay:
     def __init__(self, config: FlowsLoad, name: str) -> None:
         self.config = config
         self.name = name
-        self.begun = 0
+        self.started = 0
         self.finished = 0
         self.failed = 0
 
@@ -49,14 +49,14 @@ class FlowReplay:
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
         ended = self.finished + self.failed
-        return [] if ended <= self.begun <= len(self._flows) else [f"load {self.name}: {ended} of {self.begun} ended"]
+        return [] if ended <= self.started <= len(self._flows) else [f"load {self.name}: {ended} of {self.started} ended"]
 
     def _emit_complete(self) -> None:
-        if self.begun == len(self._flows):
+        if self.started == len(self._flows):
             self._sim.emit(LoadComplete(self.name))
 
     def _start(self, row: FlowRow) -> None:
-        self.begun += 1
+        self.started += 1
         src, dst = self._machines[row.src], self._machines[row.dst]
         start_ns = self._sim.now
         unfinished = self._sim.unfinished

@@ -13,7 +13,7 @@ class NuwaAccount(Fact):
     """
 
     load: str
-    begun: int
+    started: int
     succeeded: int
     failed: int
     made: int

@@ -33,7 +33,7 @@ class FakeWorker:
         self.machine = machine
         self.task = task
         self.order: Order | None = None
-        self.began_ns = 0
+        self.started_ns = 0
         #: What it runs next, and the results of its batch so far.
         self.queue: list[Order] = []
         self.results: list[Result] = []
@@ -77,7 +77,7 @@ class FakeWorld:
         self.reports = 0
         self._saving = False
         self._checking: int | None = None
-        self.begun: list[Order] = []
+        self.started: list[Order] = []
         self.ran: list[tuple[Order, int, int]] = []
         self.committed: list[Piece] = []
         self.lost: list[Piece] = []
@@ -124,7 +124,7 @@ class FakeWorld:
             core.restore(decoded(self.stored) if self.stored else None, self.held)
             for machine in sorted({machine for _, machine in self.held}):
                 states = [
-                    WorkerState(number, worker.task + 1, worker.order.piece if worker.order else None, worker.began_ns)
+                    WorkerState(number, worker.task + 1, worker.order.piece if worker.order else None, worker.started_ns)
                     for number, worker in self.workers.items()
                     if worker.machine == machine
                 ]
@@ -253,11 +253,11 @@ class FakeWorld:
         worker = self.workers[order.worker]
         if worker.order is not None:
             # The rest of a batch comes together with its first instance.
-            assert worker.began_ns == self.now_ns, f"{order} on a worker that runs {worker.order}"
+            assert worker.started_ns == self.now_ns, f"{order} on a worker that runs {worker.order}"
             worker.queue.append(order)
             return
-        self.begun.append(order)
-        worker.order, worker.began_ns = order, self.now_ns
+        self.started.append(order)
+        worker.order, worker.started_ns = order, self.now_ns
         assert self.core is not None
         compute_ns = int(self.core.tasks[order.task].sizes.compute_ns[order.instance])
         self.later(int(compute_ns * self.slow.get(order.machine, 1.0)), self._finished, order)
@@ -268,8 +268,8 @@ class FakeWorld:
             return
         worker.order = None
         reason = self.fails(order)
-        self.ran.append((order, worker.began_ns, self.now_ns))
-        result = Result(order.worker, order.piece, not reason, reason, worker.began_ns, None, self.now_ns)
+        self.ran.append((order, worker.started_ns, self.now_ns))
+        result = Result(order.worker, order.piece, not reason, reason, worker.started_ns, None, self.now_ns)
         self.kept[order.piece] = (order.machine, result)
         worker.results.append(result)
         if reason or not worker.queue:

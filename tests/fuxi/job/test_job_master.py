@@ -21,8 +21,8 @@ def test_f6_instances_run_one_after_the_other_on_reused_workers() -> None:
     world.start()
     world.run()
     assert_done(world)
-    assert len(world.begun) == 100
-    assert len({order.worker for order in world.begun}) == 8
+    assert len(world.started) == 100
+    assert len({order.worker for order in world.started}) == 8
     assert world.now_ns == pytest.approx(START_NS + 13 * SECOND + SAVE_NS, abs=SECOND // 10)
 
 
@@ -32,7 +32,7 @@ def test_f6_a_task_has_at_most_so_many_workers() -> None:
     world.start()
     world.run()
     assert_done(world)
-    assert len({order.worker for order in world.begun}) == 3
+    assert len({order.worker for order in world.started}) == 3
 
 
 def test_f7_a_barrier_waits_for_the_last_commit_and_a_stream_does_not() -> None:
@@ -66,7 +66,7 @@ def test_f7_producers_that_starve_take_workers_from_who_streams_from_them() -> N
     )
     world = FakeWorld(plan, machines=2, slots=2, config=JobConfig.model_validate({"stream_timeout": "30s"}))
     world.start()
-    world.run(until=lambda: sum(1 for order in world.begun if order.task == 1) == 4)
+    world.run(until=lambda: sum(1 for order in world.started if order.task == 1) == 4)
     # Reduces are on both machines; the maps of one of them are lost, and there is no slot for them.
     world.lose(1)
     core = world.core
@@ -99,11 +99,11 @@ def test_f8_a_worker_gets_an_instance_whose_input_is_on_its_machine_else_in_its_
     by_hand.start()
     by_hand.run()
     # Machine 2: its own input, then the one of its rack (machine 3), then the other.
-    assert [order.instance for order in by_hand.begun] == [1, 0, 2]
+    assert [order.instance for order in by_hand.started] == [1, 0, 2]
 
 
 def _order(world: FakeWorld, instance: int) -> Order:
-    return next(order for order in world.begun if order.instance == instance)
+    return next(order for order in world.started if order.instance == instance)
 
 
 def test_lines_of_waiting_instances_stay_in_order() -> None:
@@ -111,7 +111,7 @@ def test_lines_of_waiting_instances_stay_in_order() -> None:
     world = FakeWorld(JobPlan("job", (task_plan("map", 30),)), machines=1, slots=1)
     world.start()
     world.run()
-    assert all(one.instance < other.instance for one, other in pairwise(world.begun))
+    assert all(one.instance < other.instance for one, other in pairwise(world.started))
     assert _order(world, 0).attempt == 1
 
 
@@ -136,7 +136,7 @@ def _with_a_machine_that_is_disabled() -> FakeWorld:
     """Three machines, all at work, when nothing more is to go to number 1."""
     world = FakeWorld(JobPlan("job", (task_plan("map", 30),)), machines=3, slots=2)
     world.start()
-    world.run(until=lambda: len(world.begun) == 6)
+    world.run(until=lambda: len(world.started) == 6)
     world.avoid[0] = (1,)
     world.notify(1, "disabled", 1)
     return world
@@ -147,17 +147,17 @@ def test_a_disabled_machine_gets_nothing_new_and_finishes_what_it_has() -> None:
     world = _with_a_machine_that_is_disabled()
     world.run()
     assert_done(world)
-    there = [order for order in world.begun if order.machine == 1]
+    there = [order for order in world.started if order.machine == 1]
     assert len(there) == 2
     assert {order.piece for order in there} <= set(world.committed)
 
 
 def test_a_machine_that_was_disabled_is_used_again_when_it_may_be() -> None:
     world = _with_a_machine_that_is_disabled()
-    world.run(until=lambda: len(world.begun) == 14)
-    assert sum(order.machine == 1 for order in world.begun) == 2
+    world.run(until=lambda: len(world.started) == 14)
+    assert sum(order.machine == 1 for order in world.started) == 2
     world.avoid[0] = ()
     world.notify(1, "enabled", 1)
     world.run()
     assert_done(world)
-    assert sum(order.machine == 1 for order in world.begun) > 2
+    assert sum(order.machine == 1 for order in world.started) > 2

@@ -24,14 +24,14 @@ def test_f9_a_failed_instance_runs_again_elsewhere_until_the_limit() -> None:
     failed = [order for order, _, _ in world.ran if order.machine == 1]
     assert failed
     for order in failed:
-        again = [other for other in world.begun if other.instance == order.instance and other is not order]
+        again = [other for other in world.started if other.instance == order.instance and other is not order]
         assert again
         assert all(other.machine != 1 for other in again)
     broken = FakeWorld(plan, fails=lambda order: "bug" if order.instance == 7 else "")
     broken.start()
     broken.run()
     assert broken.ended == (False, "instance 7 of task map failed 4 times: bug")
-    assert sum(1 for order in broken.begun if order.instance == 7) == 4
+    assert sum(1 for order in broken.started if order.instance == 7) == 4
 
 
 def test_a_package_that_no_worker_finds_ends_the_job_and_blames_no_machine() -> None:
@@ -42,7 +42,7 @@ def test_a_package_that_no_worker_finds_ends_the_job_and_blames_no_machine() -> 
     world.start()
     world.run()
     assert world.ended == (False, "task map needs package /apps/w, which 4 workers did not find in Pangu")
-    assert (world.bad, world.begun) == ([], [])
+    assert (world.bad, world.started) == ([], [])
 
 
 def test_f9_blacklist_rises_from_the_instance_to_the_task_to_the_job() -> None:
@@ -54,7 +54,7 @@ def test_f9_blacklist_rises_from_the_instance_to_the_task_to_the_job() -> None:
     world.run()
     assert_done(world)
     assert world.bad == [5]
-    assert sum(1 for order in world.begun if order.machine == 5) <= 4
+    assert sum(1 for order in world.started if order.machine == 5) <= 4
     off = JobConfig.model_validate({"blacklist": {"enabled": False}, "attempts": 50})
     without = FakeWorld(
         JobPlan("job", (task_plan("map", 60),)),
@@ -65,7 +65,7 @@ def test_f9_blacklist_rises_from_the_instance_to_the_task_to_the_job() -> None:
     without.start()
     without.run()
     assert without.bad == []
-    assert sum(1 for order in without.begun if order.machine == 5) > 10
+    assert sum(1 for order in without.started if order.machine == 5) > 10
 
 
 def _with_straggler(**backup: object) -> FakeWorld:
@@ -83,8 +83,8 @@ def test_f9_a_backup_instance_helps_when_a_machine_is_slow_and_the_first_to_end_
     assert_done(without)
     assert without.now_ns >= 20 * SECOND
     assert with_backup.now_ns < 8 * SECOND
-    assert any(order.backup for order in with_backup.begun)
-    assert all(order.machine != 3 for order in with_backup.begun if order.backup)
+    assert any(order.backup for order in with_backup.started)
+    assert all(order.machine != 3 for order in with_backup.started if order.backup)
     assert len(with_backup.committed) == 40
 
 
@@ -95,9 +95,9 @@ def test_f9_no_backup_below_the_users_normal_runtime_or_before_enough_have_finis
     normal.start()
     normal.run()
     assert_done(normal)
-    assert not any(order.backup for order in normal.begun)
-    assert not any(order.backup for order in _with_straggler(factor=30).begun)
-    assert not any(order.backup for order in _with_straggler(finished=1.0).begun)
+    assert not any(order.backup for order in normal.started)
+    assert not any(order.backup for order in _with_straggler(factor=30).started)
+    assert not any(order.backup for order in _with_straggler(finished=1.0).started)
 
 
 def test_outputs_on_a_machine_that_dies_are_made_again_if_somebody_needs_them() -> None:
@@ -111,7 +111,7 @@ def test_outputs_on_a_machine_that_dies_are_made_again_if_somebody_needs_them() 
     world.run()
     assert world.ended == (True, "")
     for instance in done_there:
-        assert sum(1 for order in world.begun if (order.task, order.instance) == (0, instance)) == 2
+        assert sum(1 for order in world.started if (order.task, order.instance) == (0, instance)) == 2
     again = {piece[:2] for piece in world.lost}
     assert again <= {(0, instance) for instance in done_there}
     assert len(world.committed) == 26 + len(again)
@@ -128,7 +128,7 @@ def test_outputs_in_pangu_stay_when_a_machine_dies() -> None:
     world.run()
     assert_done(world)
     assert not world.lost
-    assert sum(1 for order in world.begun if order.task == 0) == 20
+    assert sum(1 for order in world.started if order.task == 0) == 20
 
 
 @pytest.mark.parametrize("m", [0, 1, 2, 3, 5, 8, 13, 19, 20, 21, 23, 25])
@@ -149,7 +149,7 @@ def test_f10_after_a_restart_exactly_the_unfinished_run_again(m: int, rest: str)
         world.kill()
     world.run(until=lambda: world.core is None)
     committed = {piece[:2] for piece in world.committed}
-    before = len(world.begun)
+    before = len(world.started)
     if rest == "dead":
         # The workers are gone as well, with what they had finished and nobody had noted.
         world.workers.clear()
@@ -161,7 +161,7 @@ def test_f10_after_a_restart_exactly_the_unfinished_run_again(m: int, rest: str)
     world.start()
     world.run()
     assert world.ended == (True, "")
-    again = [order.piece[:2] for order in world.begun[before:]]
+    again = [order.piece[:2] for order in world.started[before:]]
     assert len(again) == n - len(committed) - len(running) - len(kept)
     assert not set(again) & (committed | running | kept)
     assert len(set(again)) == len(again)
@@ -190,10 +190,10 @@ def test_preempted_workers_give_their_instances_back() -> None:
     """Idle and youngest first; what was preempted runs again and is no failure."""
     world = FakeWorld(JobPlan("job", (task_plan("map", 8),)), machines=2, slots=4)
     world.start()
-    world.run(until=lambda: len(world.begun) == 8)
+    world.run(until=lambda: len(world.started) == 8)
     core = world.core
     assert core is not None
-    running = [order for order in world.begun if order.machine == 1]
+    running = [order for order in world.started if order.machine == 1]
     world.notify(1, "taken_back", 0, 1, 2)
     world.held[0, 1] -= 2
     assert core.tasks[0].table.waiting == 2
@@ -202,7 +202,7 @@ def test_preempted_workers_give_their_instances_back() -> None:
     world.run()
     assert world.ended == (True, "")
     assert core.failed_attempts == 0
-    assert len(world.begun) == 10
+    assert len(world.started) == 10
     assert len(running) == 4
 
 
@@ -210,7 +210,7 @@ def test_workers_that_are_reclaimed_end_after_their_instances() -> None:
     """Nothing runs twice; an ask that is withdrawn in time has no effect."""
     world = FakeWorld(JobPlan("job", (task_plan("map", 24),)), machines=2, slots=4)
     world.start()
-    world.run(until=lambda: len(world.begun) == 8)
+    world.run(until=lambda: len(world.started) == 8)
     core = world.core
     assert core is not None
     world.notify(1, "asked_back", 0, 1, 4)
@@ -218,12 +218,12 @@ def test_workers_that_are_reclaimed_end_after_their_instances() -> None:
     # Others get what is free there.
     world.avoid[0] = (1,)
     assert len(core.pool.on(1)) == 4
-    world.run(until=lambda: len(world.begun) >= 13)
+    world.run(until=lambda: len(world.started) >= 13)
     assert len(core.pool.on(1)) == 1
     assert not core.pool.to_return
     world.run()
     assert world.ended == (True, "")
-    assert len(world.begun) == 24
+    assert len(world.started) == 24
 
 
 def test_attempts_are_numbered_and_facts_know_how_they_ended() -> None:
@@ -235,7 +235,7 @@ def test_attempts_are_numbered_and_facts_know_how_they_ended() -> None:
     world.workers.clear()
     world.start()
     world.run()
-    pieces = [order.piece for order in world.begun]
+    pieces = [order.piece for order in world.started]
     assert len(pieces) == len(set(pieces))
     assert {attempt for _, _, attempt in pieces} == {1, 101}
 
@@ -261,8 +261,8 @@ def test_a_result_is_committed_only_by_a_snapshot_that_contains_it() -> None:
     """A result is lost, a snapshot begins without it, and the result is reported again while that is being written."""
     world = FakeWorld(mapreduce())
     world.start()
-    world.run(until=lambda: bool(world.begun))
-    core, order = world.core, world.begun[0]
+    world.run(until=lambda: bool(world.started))
+    core, order = world.core, world.started[0]
     assert core is not None
     result = Result(order.worker, order.piece, True)
     core.results(order.machine, [result], world.now_ns)

@@ -76,7 +76,7 @@ def test_f6_short_instances_go_in_batches() -> None:
     assert _job(bench)["attempts"] == 400
     rows = bench.table("fuxi.instance_ended")
     assert len(rows) == 400
-    assert all(row["time_s"] - row["began_s"] == pytest.approx(1.0, abs=0.01) for row in rows)
+    assert all(row["time_s"] - row["started_s"] == pytest.approx(1.0, abs=0.01) for row in rows)
 
 
 def test_f9_a_worker_that_becomes_slow_hands_back_what_it_has_not_started() -> None:
@@ -322,7 +322,7 @@ def test_f7_along_a_stream_reduces_start_before_maps_end_and_end_after_them() ->
     rows = bench.table("fuxi.instance_ended")
     maps = [row for row in rows if row["task"] == "map"]
     reduces = [row for row in rows if row["task"] == "reduce"]
-    assert min(row["began_s"] for row in reduces) < max(row["time_s"] for row in maps)
+    assert min(row["started_s"] for row in reduces) < max(row["time_s"] for row in maps)
     assert min(row["time_s"] for row in reduces) > max(row["time_s"] for row in maps)
 
 

@@ -155,7 +155,7 @@ def test_a_service_whose_package_nobody_has_put_fails_and_all_that_waits_for_it_
     assert ran.metrics["fuxi.services_failed_count"] == 1
     assert ran.metrics["fuxi.jobs_failed_count"] == 0
     (account,) = _rows(ran, "fuxi.service_account")
-    assert account["failed"] == account["begun"] > 300
+    assert account["failed"] == account["started"] > 300
     assert account["answered"] == account["open"] == 0
     left = [
         app for host in platform.cell(FuxiCell).machines for app in host.table.apps.values() if app.master or app.workers

@@ -13,7 +13,7 @@ CONTENTS = st.lists(RUNS, max_size=5).map(lambda runs: joined([tuple(runs)]))
 
 def bytes_of(content):
     """Each byte by its source and place there."""
-    return [(run.source, run.begin_bytes + at) for run in content for at in range(run.size_bytes)]
+    return [(run.source, run.start_bytes + at) for run in content for at in range(run.size_bytes)]
 
 
 @given(CONTENTS, CONTENTS, st.integers(0, 50), st.integers(0, 50))

@@ -40,7 +40,7 @@ class WebVisitors:
     def __init__(self, config: WebLoad, name: str) -> None:
         self.config = config
         self.name = name
-        self.begun = self.ended = self.dropped = 0
+        self.started = self.ended = self.dropped = 0
         self._lasted_ns = 0
 
     def setup(self, context: LoadContext) -> None:
@@ -89,19 +89,19 @@ class WebVisitors:
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return [] if self.ended <= self.begun else [f"load {self.name}: {self.begun} begun, {self.ended} ended"]
+        return [] if self.ended <= self.started else [f"load {self.name}: {self.started} begun, {self.ended} ended"]
 
     @property
     def finished(self) -> bool:
         """See :class:`~.context.Finite`."""
-        return self._is_over and self.begun == self.ended
+        return self._is_over and self.started == self.ended
 
     @property
     def _is_over(self) -> bool:
         return self.config.stop is not None and self._sim.now >= self.config.stop
 
     def _emit(self) -> None:
-        self._sim.emit(LoadAccount(self.name, self.begun, self.ended, self._lasted_ns, 0))
+        self._sim.emit(LoadAccount(self.name, self.started, self.ended, self._lasted_ns, 0))
         if self._is_over:
             self._sim.emit(LoadComplete(self.name))
 
@@ -124,9 +124,9 @@ class WebVisitors:
         self._visits += 1
         visitor = Visitor(self._draws.integer(self.config.users))
         views = self._drawn()
-        if self.begun - self.ended >= self.config.max_in_flight:
+        if self.started - self.ended >= self.config.max_in_flight:
             self.dropped += 1
-            reason = f"{self.begun - self.ended} were in flight"
+            reason = f"{self.started - self.ended} were in flight"
             self._sim.emit(OperationDropped(self.name, self._visits, "visit", reason))
         else:
             self._visit(self._visits, views, 0, visitor)
@@ -147,7 +147,7 @@ class WebVisitors:
     def _visit(self, visit: int, views: list[_View], place: int, visitor: Visitor) -> None:
         """Request a page of a visit, then the next one."""
         view, start_ns = views[place], self._sim.now
-        self.begun += 1
+        self.started += 1
 
         def ended(error: str, cookie: str) -> None:
             self.ended += 1

@@ -112,7 +112,7 @@ class Pool:
         self._waiting: deque[Request] = deque()
         self._news: tuple[str, ...] | None = None
         #: Requests received, requests answered, and those answered with a server error.
-        self.begun = self.answered = self.failed = 0
+        self.started = self.answered = self.failed = 0
         self._window_ns = config.scale.metric_window if config.scale is not None else 0
         self._answers = WindowedRate(self._window_ns)
         self.measure()
@@ -162,7 +162,7 @@ class Pool:
 
     def serve(self, call: IncomingCall) -> None:
         """Handle a user's request for a page."""
-        self.begun += 1
+        self.started += 1
         self._retries = min(_MAX_RETRIES, self._retries + self._routing.retry_budget)
         self._place(Request(call))
         if self._at_once:
@@ -289,7 +289,7 @@ class Pool:
     @property
     def in_flight(self) -> int:
         """Requests that have not been answered."""
-        return self.begun - self.answered
+        return self.started - self.answered
 
     # Reports
 

@@ -68,7 +68,7 @@ class InstanceUsers:
 
     def _start(self, number: int, ended: Ended) -> None:
         """Create an instance. Its lifecycle is drawn from its own stream."""
-        draws = self._context.stream(self.name, f"instance-{self._driver.begun}", "life")
+        draws = self._context.stream(self.name, f"instance-{self._driver.started}", "life")
         self._sim.process(self._live(draws, ended))
 
     def _live(self, draws: Stream, ended: Ended) -> Steps:

@@ -192,9 +192,9 @@ class ObjectHistory(HistoryOfSteps):
     def _reported(self, content: Content, start: int = 0, end: int | None = None) -> str:
         """The write that these bytes (``start`` to ``end``, or all) come from; their runs if they are incomplete."""
         ends = (self.config.object_size, 2 * self.config.part_size) if end is None else (end,)
-        if len(content) == 1 and content[0].begin_bytes == start and start + content[0].size_bytes in ends:
+        if len(content) == 1 and content[0].start_bytes == start and start + content[0].size_bytes in ends:
             return content[0].source
-        return "+".join(f"{run.source}[{run.begin_bytes}:{run.size_bytes}]" for run in content)
+        return "+".join(f"{run.source}[{run.start_bytes}:{run.size_bytes}]" for run in content)
 
 
 def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versions: bool) -> Steps:

@@ -37,13 +37,13 @@ COMMITS = Table("_commits", 64)
 class Transaction:
     """One transaction. ``id``: its number among those of its connection."""
 
-    __slots__ = ("began_ns", "connection", "error", "id", "is_committing", "is_running", "number", "seen_ns", "writes")
+    __slots__ = ("started_ns", "connection", "error", "id", "is_committing", "is_running", "number", "seen_ns", "writes")
 
     def __init__(self, number: int, connection: str, id: int, now_ns: int) -> None:
         self.number = number
         self.connection = connection
         self.id = id
-        self.began_ns = self.seen_ns = now_ns
+        self.started_ns = self.seen_ns = now_ns
         #: Rows that it has written; None for those that it has deleted.
         self.writes: dict[RowName, Row | None] = {}
         #: Whether a statement runs, and whether it can still be rolled back.
