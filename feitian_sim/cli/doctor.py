@@ -32,4 +32,4 @@ def doctor_command(output: Path, data: Path | None, as_json: bool) -> ExitCode:
         for check in checks:
             if not check.ok:
                 click.echo(f"{check.name}: {check.remedy}", err=True)
-    return ExitCode.DONE if healthy else ExitCode.REFUSED
+    return ExitCode.DONE if healthy else ExitCode.REJECTED

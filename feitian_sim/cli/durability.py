@@ -110,7 +110,7 @@ def _exit_code(document: dict[str, Any], as_json: bool) -> ExitCode:
             click.echo(line, err=True)
     answered = [variant["method"] is not None for variant in document["variants"]]
     if not any(answered):
-        return ExitCode.REFUSED
+        return ExitCode.REJECTED
     if document["failed"] or not all(answered):
         return ExitCode.SOME_FAILED
     return ExitCode.FAILED if document["target"] and not document["target"]["reached_by"] else ExitCode.DONE

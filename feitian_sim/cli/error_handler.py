@@ -33,7 +33,7 @@ def guarded(work: Callable[[], object], *, debug: bool) -> ExitCode:
         return _interrupted(cause if isinstance(cause, KeyboardInterrupt) else KeyboardInterrupt())
     except click.ClickException as error:
         error.show()
-        return ExitCode.REFUSED
+        return ExitCode.REJECTED
     except BrokenPipeError:
         return _pipe_closed()
     except SystemExit as error:
@@ -51,7 +51,7 @@ def guarded(work: Callable[[], object], *, debug: bool) -> ExitCode:
 
 def explained(error: Exception) -> ExitCode:
     """Explain an error on stderr: errors of this package by their message, all others as a bug report."""
-    from feitian_sim.kernel.errors import EnvironmentRefusal, FeitianError, InvariantError, ScenarioError
+    from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError
 
     if isinstance(error, InvariantError):
         print_stderr(
@@ -60,13 +60,13 @@ def explained(error: Exception) -> ExitCode:
         return ExitCode.FAILED
     if isinstance(error, ScenarioError):
         print_message(str(error))
-        return ExitCode.REFUSED
-    if isinstance(error, EnvironmentRefusal):
+        return ExitCode.REJECTED
+    if isinstance(error, EnvironmentFailure):
         print_stderr(str(error))
-        return ExitCode.REFUSED
+        return ExitCode.REJECTED
     if isinstance(error, MemoryError):
         print_stderr("not enough memory for this scenario: make it smaller, and see `feitian estimate FILE`")
-        return ExitCode.REFUSED
+        return ExitCode.REJECTED
     if isinstance(error, FeitianError):
         print_stderr(str(error))
         return ExitCode.INTERNAL

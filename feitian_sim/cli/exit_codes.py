@@ -12,7 +12,7 @@ class ExitCode(IntEnum):
     #: An expectation, an invariant or a validation did not hold.
     FAILED = 1
     #: Wrong usage, rejected input, or a problem of the environment (a folder that cannot be written, a full disk).
-    REFUSED = 2
+    REJECTED = 2
     #: An internal error: a bug of this program.
     INTERNAL = 3
     #: A sweep finished, but some of its runs failed.

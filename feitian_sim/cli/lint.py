@@ -43,7 +43,7 @@ def lint_command(files: tuple[Path, ...], as_json: bool) -> ExitCode:
             text = str(problem)
             click.echo(text if level == "error" else f"{problem.position}: {level}: {problem.message}")
         click.echo(f"{_counted(len(files), 'file')}, {_counted(wrong, 'problem')}", err=True)
-    return ExitCode.REFUSED if wrong else ExitCode.DONE
+    return ExitCode.REJECTED if wrong else ExitCode.DONE
 
 
 def _counted(count: int, noun: str) -> str:

@@ -60,12 +60,12 @@ class PrintableStream(io.TextIOBase):
 
 @contextmanager
 def reading_results(folders: Sequence[Path]) -> Iterator[None]:
-    """Report an unexpected error in the block as EnvironmentRefusal: a file in one of the folders is damaged.
+    """Report an unexpected error in the block as EnvironmentFailure: a file in one of the folders is damaged.
 
     Any value in any file may be missing or of another type, and the hashes in the manifest prove nothing, because
     whoever changes a file can update them. Errors in a repeated simulation are still reported as bugs.
     """
-    from feitian_sim.kernel.errors import EnvironmentRefusal, FeitianError
+    from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError
 
     try:
         yield
@@ -75,7 +75,7 @@ def reading_results(folders: Sequence[Path]) -> Iterator[None]:
         if any(frame.f_globals.get("__name__") in _SIMULATING for frame, _ in traceback.walk_tb(error.__traceback__)):
             raise
         reason = str(error).partition("\n")[0][:200]
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"{' or '.join(map(str, folders))} has a file that is damaged or from another version "
             f"({type(error).__name__}: {reason}): run the scenario again. If this version wrote the folder and it is "
             "unchanged, this is a bug in feitian: please report it with the output of --debug"

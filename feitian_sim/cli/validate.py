@@ -49,7 +49,7 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
     if not all(row.as_expected for row in rows):
         return ExitCode.FAILED
     left_out = [row.left_out is not None for row in rows]
-    return ExitCode.REFUSED if any(left_out) and (names or all(left_out)) else ExitCode.DONE
+    return ExitCode.REJECTED if any(left_out) and (names or all(left_out)) else ExitCode.DONE
 
 
 def _print(all_rows: list[Validated]) -> None:

@@ -27,7 +27,7 @@ from feitian_sim.dayu.messages import (
     SteerRollout,
 )
 from feitian_sim.dayu.moves import Operators
-from feitian_sim.dayu.plan import PlanRefused, deployment_plan, rollout_plan
+from feitian_sim.dayu.plan import PlanRejected, deployment_plan, rollout_plan
 from feitian_sim.dayu.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
@@ -165,7 +165,7 @@ class DayuMaster:
                 batches = rollout_plan(new, installed, database.roles, config.packages(installed), config.strategy)
             else:
                 batches = deployment_plan(dict.fromkeys(installed, config.version), database.roles)
-        except PlanRefused as rejected:
+        except PlanRejected as rejected:
             self._reject(versions, str(rejected), call)
             return
         what: What = "upgrade" if versions else "deploy"

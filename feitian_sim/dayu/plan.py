@@ -65,7 +65,7 @@ class Batch:
     is_canary: bool = False
 
 
-class PlanRefused(ValueError):
+class PlanRejected(ValueError):
     """A plan that is unsafe or cannot be executed.
 
     ``key``: the offending setting: the requested versions, or a key in the section ``dayu``; perhaps with a module.
@@ -104,18 +104,18 @@ def rollout_plan(
     """The batches by which modules get ``versions``, in their order.
 
     ``installed``: the versions before; ``roles``: all of the platform, in the order in which the subsystems are built.
-    Raises :class:`PlanRefused`.
+    Raises :class:`PlanRejected`.
     """
     known = {(package.module, package.version): package for package in packages}
     modules = tuple(dict.fromkeys(role.module for role in roles))
     for module, version in versions.items():
         if module not in modules:
             text = f"there is no module {module}: the scenario has {', '.join(modules)}"
-            raise PlanRefused(("versions", module), text)
+            raise PlanRejected(("versions", module), text)
         if (module, version) not in known:
             there = ", ".join(package.version for package in packages if package.module == module)
             text = f"no release {version} of {module} is in the database; there is {there}"
-            raise PlanRefused(("versions", module), text)
+            raise PlanRejected(("versions", module), text)
     goal = {**installed, **versions}
     new = [known[module, version] for module, version in versions.items()]
     _check_needs(new, goal)
@@ -164,7 +164,7 @@ def package_batch(module: str, version: str, roles: Iterable[Role]) -> Batch:
 def in_order(
     modules: Sequence[str], known: Mapping[tuple[str, str], PackageConfig], versions: Mapping[str, str]
 ) -> list[str]:
-    """Modules after those that their releases need, otherwise as given; Dayu itself first. Raises PlanRefused."""
+    """Modules after those that their releases need, otherwise as given; Dayu itself first. Raises PlanRejected."""
     first = sorted(modules, key=lambda module: module != OWN)
     graph = {
         module: [dependency for dependency in known[module, versions[module]].needs if dependency in versions]
@@ -175,7 +175,7 @@ def in_order(
     except CycleError as circle:
         names = circle.args[1]
         text = f"modules need each other in a circle: {' -> '.join(names)}"
-        raise PlanRefused(("releases", names[0]), text) from None
+        raise PlanRejected(("releases", names[0]), text) from None
     # As given, as far as the needs allow.
     ordered: list[str] = []
     while len(ordered) < len(first):
@@ -201,7 +201,7 @@ def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[st
     if role.is_group:
         if count - at_once < role.quorum and not care.allow_outage:
             needed = f"a majority is {role.quorum}" if role.has_log else "one must run"
-            raise PlanRefused(
+            raise PlanRejected(
                 ("strategy", "max_unavailable", role.name),
                 f"{at_once} of the {count} servers of {role.name} at once leave {max(0, count - at_once)}, and {needed}: "
                 "restart fewer at once, run more of them, or set dayu.strategy.allow_outage",
@@ -230,17 +230,17 @@ def _check_ways_back(packages: Sequence[PackageConfig], before: Sequence[Package
         name, version = package.module, package.version
         if not package.can_roll_back and care.on_alarm == "rollback":
             text = f"{name} {version} has no rollback, which a gate may need: set dayu.strategy.on_alarm to pause or stop"
-            raise PlanRefused(("releases", name), text)
+            raise PlanRejected(("releases", name), text)
         if old is not None and not old.can_roll_back and version_numbers(version) < version_numbers(old.version):
             text = f"{name} {old.version} has no way back: {version} cannot be installed over it"
-            raise PlanRefused(("versions", name), text)
+            raise PlanRejected(("versions", name), text)
 
 
 def _check_needs(packages: Iterable[PackageConfig], goal: Mapping[str, str]) -> None:
     for package in packages:
         for module, version in package.needs.items():
             if version_numbers(goal.get(module, "0")) < version_numbers(version):
-                raise PlanRefused(
+                raise PlanRejected(
                     ("releases", package.module),
                     f"{package.module} {package.version} needs {module} {version}, and there would be "
                     f"{goal.get(module, 'none')}: upgrade {module} too",

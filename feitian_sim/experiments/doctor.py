@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from feitian_sim.experiments.results.store import MIN_FREE_BYTES, probe
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 
 #: The oldest version that the project's metadata allows.
 _OLDEST_PYTHON = (3, 11)
@@ -81,7 +81,7 @@ def _writable(name: str, folder: Path) -> Check:
         trial = trial.parent
     try:
         probe(trial)
-    except (EnvironmentRefusal, OSError) as error:
+    except (EnvironmentFailure, OSError) as error:
         return Check(name, False, str(error), "make it writable, or choose another with -o DIR")
     return Check(name, True, str(folder))
 

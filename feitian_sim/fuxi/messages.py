@@ -102,9 +102,9 @@ class ChangeMachines:
 
 @record
 class MachinesChanged:
-    """FuxiMaster to operator: the command is persisted, except for the machines of ``refused``, with reasons."""
+    """FuxiMaster to operator: the command is persisted, except for the machines of ``rejected``, with reasons."""
 
-    refused: tuple[tuple[str, str], ...] = ()
+    rejected: tuple[tuple[str, str], ...] = ()
 
 
 @record

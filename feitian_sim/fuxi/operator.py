@@ -61,7 +61,7 @@ class FuxiOperator:
 
     def _order(self, order: ChangeMachines, then: Callable[[str], object], done: Done) -> None:
         def answered(answer: MachinesChanged) -> None:
-            rejected = dict(answer.refused)
+            rejected = dict(answer.rejected)
             for machine in order.machines:
                 if machine in rejected:
                     self._forget(machine)

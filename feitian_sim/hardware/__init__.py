@@ -36,7 +36,7 @@ from feitian_sim.hardware.config import ClientMachines, ClusterConfig, DiskConfi
 from feitian_sim.hardware.cpu import Cpu
 from feitian_sim.hardware.daemon import Daemon
 from feitian_sim.hardware.datacenter import CLIENT_RACK, DataCenter, NoSuchHardware, PowerDomain, Rack
-from feitian_sim.hardware.disk import Disk, DiskBroken, DiskFull, DiskReadOnly, DiskRefusal
+from feitian_sim.hardware.disk import Disk, DiskBroken, DiskFull, DiskReadOnly, DiskRejected
 from feitian_sim.hardware.disk_models import DISKS
 from feitian_sim.hardware.journal import Journal
 from feitian_sim.hardware.machine import NO_POWER_DOMAIN, Machine
@@ -58,7 +58,7 @@ __all__ = [
     "DiskConfig",
     "DiskFull",
     "DiskReadOnly",
-    "DiskRefusal",
+    "DiskRejected",
     "Flow",
     "Journal",
     "Machine",

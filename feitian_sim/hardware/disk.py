@@ -60,19 +60,19 @@ HEAD_LINK = "disk-head"
 _CACHE_SYNC_NS = 100 * MICROSECOND
 
 
-class DiskRefusal(SimulatedError):
+class DiskRejected(SimulatedError):
     """The disk rejects a write or an allocation."""
 
 
-class DiskFull(DiskRefusal):
+class DiskFull(DiskRejected):
     """Error of a disk that has less space left than was requested."""
 
 
-class DiskBroken(DiskRefusal):
+class DiskBroken(DiskRejected):
     """The disk has failed for good."""
 
 
-class DiskReadOnly(DiskRefusal):
+class DiskReadOnly(DiskRejected):
     """The disk takes no writes at present."""
 
 
@@ -175,7 +175,7 @@ class Disk:
         return not self.failed and self.machine.up
 
     def allocate(self, size_bytes: int) -> None:
-        """Allocate space. Raises :class:`DiskRefusal` and then allocates nothing."""
+        """Allocate space. Raises :class:`DiskRejected` and then allocates nothing."""
         if self.failed:
             raise DiskBroken(f"{self.name} has failed")
         if self.trouble.read_only:
@@ -197,7 +197,7 @@ class Disk:
             self.machine.use(-size_bytes)
 
     def admit(self, size_bytes: int) -> None:
-        """Raises :class:`DiskRefusal` if a write of ``size_bytes`` is rejected now.
+        """Raises :class:`DiskRejected` if a write of ``size_bytes`` is rejected now.
 
         Journals have their space reserved; only a ``disk-full`` fault takes it away.
         """

@@ -67,7 +67,7 @@ class Journal:
     ) -> None:
         """Hand ``record`` to the operating system; ``callback(*args)`` when the disk's cache has it.
 
-        Does nothing when the owner is dead, the disk has failed or the machine is down. Raises :class:`DiskRefusal` when
+        Does nothing when the owner is dead, the disk has failed or the machine is down. Raises :class:`DiskRejected` when
         the disk rejects writes.
         """
         if not owner.alive or not self._disk.works:

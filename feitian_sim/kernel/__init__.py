@@ -13,7 +13,7 @@ from feitian_sim.kernel.config_types import Bandwidth, Duration, Frequency, Rati
 from feitian_sim.kernel.disk_contents import DiskContents
 from feitian_sim.kernel.distributions import Distribution, DurationDistribution, IntervalDistribution, SizeDistribution
 from feitian_sim.kernel.errors import (
-    EnvironmentRefusal,
+    EnvironmentFailure,
     FeitianError,
     InvariantError,
     MissingDataError,
@@ -60,7 +60,7 @@ __all__ = [
     "Distribution",
     "Duration",
     "DurationDistribution",
-    "EnvironmentRefusal",
+    "EnvironmentFailure",
     "EventRecorder",
     "Fact",
     "FactBus",

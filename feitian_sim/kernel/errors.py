@@ -24,7 +24,7 @@ class UntrustedError(ScenarioError):
     """The scenario names a file that may only be read with ``--trust``."""
 
 
-class EnvironmentRefusal(FeitianError):
+class EnvironmentFailure(FeitianError):
     """The environment prevents the work: a folder that cannot be written, a full disk, a folder in use."""
 
 

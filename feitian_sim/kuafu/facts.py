@@ -138,14 +138,14 @@ class RequestJudged(Fact):
     """The guard has checked a message ``checks`` times, once for each permission that it needs.
 
     ``needs``: a line for each permission, with its resource after a space. ``capability``: the text form of the presented
-    capability, empty for none. ``refused``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock of
+    capability, empty for none. ``rejected``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock of
     the machine.
     """
 
     machine: str
     subject: str
     checks: int
-    refused: str
+    rejected: str
     needs: str
     capability: str
     clock_ns: int

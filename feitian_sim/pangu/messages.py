@@ -451,9 +451,9 @@ class ChangeMembership:
 
 @record
 class MembershipChanged:
-    """Master to operator: the command is applied and durable, except for ``refused`` (servers with reasons)."""
+    """Master to operator: the command is applied and durable, except for ``rejected`` (servers with reasons)."""
 
-    refused: tuple[tuple[int, str], ...] = ()
+    rejected: tuple[tuple[int, str], ...] = ()
 
 
 @record

@@ -77,7 +77,7 @@ class Operator:
     ) -> None:
         for number in self._ordered.pop(order.token, ()):
             self._sim.unfinished.end(number)
-        rejected = dict(answer.refused)
+        rejected = dict(answer.rejected)
         for server in order.servers:
             machine = self._machines[server]
             if server in rejected:

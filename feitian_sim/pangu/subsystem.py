@@ -29,7 +29,7 @@ PANGU = Subsystem(
         Choice("pangu.rebalance", "rebalancer", REBALANCERS, Rebalancer, ("plan", "placement")),
     ),
     features=lambda config, _: ("pangu.code",) if config.code is not None else (),
-    refusals=(
+    error_codes=(
         *("no-node", "exists", "not-empty", "busy", "beyond-end", "kind", "fenced", "sealed", "unaligned", "full"),
         *("no-replica", "Failed", "WriteRefused", "AppendRefused", "PullRefused", "BlocksRefused", "CloneFailed"),
     ),

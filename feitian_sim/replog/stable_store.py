@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from feitian_sim.hardware import Disk, DiskRefusal
+from feitian_sim.hardware import Disk, DiskRejected
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.paxos import Record, Snapshot
 
@@ -100,7 +100,7 @@ class StableStore:
         """Append a record, which :meth:`sync` makes durable. If the disk rejects it, the process ends."""
         try:
             self._journal.append(record, record.size_bytes, self._owner)
-        except DiskRefusal:
+        except DiskRejected:
             self.disk.stop(self._owner, "write")
         self.written += 1
 
@@ -138,7 +138,7 @@ class StableStore:
         """Write and sync a snapshot, then drop older ones."""
         try:
             self._snapshots.append(snapshot, snapshot.size_bytes, self._owner)
-        except DiskRefusal:
+        except DiskRejected:
             self.disk.stop(self._owner, "write")
             return
         self._snapshots.sync(self._owner, self._saved, snapshot, on_saved)

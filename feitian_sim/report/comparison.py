@@ -21,7 +21,7 @@ from matplotlib.ticker import NullFormatter
 
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.studies.comparison_table import is_significant
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import read_columns
@@ -70,7 +70,7 @@ _PERCENTILES = {
 
 @dataclass(frozen=True)
 class Compared:
-    """The folder of a comparison, opened for drawing. Raises EnvironmentRefusal for any other folder."""
+    """The folder of a comparison, opened for drawing. Raises EnvironmentFailure for any other folder."""
 
     folder: Path
 
@@ -80,10 +80,10 @@ class Compared:
         try:
             document = json.loads((self.folder / "comparison.json").read_text(encoding="utf-8"))
         except (OSError, ValueError) as error:
-            raise EnvironmentRefusal(f"{self.folder} is not the folder of a comparison: {error}") from None
+            raise EnvironmentFailure(f"{self.folder} is not the folder of a comparison: {error}") from None
         assert isinstance(document, dict)
         if "goals" not in document:
-            raise EnvironmentRefusal(f"{self.folder} was written by an older version: run the comparison again")
+            raise EnvironmentFailure(f"{self.folder} was written by an older version: run the comparison again")
         return document
 
     @property

@@ -23,7 +23,7 @@ import numpy as np
 from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.experiments.replay.call_recording import CallRecording, Stay
 from feitian_sim.experiments.results.confinement import child, output_file
-from feitian_sim.kernel import SECOND, EnvironmentRefusal, Unfinished
+from feitian_sim.kernel import SECOND, EnvironmentFailure, Unfinished
 from feitian_sim.report.curves import curves_of
 from feitian_sim.report.stored_run import StoredRun, is_routine
 
@@ -60,17 +60,17 @@ class _Slice(NamedTuple):
 
 
 def check_installed() -> None:
-    """Raise EnvironmentRefusal if Perfetto's package is missing."""
+    """Raise EnvironmentFailure if Perfetto's package is missing."""
     try:
         import perfetto.protos.perfetto.trace.perfetto_trace_pb2  # noqa: F401
     except ImportError:
-        raise EnvironmentRefusal("this export needs Perfetto's package: pip install 'feitian-sim[perfetto]'") from None
+        raise EnvironmentFailure("this export needs Perfetto's package: pip install 'feitian-sim[perfetto]'") from None
 
 
 def write_trace(
     run: StoredRun, recording: CallRecording, output: Path | None = None, from_s: float = 0.0, to_s: float = inf
 ) -> Exported:
-    """Write what a run did between two times, by default into its results folder. Raises EnvironmentRefusal."""
+    """Write what a run did between two times, by default into its results folder. Raises EnvironmentFailure."""
     check_installed()
     path = output or child(run.results.directory, f"trace{f'-{run.number}' if run.number else ''}.pftrace")
     sources = (

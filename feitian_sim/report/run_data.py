@@ -17,7 +17,7 @@ from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.results.confinement import check_tree, confined
 from feitian_sim.experiments.results.summary import Verdict, measured
 from feitian_sim.experiments.runs.run_folder import stored_tables
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.units import SECOND, parse_duration
 
@@ -37,7 +37,7 @@ class Quantity:
 
 
 class RunData:
-    """A results folder, opened for the report. Raises EnvironmentRefusal for any other folder."""
+    """A results folder, opened for the report. Raises EnvironmentFailure for any other folder."""
 
     def __init__(self, folder: str | Path) -> None:
         self.folder = check_tree(Path(folder))
@@ -61,7 +61,7 @@ class RunData:
         try:
             return Answer.from_document(self._summary.get("answer", {}))
         except ValueError:
-            raise EnvironmentRefusal(f"{self.folder}/summary.json is damaged: run the scenario again") from None
+            raise EnvironmentFailure(f"{self.folder}/summary.json is damaged: run the scenario again") from None
 
     @cached_property
     def scenario_text(self) -> str:
@@ -78,7 +78,7 @@ class RunData:
         try:
             loaded = YAML(typ="safe", pure=True).load(self.scenario_text)
         except YAMLError:
-            raise EnvironmentRefusal(f"{self.folder}/scenario.resolved.yaml is damaged: run the scenario again") from None
+            raise EnvironmentFailure(f"{self.folder}/scenario.resolved.yaml is damaged: run the scenario again") from None
         return loaded if isinstance(loaded, dict) else {}
 
     @property
@@ -146,9 +146,9 @@ def _document(path: Path) -> Mapping[str, Any]:
     try:
         document = json.loads(path.read_text(encoding="utf-8"))
     except (OSError, ValueError) as error:
-        raise EnvironmentRefusal(f"{path.parent} is not a complete results folder: {path.name}: {error}") from error
+        raise EnvironmentFailure(f"{path.parent} is not a complete results folder: {path.name}: {error}") from error
     if not isinstance(document, dict):
-        raise EnvironmentRefusal(f"{path} is not a JSON object: it was not written by feitian")
+        raise EnvironmentFailure(f"{path} is not a JSON object: it was not written by feitian")
     return document
 
 

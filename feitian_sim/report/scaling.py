@@ -14,7 +14,7 @@ from typing import Any
 import numpy as np
 from matplotlib.ticker import FixedLocator, NullFormatter, NullLocator
 
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report import sweep_figure as crossing
 from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
@@ -34,7 +34,7 @@ _RATES = {"read": "pangu.read_bytes_per_s", "write": "pangu.write_bytes_per_s"}
 
 
 def render_sweep(folder: str | Path, formats: Sequence[str] = DRAWN) -> list[Path]:
-    """Write the figures of a sweep's folder; returns the paths. Raises EnvironmentRefusal for any other folder."""
+    """Write the figures of a sweep's folder; returns the paths. Raises EnvironmentFailure for any other folder."""
     drawn = [draw(Path(folder)), crossing.draw(Path(folder))]
     figures = Path(folder) / "figures"
     return [path for drawing in drawn if not isinstance(drawing, Omitted) for path in drawing.save(figures, formats)]
@@ -46,7 +46,7 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
         summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
         points, axes = summary["points"], summary["axes"]
     except (OSError, ValueError, KeyError):
-        raise EnvironmentRefusal(f"{folder} is not the folder of a sweep") from None
+        raise EnvironmentFailure(f"{folder} is not the folder of a sweep") from None
     if not axes or any(axis not in _SIZES for axis in axes):
         return Omitted("the axes are not the size of the cluster")
     servers = np.array([_servers(folder, point["axes"]) for point in points], dtype=np.float64)

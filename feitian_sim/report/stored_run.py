@@ -16,7 +16,7 @@ from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.fact_lookup import FactLookup, LoadRequests
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column, read_columns
@@ -41,7 +41,7 @@ class NotRecorded(Exception):
 class StoredRun:
     """Run number ``number`` of a results folder, counted over all variants.
 
-    Raises EnvironmentRefusal for a folder that is no result, is incomplete or has another format, and ScenarioError for
+    Raises EnvironmentFailure for a folder that is no result, is incomplete or has another format, and ScenarioError for
     a number that it does not have.
     """
 
@@ -50,7 +50,7 @@ class StoredRun:
         self.number = number
         manifest = self.results.manifest
         if manifest.get("schema_version") != SCHEMA_VERSION:
-            raise EnvironmentRefusal(
+            raise EnvironmentFailure(
                 f"{self.results.directory} has results of format {manifest.get('schema_version', 'unknown')}, and this "
                 f"version reads format {SCHEMA_VERSION}: {_AGAIN}"
             )
@@ -60,7 +60,7 @@ class StoredRun:
             about = json.loads((self.made.folder / "summary.json").read_text(encoding="utf-8"))
             self.duration_s, self.warmup_s = float(about["duration_s"]), float(about["warmup_s"])
         except (OSError, ValueError, KeyError) as error:
-            raise EnvironmentRefusal(f"{self.made.folder / 'summary.json'} cannot be read ({error}): {_AGAIN}") from None
+            raise EnvironmentFailure(f"{self.made.folder / 'summary.json'} cannot be read ({error}): {_AGAIN}") from None
         #: The facts of each kind, by column.
         self.facts = {path.stem: _read(path) for path in sorted(self.made.folder.glob("facts/*.parquet"))}
         self.tables = Tables(lambda kind: self.facts.get(kind, {}), duration_s=self.duration_s, warmup_s=self.warmup_s)
@@ -72,7 +72,7 @@ class StoredRun:
         listed = [name for name in self.results.manifest.get("files", ()) if name.startswith(inside)]
         for name in (f"{inside}DONE", *listed):
             if not confined(directory, name).is_file():
-                raise EnvironmentRefusal(f"{directory} is incomplete, it has no {name}: {_AGAIN}")
+                raise EnvironmentFailure(f"{directory} is incomplete, it has no {name}: {_AGAIN}")
 
     def check_span(self, from_s: float, to_s: float) -> None:
         """Raise ScenarioError if the time span does not overlap the run."""
@@ -164,7 +164,7 @@ def _read(path: Path) -> dict[str, Column]:
     try:
         columns = read_columns(path)
     except (OSError, pa.ArrowException) as error:
-        raise EnvironmentRefusal(f"{path} is damaged ({str(error).rstrip('.')}): {_AGAIN}") from None
+        raise EnvironmentFailure(f"{path} is damaged ({str(error).rstrip('.')}): {_AGAIN}") from None
     if "time_s" not in columns:
-        raise EnvironmentRefusal(f"{path} is no table of facts, it has no column time_s: remove it")
+        raise EnvironmentFailure(f"{path} is no table of facts, it has no column time_s: remove it")
     return columns

@@ -54,6 +54,6 @@ NUWA = Subsystem(
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
-    refusals=SERVER_ERRORS,
+    error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.nuwa.messages:error_codes_in",
 )

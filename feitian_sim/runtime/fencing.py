@@ -12,17 +12,17 @@ from __future__ import annotations
 class Fence:
     """The newest epoch that one process has seen."""
 
-    __slots__ = ("epoch", "refused")
+    __slots__ = ("epoch", "rejected")
 
     def __init__(self) -> None:
         self.epoch = 0
         #: Number of requests rejected.
-        self.refused = 0
+        self.rejected = 0
 
     def admits(self, epoch: int) -> bool:
         """Whether a request of ``epoch`` may be executed. A newer epoch fences off all earlier ones."""
         if epoch < self.epoch:
-            self.refused += 1
+            self.rejected += 1
             return False
         self.epoch = epoch
         return True
@@ -34,10 +34,10 @@ class FencedResource:
     def __init__(self) -> None:
         self._fence = Fence()
         self.accepted: list[int] = []
-        self.refused: list[int] = []
+        self.rejected: list[int] = []
 
     def touch(self, token: int) -> bool:
         """Use the resource under a lock's token; False for an old one, and for 0, which no holder has."""
         admitted = token > 0 and self._fence.admits(token)
-        (self.accepted if admitted else self.refused).append(token)
+        (self.accepted if admitted else self.rejected).append(token)
         return admitted

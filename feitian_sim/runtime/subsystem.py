@@ -156,7 +156,7 @@ class Subsystem:
     #: Creates its invariants for one run: called with an :class:`~feitian_sim.checking.context.InvariantContext`.
     invariants: Reference = lambda context: ()
     #: The error codes with which its servers reject requests, for ``feitian check --coverage``.
-    refusals: tuple[str, ...] = ()
+    error_codes: tuple[str, ...] = ()
     #: Finds such codes in an answer; an answer of another subsystem has none.
     error_codes_in: Reference = lambda answer: ()
     #: The kinds of load in its ``loads/``.

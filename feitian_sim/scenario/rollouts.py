@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from feitian_sim.dayu.config import DayuConfig, PackageConfig, SteerOrder, UpgradeOrder
-from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRefused, Role, deployment_plan, platform_roles, rollout_plan
+from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRejected, Role, deployment_plan, platform_roles, rollout_plan
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.subsystem import building_order
@@ -48,7 +48,7 @@ class RolloutPlans:
     """The rollouts of all commands in order, and the reason for each rejected command."""
 
     rollouts: list[PlannedRollout] = field(default_factory=list)
-    refused: list[tuple[int, PlanRefused]] = field(default_factory=list)
+    rejected: list[tuple[int, PlanRejected]] = field(default_factory=list)
     #: Commands that are rejected unless the previous rollout ends early, each with that rollout.
     too_soon: list[tuple[int, PlannedRollout]] = field(default_factory=list)
     #: Rollouts that a later command ends.
@@ -96,11 +96,11 @@ def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
                 continue
             if last is not None and runs:
                 if order.at < last.at_ns + last.surely_ns:
-                    raise PlanRefused(("at",), _still_runs(last))
+                    raise PlanRejected(("at",), _still_runs(last))
                 plans.too_soon.append((number, last))
             last = _planned(number, order, config, installed, platform, packages)
-        except PlanRefused as rejected:
-            plans.refused.append((number, rejected))
+        except PlanRejected as rejected:
+            plans.rejected.append((number, rejected))
             continue
         plans.rollouts.append(last)
         before, installed = installed, {**installed, **last.versions}
@@ -117,7 +117,7 @@ def _planned(
 ) -> PlannedRollout:
     new = {module: version for module, version in order.versions.items() if installed.get(module) != version}
     if not new:
-        raise PlanRefused(("versions",), "there is nothing to do: all modules have these versions by then")
+        raise PlanRejected(("versions",), "there is nothing to do: all modules have these versions by then")
     batches = rollout_plan(new, installed, platform, tuple(packages.values()), config.strategy)
     if config.strategy.on_alarm == "pause" and not config.manual_approval:
         surely_ns = sum(batch.soak_ns for batch in batches)
@@ -141,7 +141,7 @@ def _starts_ns(batches: Iterable[Batch], packages: Mapping[tuple[str, str], Pack
 def _check_rollback(rollout: PlannedRollout, packages: Mapping[tuple[str, str], PackageConfig]) -> None:
     for module, version in rollout.versions.items():
         if not packages[module, version].can_roll_back:
-            raise PlanRefused(("kind",), f"{module} {version} cannot be rolled back: pause or stop its rollout instead")
+            raise PlanRejected(("kind",), f"{module} {version} cannot be rolled back: pause or stop its rollout instead")
 
 
 def _still_runs(rollout: PlannedRollout) -> str:

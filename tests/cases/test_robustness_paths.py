@@ -22,7 +22,7 @@ from feitian_sim.experiments.check.failure_scenario import keep
 from feitian_sim.experiments.check.run_trial import Finding
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.runs import single_run
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.scenario import load
 
@@ -105,7 +105,7 @@ class Site:
         before = self.outside()
         for command in commands:
             code = invoke(command)
-            assert code == ExitCode.REFUSED if rejected else code != ExitCode.INTERNAL, (attack, command)
+            assert code == ExitCode.REJECTED if rejected else code != ExitCode.INTERNAL, (attack, command)
             assert self.outside() == before, (attack, command)
 
 
@@ -303,7 +303,7 @@ def test_the_folder_of_a_check_is_confined(site: Site):
     write()
     for create in (lambda path: path.symlink_to(site.secret), os.mkfifo):
         plant(path, create)
-        with pytest.raises(EnvironmentRefusal, match="regular files and folders only"):
+        with pytest.raises(EnvironmentFailure, match="regular files and folders only"):
             write()
         site.check([*readers(site.out), ["check", "out", "-o", "out"]], "check", rejected=True)
     assert site.secret.read_text() == SECRET

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.runs.run import Options, run
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.scenario import load_text
 
 CLUSTER = "name: trial\nduration: 20s\ncluster: {racks: 3, machines_per_rack: 1}\npangu: {}\n"
@@ -50,7 +50,7 @@ def test_odd_sql_fails_alone_and_forged_results_do_not_verify(folder: Path) -> N
     assert verify(folder).changed_files == ("runs/base/run=0000/answers/q.1.csv", "summary.json")
 
     _edit_manifest(folder, runs=0, digests=[], runs_finished=[])
-    with pytest.raises(EnvironmentRefusal, match="nothing to verify"):
+    with pytest.raises(EnvironmentFailure, match="nothing to verify"):
         verify(folder)
 
 

@@ -126,7 +126,7 @@ def test_lint_runs_code(capsys: pytest.CaptureFixture[str]):
         shown = "".join(capsys.readouterr())
         assert "foreign code has run" not in shown
         assert f"{CASE}:6:20: note: lint_runs_code.py:Mine was not checked" in shown
-        assert invoke([command, "--trust", str(CASE)]) == ExitCode.REFUSED
+        assert invoke([command, "--trust", str(CASE)]) == ExitCode.REJECTED
         assert capsys.readouterr().out.count("foreign code has run") == 1
 
 
@@ -164,7 +164,7 @@ def test_only_known_modules_can_execute_code():
 def test_a_replay_executes_code_only_with_trust(name: str, hostile: dict[str, Path], capsys: pytest.CaptureFixture[str]):
     if name == "export perfetto":
         pytest.importorskip("perfetto")
-    assert call(name, REPLAYS[name], hostile) == ExitCode.REFUSED
+    assert call(name, REPLAYS[name], hostile) == ExitCode.REJECTED
     assert "mine.py:Mine is Python code, which this command would execute: pass --trust" in capsys.readouterr().err
     assert not hostile["marker"].exists()
     assert call(name, f"{REPLAYS[name]} --trust", hostile) == (ExitCode.FAILED if name == "diff" else ExitCode.DONE)
@@ -178,7 +178,7 @@ def test_a_replay_executes_code_only_with_trust(name: str, hostile: dict[str, Pa
     [*READS_RESULTS.items(), ("compare", "{run} {other}"), ("dayu status", "{run}"), ("dayu rollback", "{run}")],
 )
 def test_reading_results_executes_nothing(name: str, arguments: str, hostile: dict[str, Path]):
-    assert call(name, arguments, hostile) in (ExitCode.DONE, ExitCode.REFUSED)
+    assert call(name, arguments, hostile) in (ExitCode.DONE, ExitCode.REJECTED)
     assert feitian_sim.load(hostile["run"]).digest
     assert not hostile["marker"].exists()
 
@@ -186,7 +186,7 @@ def test_reading_results_executes_nothing(name: str, arguments: str, hostile: di
 @pytest.mark.slow
 def test_code_on_an_axis_of_the_manifest_is_listed(hostile: dict[str, Path], capsys: pytest.CaptureFixture[str]):
     edit_json(hostile["compare"] / "manifest.json", axes={"pangu.placement": ["mine.py:Mine", "/else/where.py:Other"]})
-    assert call("verify", "{compare}", hostile) == ExitCode.REFUSED
+    assert call("verify", "{compare}", hostile) == ExitCode.REJECTED
     assert capsys.readouterr().err.count("is Python code") == 2
     assert not hostile["marker"].exists()
 
@@ -196,7 +196,7 @@ def test_the_orders_of_a_rollout_folder_cannot_name_code(tmp_path: Path, capsys:
     arguments = ["dayu", "apply", str(tiny_rollout(tmp_path)), "-o", str(tmp_path), "-q", "--no-figures", "--step"]
     assert invoke(arguments) == ExitCode.DONE
     edit_json(tmp_path / "tiny.rollout" / "rollout.json", orders=["pangu={placement: 'mine.py:Mine'}"])
-    assert invoke([*arguments, "--answer", "go"]) == ExitCode.REFUSED
+    assert invoke([*arguments, "--answer", "go"]) == ExitCode.REJECTED
     assert "rollout.json is damaged" in capsys.readouterr().err
     assert not marker.exists()
 
@@ -204,7 +204,7 @@ def test_the_orders_of_a_rollout_folder_cannot_name_code(tmp_path: Path, capsys:
 def test_lint_checks_everything_else(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     scenario, marker = with_code(tmp_path)
     (tmp_path / "child.yaml").write_text("extends: placed.yaml\nseed: x\nsweep: {pangu.placement: ['b.py:B']}\n")
-    assert invoke(["lint", str(tmp_path / "child.yaml"), "--json"]) == ExitCode.REFUSED
+    assert invoke(["lint", str(tmp_path / "child.yaml"), "--json"]) == ExitCode.REJECTED
     rows = json.loads(capsys.readouterr().out)["problems"]
     assert [(row["level"], row["line"]) for row in rows] == [("error", 2), ("note", 3), ("note", 4)]
     with trusting(Trust.READ):
@@ -278,7 +278,7 @@ def test_a_file_outside_is_read_only_with_trust(
     else:
         name = str(outside) if way == "absolute" else "../own/flows.csv"
         resolved.write_text(resolved.read_text().replace("flows.csv", name))
-    assert invoke(["verify", str(run), "-q"]) == ExitCode.REFUSED
+    assert invoke(["verify", str(run), "-q"]) == ExitCode.REJECTED
     if "link" not in way:
         assert f"{'traced.yaml' if way == 'extends' else 'flows.csv'} is outside the results" in capsys.readouterr().err
         assert invoke(["verify", str(run), "-q", "--trust"]) == ExitCode.DONE
@@ -287,7 +287,7 @@ def test_a_file_outside_is_read_only_with_trust(
 def test_a_plan_cannot_point_at_a_scenario_outside(traced: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     study = feitian_sim.compare(traced, {"cluster.machine.cores": [1, 2]}, runs=2, output=tmp_path).directory
     (study / SOURCE).unlink()
-    assert invoke(["resume", str(study), "-q", "--no-figures"]) == ExitCode.REFUSED
+    assert invoke(["resume", str(study), "-q", "--no-figures"]) == ExitCode.REJECTED
     assert f"{traced} is outside the folder: pass --trust" in capsys.readouterr().err
     assert invoke(["resume", str(study), "-q", "--no-figures", "--trust"]) == ExitCode.DONE
 

@@ -146,7 +146,7 @@ def test_a_seed_gives_the_same_elsewhere():
     ],
 )
 def test_bad_input_is_rejected(arguments: list[str], said: str, capsys: pytest.CaptureFixture[str]):
-    assert invoke(["check", str(_NUWA), "-q", *arguments]) == ExitCode.REFUSED
+    assert invoke(["check", str(_NUWA), "-q", *arguments]) == ExitCode.REJECTED
     assert said in capsys.readouterr().err
 
 
@@ -192,7 +192,7 @@ def test_the_default_bound_grows_with_the_timeouts_of_a_long_run():
 def test_a_folder_that_cannot_be_written_is_rejected_before_the_hunt(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     there = tmp_path / "there"
     there.write_text("")
-    assert invoke(["check", str(_NUWA), "-q", "--seeds", "100000", "-o", str(there)]) == ExitCode.REFUSED
+    assert invoke(["check", str(_NUWA), "-q", "--seeds", "100000", "-o", str(there)]) == ExitCode.REJECTED
     assert "is a file: results need a folder" in capsys.readouterr().err
 
 
@@ -270,7 +270,7 @@ def test_an_invariant_can_be_looked_up(capsys: pytest.CaptureFixture[str]):
 
 
 def test_an_invariant_that_is_named_and_cannot_be_evaluated_is_rejected(capsys: pytest.CaptureFixture[str]):
-    assert invoke(["check", str(_NUWA), "-q", "--no-shrink", "--set", "check.invariants=[NW1, PG3]"]) == ExitCode.REFUSED
+    assert invoke(["check", str(_NUWA), "-q", "--no-shrink", "--set", "check.invariants=[NW1, PG3]"]) == ExitCode.REJECTED
     assert "PG3 needs pangu" in capsys.readouterr().err
 
 

@@ -79,7 +79,7 @@ def test_several_checks_have_one_coverage(capsys: pytest.CaptureFixture[str]):
 
 
 def test_a_folder_without_scenarios_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
-    assert invoke(["check", str(tmp_path), "-q"]) == ExitCode.REFUSED
+    assert invoke(["check", str(tmp_path), "-q"]) == ExitCode.REJECTED
     assert "has no file *.yaml" in capsys.readouterr().err
 
 

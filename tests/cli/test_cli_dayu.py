@@ -51,7 +51,7 @@ def test_a_plan_has_the_batches_in_their_order(tiny: Path, capsys: pytest.Captur
 def test_a_rollout_that_would_be_rejected_has_its_line(tiny: Path, capsys: pytest.CaptureFixture[str]):
     tiny.write_text(TEXT.replace("{kuafu: '1.1'}", "{kuafu: '1.2'}"), encoding="utf-8")
     for command in (["dayu", "plan"], ["lint"]):
-        assert invoke([*command, str(tiny)]) == ExitCode.REFUSED
+        assert invoke([*command, str(tiny)]) == ExitCode.REJECTED
         shown = capsys.readouterr()
         assert f"{tiny}:7:54: no release 1.2 of kuafu is in the database" in shown.out + shown.err
 
@@ -105,5 +105,5 @@ def test_a_rollback_orders_the_versions_from_before(tiny: Path, capsys: pytest.C
 
 
 def test_there_is_no_status_before_the_first_run(tiny: Path, capsys: pytest.CaptureFixture[str]):
-    assert dayu("status", tiny) == ExitCode.REFUSED
+    assert dayu("status", tiny) == ExitCode.REJECTED
     assert "has no rollout: begin one with feitian dayu apply FILE" in capsys.readouterr().err

@@ -66,27 +66,27 @@ def test_the_three_methods_agree_with_each_other_and_with_the_closed_form(cell: 
 
 
 def test_too_few_cycles_are_rejected_with_the_method_that_serves(answer):
-    document, reported = answer("--method", "biasing", "--set", "durability.cycles=60", code=ExitCode.REFUSED)
+    document, reported = answer("--method", "biasing", "--set", "durability.cycles=60", code=ExitCode.REJECTED)
     assert "durability.nines" not in document["variants"][0]["figures"]
     assert "and 100 are needed" in reported
     assert "counting serves: --method counting" in reported
 
 
 def test_a_year_without_a_loss_gives_no_figure_by_plain_simulation(answer):
-    document, reported = answer("--method", "plain", code=ExitCode.REFUSED)
+    document, reported = answer("--method", "plain", code=ExitCode.REJECTED)
     assert document["variants"][0]["methods"]["plain"]["incidents_seen"] == 0
     assert "serves: --method" in reported
 
 
 def test_a_horizon_too_short_for_a_repair_is_rejected(answer):
-    _, reported = answer("--horizon", "1h", code=ExitCode.REFUSED)
+    _, reported = answer("--horizon", "1h", code=ExitCode.REJECTED)
     assert "too short" in reported
     assert "--horizon" in reported
 
 
 @pytest.mark.parametrize("faults", ["[]", f"[{{kind: machine-crash, rate: 1/year, duration: 5m, {ALL}}}]"])
 def test_a_scenario_that_cannot_lose_data_reaches_no_target(answer, faults):
-    document, reported = answer("--set", f"faults={faults}", "--target", "11", code=ExitCode.REFUSED)
+    document, reported = answer("--set", f"faults={faults}", "--target", "11", code=ExitCode.REJECTED)
     assert document["target"]["reached_by"] == []
     assert reported.count("no fault of the scenario destroys data") == 1
     assert "durability.unavailable_s" in document["variants"][0]["figures"]
@@ -95,14 +95,14 @@ def test_a_scenario_that_cannot_lose_data_reaches_no_target(answer, faults):
 def test_too_little_memory_is_said_before_the_faults_are_checked(answer, monkeypatch):
     monkeypatch.setattr("feitian_sim.scenario.lint.batched_limits.machine_bytes", lambda: 1 << 20)
     monkeypatch.delattr("feitian_sim.experiments.durability.assessment.failure_sources")
-    assert "GiB of memory" in answer(code=ExitCode.REFUSED)[1]
+    assert "GiB of memory" in answer(code=ExitCode.REJECTED)[1]
 
 
 def test_repairs_that_run_most_of_the_time_give_no_figure(answer):
     # Without the refusal both rare-event methods lie nearly three times below 250 simulated years of such a cell.
     cluster = "cluster={racks: 12, machines_per_rack: 1, machine: {disks: 1, disk: hdd-2tb}}"
     faults = f"faults=[{{kind: disk-fail, rate: 3/year, replace_after: 2d, {ALL}}}]"
-    _, reported = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s", code=ExitCode.REFUSED)
+    _, reported = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s", code=ExitCode.REJECTED)
     assert "failures wait for each other" in reported
     assert "plain simulation serves" in reported
 
@@ -111,7 +111,7 @@ def test_a_trace_that_names_absent_machines_is_rejected(cell: Path, answer):
     (cell.parent / "t.csv").write_text("time,machine\n100,r0/m0\n200,r77/m9\n", encoding="utf-8")
     trace = "{file: t.csv, time_format: seconds, columns: {time: time, machine: machine}}"
     _, reported = answer(
-        "--set", f"faults=[{{kind: machine-crash, duration: 1h, trace: {trace}}}]", code=ExitCode.REFUSED
+        "--set", f"faults=[{{kind: machine-crash, duration: 1h, trace: {trace}}}]", code=ExitCode.REJECTED
     )
     assert "t.csv:3" in reported
     assert "r77/m9" in reported
@@ -119,7 +119,7 @@ def test_a_trace_that_names_absent_machines_is_rejected(cell: Path, answer):
 
 def test_a_burst_beyond_the_horizon_is_rejected_and_not_ignored(answer):
     burst = "{kind: machine-loss, every: 2year, target: {role: pangu.chunkserver, mode: fixed, value: 3}}"
-    assert "never strikes within the horizon" in answer("--set", f"faults=[{burst}]", code=ExitCode.REFUSED)[1]
+    assert "never strikes within the horizon" in answer("--set", f"faults=[{burst}]", code=ExitCode.REJECTED)[1]
 
 
 def test_a_burst_outweighs_independent_failures(answer):

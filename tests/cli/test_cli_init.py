@@ -25,20 +25,20 @@ def test_a_scenario_may_have_a_name_of_its_own(tmp_path: Path, capsys: pytest.Ca
     assert invoke(["init", "--template", "trace", str(mine)]) == ExitCode.DONE
     assert sorted(path.name for path in mine.parent.iterdir()) == ["mine.yaml", "trace.csv"]
     assert invoke(["lint", str(mine)]) == ExitCode.DONE
-    assert invoke(["init", "--template", "jobs", str(mine)]) == ExitCode.REFUSED
+    assert invoke(["init", "--template", "jobs", str(mine)]) == ExitCode.REJECTED
     assert "mine.yaml exists already" in capsys.readouterr().err
     (tmp_path / "notes.txt").write_text("mine")
-    assert invoke(["init", str(tmp_path / "notes.txt")]) == ExitCode.REFUSED
+    assert invoke(["init", str(tmp_path / "notes.txt")]) == ExitCode.REJECTED
     assert "is a file" in capsys.readouterr().err
 
 
 def test_init_never_overwrites(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "quickstart.yaml").write_text("mine")
-    assert invoke(["init", str(tmp_path)]) == ExitCode.REFUSED
+    assert invoke(["init", str(tmp_path)]) == ExitCode.REJECTED
     assert "exists already" in capsys.readouterr().err
     assert (tmp_path / "quickstart.yaml").read_text() == "mine"
 
 
 def test_an_unknown_template_names_those_there_are(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["init", str(tmp_path), "--template", "racks"]) == ExitCode.REFUSED
+    assert invoke(["init", str(tmp_path), "--template", "racks"]) == ExitCode.REJECTED
     assert "rack-loss" in capsys.readouterr().err

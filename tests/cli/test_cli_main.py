@@ -14,7 +14,7 @@ from feitian_sim.cli.error_handler import guarded
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import COMMANDS, feitian, invoke
 from feitian_sim.experiments.results.signals import Terminated
-from feitian_sim.kernel import EnvironmentRefusal, InvariantError, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, InvariantError, ScenarioError
 
 HEAVY = ("numpy", "pandas", "pydantic", "matplotlib", "scipy", "pyarrow", "networkx", "rich", "numba", "simpy")
 
@@ -60,12 +60,12 @@ def test_every_command_of_the_table_is_there_and_documented() -> None:
 @pytest.mark.parametrize(
     ("error", "code", "words"),
     [
-        (ScenarioError("a.yaml:1:2: wrong"), ExitCode.REFUSED, "a.yaml:1:2: wrong"),
-        (EnvironmentRefusal("the disk is full"), ExitCode.REFUSED, "the disk is full"),
+        (ScenarioError("a.yaml:1:2: wrong"), ExitCode.REJECTED, "a.yaml:1:2: wrong"),
+        (EnvironmentFailure("the disk is full"), ExitCode.REJECTED, "the disk is full"),
         (InvariantError("two owners"), ExitCode.FAILED, "two owners"),
         (KeyboardInterrupt(), ExitCode.INTERRUPTED, "interrupted"),
         (Terminated(), ExitCode.TERMINATED, "SIGTERM"),
-        (click.UsageError("no such option"), ExitCode.REFUSED, "no such option"),
+        (click.UsageError("no such option"), ExitCode.REJECTED, "no such option"),
         (ZeroDivisionError("oh"), ExitCode.INTERNAL, "Please report it"),
     ],
 )
@@ -86,12 +86,12 @@ def test_debug_shows_the_traceback(capsys: pytest.CaptureFixture[str]) -> None:
 
 @pytest.mark.parametrize(("old", "new"), [("plot", "feitian report --figures-only"), ("version", "feitian --version")])
 def test_a_removed_command_names_its_replacement(old: str, new: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke([old]) == ExitCode.REFUSED
+    assert invoke([old]) == ExitCode.REJECTED
     assert new in capsys.readouterr().err
 
 
 def test_an_unknown_command_names_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["rum"]) == ExitCode.REFUSED
+    assert invoke(["rum"]) == ExitCode.REJECTED
     assert "did you mean 'run'?" in capsys.readouterr().err
 
 

@@ -53,7 +53,7 @@ def test_what_is_listed_is_explained(kind: str, capsys: pytest.CaptureFixture[st
 
 
 def test_an_unknown_key_names_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["explain", "pangu.placment"]) == ExitCode.REFUSED
+    assert invoke(["explain", "pangu.placment"]) == ExitCode.REJECTED
     assert "placement" in capsys.readouterr().err
 
 
@@ -81,4 +81,4 @@ def test_the_doctor_checks_everything(tmp_path: Path, capsys: pytest.CaptureFixt
 
 
 def test_the_doctor_rejects_an_unwritable_folder(capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["doctor", "-o", "/proc/results"]) == ExitCode.REFUSED
+    assert invoke(["doctor", "-o", "/proc/results"]) == ExitCode.REJECTED

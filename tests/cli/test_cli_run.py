@@ -70,19 +70,19 @@ def test_what_had_not_ended_may_leave_an_expectation_open(queue: Path, capsys: p
 def test_wrong_usage_is_exit_code_2(
     queue: Path, arguments: list[str], words: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert _run(queue, *arguments) == ExitCode.REFUSED
+    assert _run(queue, *arguments) == ExitCode.REJECTED
     shown = capsys.readouterr()
     assert words in shown.err
     assert shown.out == ""
 
 
 def test_a_missing_file_is_exit_code_2(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["run", str(tmp_path / "absent.yaml")]) == ExitCode.REFUSED
+    assert invoke(["run", str(tmp_path / "absent.yaml")]) == ExitCode.REJECTED
     assert "absent.yaml" in capsys.readouterr().err
 
 
 def test_a_results_folder_that_cannot_be_written_is_exit_code_2(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["run", str(queue), "-o", "/proc/results", "--no-figures"]) == ExitCode.REFUSED
+    assert invoke(["run", str(queue), "-o", "/proc/results", "--no-figures"]) == ExitCode.REJECTED
     assert "cannot be written" in capsys.readouterr().err
 
 
@@ -99,7 +99,7 @@ def test_a_full_disk_while_writing_is_exit_code_2_and_leaves_nothing(queue: Path
         preexec_fn=no_room,
         check=False,
     )
-    assert done.returncode == ExitCode.REFUSED, done.stderr
+    assert done.returncode == ExitCode.REJECTED, done.stderr
     assert "the disk is full" in done.stderr
     assert "Traceback" not in done.stderr
     assert list((queue.parent / "out").iterdir()) == []
@@ -140,7 +140,7 @@ def test_a_second_run_into_the_same_folder_is_notified(queue: Path) -> None:
     second = subprocess.run(command, capture_output=True, text=True, check=False)
     first.terminate()
     first.wait(60)
-    assert second.returncode == ExitCode.REFUSED
+    assert second.returncode == ExitCode.REJECTED
     assert "another run" in second.stderr
 
 
@@ -159,7 +159,7 @@ def test_verify_and_show_and_lint(queue: Path, capsys: pytest.CaptureFixture[str
     assert invoke(["lint", str(queue), str(shown)]) == ExitCode.DONE
     shown.write_text("name: queue\nduration: 5\n", encoding="utf-8")
     capsys.readouterr()
-    assert invoke(["lint", str(shown)]) == ExitCode.REFUSED
+    assert invoke(["lint", str(shown)]) == ExitCode.REJECTED
     assert "shown.yaml:2:" in capsys.readouterr().out
 
 

@@ -95,7 +95,7 @@ def test_show_replaces_the_headlines_and_all_prints_everything(
 def test_show_is_checked_before_the_run(
     incident: Path, name: str, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert _run(incident, "--set", f"show=[{name}]") == ExitCode.REFUSED
+    assert _run(incident, "--set", f"show=[{name}]") == ExitCode.REJECTED
     assert message in capsys.readouterr().err
 
 
@@ -176,5 +176,5 @@ def test_a_former_metric_id_runs_with_a_warning(incident: Path, capsys: pytest.C
 
 
 def test_a_share_above_one_is_rejected(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert _run(incident, "--set", "expect=[pangu.fill_ratio < 50]") == ExitCode.REFUSED
+    assert _run(incident, "--set", "expect=[pangu.fill_ratio < 50]") == ExitCode.REJECTED
     assert "write 50% or 0.5" in capsys.readouterr().err

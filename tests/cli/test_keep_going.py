@@ -27,7 +27,7 @@ def test_the_rest_of_a_bad_trace_runs_when_asked_to(tmp_path: Path, capsys: pyte
     scenario.write_text(SCENARIO, encoding="utf-8")
     (tmp_path / "jobs.csv").write_text(TRACE, encoding="utf-8")
     call = ["run", str(scenario), "-o", str(tmp_path / "out"), "-q", "--no-figures", "--json"]
-    assert invoke(call) == ExitCode.REFUSED
+    assert invoke(call) == ExitCode.REJECTED
     rejected = capsys.readouterr().err
     assert "jobs.csv:2: duration_s is 'five'" in rejected
     assert "--keep-going" in rejected

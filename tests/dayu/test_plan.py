@@ -10,7 +10,7 @@ from feitian_sim.dayu.config import CareConfig, PackageConfig
 from feitian_sim.dayu.plan import (
     PACKAGE,
     Batch,
-    PlanRefused,
+    PlanRejected,
     Role,
     deployment_plan,
     in_order,
@@ -40,7 +40,7 @@ def _plan(*packages: PackageConfig, roles: tuple[Role, ...] = ROLES, **care: obj
 
 
 def _rejection_reason(*packages: PackageConfig, **care: object) -> tuple[tuple[str, ...], str]:
-    with pytest.raises(PlanRefused) as rejected:
+    with pytest.raises(PlanRejected) as rejected:
         _plan(*packages, **care)
     return rejected.value.key, str(rejected.value)
 
@@ -109,7 +109,7 @@ def test_no_batch_of_a_group_leaves_less_than_a_majority(servers: int, at_once: 
     role = Role("nuwa.server", MACHINES[:servers], is_group=True)
     try:
         batches = _plan(_package("nuwa"), roles=(role,), max_unavailable={role.name: at_once})
-    except PlanRefused:
+    except PlanRejected:
         assert 2 * (servers - at_once) <= servers
     else:
         assert sum(batch.count for batch in batches) == servers
@@ -151,7 +151,7 @@ def test_a_canary_lets_only_its_share_of_the_errors_through(canaries: int, share
 
 def test_what_is_not_in_the_database_is_rejected():
     assert "there is no module ots" in _rejection_reason(_package("ots"))[1]
-    with pytest.raises(PlanRefused, match=r"no release 1\.2 of nuwa is in the database; there is 1\.1"):
+    with pytest.raises(PlanRejected, match=r"no release 1\.2 of nuwa is in the database; there is 1\.1"):
         rollout_plan({"nuwa": "1.2"}, INSTALLED, ROLES, [_package("nuwa")], CareConfig())
 
 

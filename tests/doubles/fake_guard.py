@@ -20,9 +20,9 @@ class Name:
 
 @dataclass
 class PlainGuard:
-    """Refuses the subjects of ``refused`` and the proofs of ``liars``; ``seen`` is what it was asked."""
+    """Refuses the subjects of ``rejected`` and the proofs of ``liars``; ``seen`` is what it was asked."""
 
-    refused: dict[str, str] = field(default_factory=dict)
+    rejected: dict[str, str] = field(default_factory=dict)
     liars: dict[str, None] = field(default_factory=dict)
     seen: list[tuple[str, str, str, str]] = field(default_factory=list)
     logins: list[tuple[str, bytes]] = field(default_factory=list)
@@ -58,4 +58,4 @@ class PlainGuard:
     def check(self, machine: str, subject: str, capability: object | None, permission: str, resource: str) -> Verdict:
         if self.keep:
             self.seen.append((machine, subject, permission, resource))
-        return Verdict(self.refused[subject], 0) if subject in self.refused else ALLOWED
+        return Verdict(self.rejected[subject], 0) if subject in self.rejected else ALLOWED

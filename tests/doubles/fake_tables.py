@@ -39,7 +39,7 @@ class FakePartitions:
         self.asked: list[Any] = []
         # The requests that were done whole, or refused for good.
         self._done: dict[tuple[str, tuple[bytes, ...]], list[str]] = {}
-        self.refused = ""
+        self.rejected = ""
         self.silent = False
 
     def partition_of(self, key: bytes) -> int:
@@ -66,8 +66,8 @@ class FakePartitions:
         self.asked.append(body)
         if self.silent:
             self._sim.call_at(until_ns, done, None, 1)
-        elif self.refused:
-            self._sim.call_later(MILLISECOND, done, Answered(False, self.refused), 1)
+        elif self.rejected:
+            self._sim.call_later(MILLISECOND, done, Answered(False, self.rejected), 1)
         else:
             self._sim.call_later(MILLISECOND, self._answer, key, body, done)
 

@@ -13,7 +13,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.summary import CSV_COLUMNS
 from feitian_sim.experiments.studies.sweep import SweepOptions, sweep
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.scenario import load
 from feitian_sim.trust import Trust, trusting
 
@@ -168,7 +168,7 @@ def test_what_was_opened_stays_when_its_folder_is_written_again(queue: Path, tmp
     assert first.metrics == again.metrics
     assert list(first.summary.columns) == list(CSV_COLUMNS)
     for read in (lambda: first.table("hardware.request"), lambda: first.tables(0), lambda: first.plot):
-        with pytest.raises(EnvironmentRefusal, match="has changed since it was opened"):
+        with pytest.raises(EnvironmentFailure, match="has changed since it was opened"):
             read()
 
 

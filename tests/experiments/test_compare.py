@@ -234,7 +234,7 @@ def test_bad_questions_are_rejected(queue: Path, tmp_path: Path, capsys: pytest.
         (["--vary", "cluster.machine.cores=1,2", "--precision", "x"], "is not a share"),
         (["--vary", "cluster.machine.cores=1,2", "--metric", "pangu.recovery"], "did you mean"),
     ):
-        assert invoke(["compare", str(queue), *arguments, *output]) == ExitCode.REFUSED
+        assert invoke(["compare", str(queue), *arguments, *output]) == ExitCode.REJECTED
         assert words in capsys.readouterr().err
     with pytest.raises(ScenarioError, match="at least two variants"):
         compare(queue, SweepOptions(axes={"cluster.machine.cores": ("1",)}, output=tmp_path))
@@ -255,7 +255,7 @@ def test_place_continues_after_a_policy_that_fails_and_names_it(cell: Path, caps
     assert [row["policy"] for row in json.loads(reported.out)["policies"]] == ["random"]
     assert "failed: full.py:Full: " in reported.err
     assert "no room" in reported.err
-    assert invoke(["place", str(cell), "--set=pangu.placement=full.py:Full"]) == ExitCode.REFUSED
+    assert invoke(["place", str(cell), "--set=pangu.placement=full.py:Full"]) == ExitCode.REJECTED
     assert "full.py:Full: " in capsys.readouterr().err
 
 

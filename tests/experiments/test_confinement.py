@@ -13,7 +13,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.experiments.results.confinement import check_tree, child, confined, output_file, remove, write_file
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.services.odps.invariants import _engine
 from feitian_sim.services.odps.sql.engine import _connection
 
@@ -83,7 +83,7 @@ def test_the_guard_finds(call: str):
 
 @pytest.mark.parametrize("name", ["", ".", "..", "../x", "a/../../x", "a/..", "/etc/passwd", "a//b", "a\0", "\ud800"])
 def test_names_that_are_not_inside_are_rejected(tmp_path: Path, name: str):
-    with pytest.raises(EnvironmentRefusal):
+    with pytest.raises(EnvironmentFailure):
         confined(tmp_path, name)
 
 
@@ -97,11 +97,11 @@ def test_links_and_special_files_are_rejected_below_the_root_only(tmp_path: Path
     os.mkfifo(root / "a/fifo")
     for name in ("a/up", "a/up/real", "a/dangling", "a/fifo"):
         for operation in (confined, remove, lambda root, name: write_file(root, name, "")):
-            with pytest.raises(EnvironmentRefusal, match=r"symbolic link|FIFO"):
+            with pytest.raises(EnvironmentFailure, match=r"symbolic link|FIFO"):
                 operation(root, name)
-    with pytest.raises(EnvironmentRefusal, match="a/dangling is a symbolic link"):
+    with pytest.raises(EnvironmentFailure, match="a/dangling is a symbolic link"):
         check_tree(root)
-    with pytest.raises(EnvironmentRefusal, match="not a plain name"):
+    with pytest.raises(EnvironmentFailure, match="not a plain name"):
         child(root, "a/b")
 
 

@@ -20,7 +20,7 @@ from feitian_sim.experiments.replay.divergence import BEFORE_FIRST, Divergence, 
 from feitian_sim.experiments.results.event_files import CHECKPOINTS, LINES, StoredEvents
 from feitian_sim.experiments.runs import run as running
 from feitian_sim.experiments.runs.run import Options, run
-from feitian_sim.kernel import EnvironmentRefusal, EventRecorder, Fact, Simulation, fact
+from feitian_sim.kernel import EnvironmentFailure, EventRecorder, Fact, Simulation, fact
 from feitian_sim.kernel.event_trace import FactLine
 from feitian_sim.workloads.hardware.request_queue import RequestQueue
 
@@ -185,24 +185,24 @@ def test_a_run_that_ended_earlier_has_no_event_there(made: Made) -> None:
 
 def test_what_cannot_be_repeated_is_rejected(made: Made, changed: Callable[..., Path]) -> None:
     other = changed("_arrive", _draws_once_more, events="checkpoints")
-    with pytest.raises(EnvironmentRefusal, match="cannot be repeated"):
+    with pytest.raises(EnvironmentFailure, match="cannot be repeated"):
         diff(made(), other)
 
 
 def test_what_was_made_without_events_is_rejected(made: Made) -> None:
-    with pytest.raises(EnvironmentRefusal, match="without its events: run it again with --events or --event-lines"):
+    with pytest.raises(EnvironmentFailure, match="without its events: run it again with --events or --event-lines"):
         diff(made(), made(""))
 
 
 def test_a_broken_file_is_rejected(made: Made) -> None:
     folder = made()
     (folder / "runs/base/run=0000" / CHECKPOINTS).write_bytes(b"nothing")
-    with pytest.raises(EnvironmentRefusal, match="cannot be read"):
+    with pytest.raises(EnvironmentFailure, match="cannot be read"):
         diff(made(), folder)
 
 
 def test_another_scenario_is_rejected(made: Made) -> None:
-    with pytest.raises(EnvironmentRefusal, match="only runs of one scenario"):
+    with pytest.raises(EnvironmentFailure, match="only runs of one scenario"):
         diff(made(), made(overrides=("name=other",)))
 
 
@@ -238,7 +238,7 @@ def test_the_command_answers_in_json(
 def test_the_command_rejects_with_exit_code_2(made: Made, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     plain = made()
     for other in (tmp_path / "absent", made(""), made(overrides=("name=other",))):
-        assert _command(plain, other) == ExitCode.REFUSED
+        assert _command(plain, other) == ExitCode.REJECTED
         shown = capsys.readouterr()
         assert shown.out == ""
         assert shown.err.startswith("feitian: ")

@@ -22,7 +22,7 @@ from feitian_sim.experiments.runs.run_folder import finished_runs
 from feitian_sim.experiments.studies.status import status_of
 from feitian_sim.experiments.studies.study import SOURCE
 from feitian_sim.experiments.studies.sweep import SweepOptions, resume, sweep
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.trust import Trust, trusting
 
 AXES = {"load[0].service.mean": ("1ms", "2ms"), "cluster.machine.cores": ("1", "2", "4")}
@@ -141,7 +141,7 @@ def test_a_run_that_kills_its_process_twice_is_set_aside(tmp_path: Path):
     assert status_of(swept.directory).state == "incomplete"
     # Once the file is mended the rest can be had.
     (tmp_path / "poison.py").write_text(POISON.replace("os.kill(os.getpid(), signal.SIGKILL)", "raise ValueError('x')"))
-    with trusting(Trust.ALL), pytest.raises(EnvironmentRefusal, match="has changed since"):
+    with trusting(Trust.ALL), pytest.raises(EnvironmentFailure, match="has changed since"):
         resume(swept.directory, SweepOptions())
 
 
@@ -189,12 +189,12 @@ def test_only_what_belongs_together_is_taken_up(queue: Path, tmp_path: Path):
     queue.write_text(queue.read_text().replace("machines_per_rack: 2", "machines_per_rack: 3"), encoding="utf-8")
     assert resume(swept.directory, SweepOptions()).digest == swept.digest
     (swept.directory / SOURCE).write_text(queue.read_text(), encoding="utf-8")
-    with pytest.raises(EnvironmentRefusal, match="has changed since"):
+    with pytest.raises(EnvironmentFailure, match="has changed since"):
         resume(swept.directory, SweepOptions())
-    with pytest.raises(EnvironmentRefusal, match="no such results folder"):
+    with pytest.raises(EnvironmentFailure, match="no such results folder"):
         resume(tmp_path / "nowhere", SweepOptions())
     (tmp_path / "empty").mkdir()
-    with pytest.raises(EnvironmentRefusal, match="not the folder of a sweep"):
+    with pytest.raises(EnvironmentFailure, match="not the folder of a sweep"):
         status_of(tmp_path / "empty")
 
 
@@ -220,11 +220,11 @@ def test_dask_at_an_address_that_is_given(longer: Path, undisturbed: str, tmp_pa
 @pytest.mark.slow
 def test_dask_workers_with_other_code_are_rejected(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr("feitian_sim.experiments.runs.executors.source_hash", lambda: "that of another version")
-    with pytest.raises(EnvironmentRefusal, match="another feitian_sim than this process"):
+    with pytest.raises(EnvironmentFailure, match="another feitian_sim than this process"):
         sweep(queue, SweepOptions(axes=AXES, engine=DaskEngine(None, 1), output=tmp_path))
 
 
 def test_a_dask_address_where_nobody_listens(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr("feitian_sim.experiments.runs.executors._DASK_TIMEOUT_S", 1)
-    with pytest.raises(EnvironmentRefusal, match="no Dask scheduler answers"):
+    with pytest.raises(EnvironmentFailure, match="no Dask scheduler answers"):
         sweep(queue, SweepOptions(axes=AXES, engine=DaskEngine("tcp://127.0.0.1:1", 2), output=tmp_path))

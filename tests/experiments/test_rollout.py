@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.dayu.config import Answer
 from feitian_sim.experiments.replay import verify
 from feitian_sim.experiments.rollouts.rollout import Source, Steered, apply, kept_at, roll_back
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from tests.dayu.tiny_rollout import TEXT, tiny_rollout
 
 
@@ -90,7 +90,7 @@ def test_a_rollback_answers_the_open_gate(source: Source):
     found = roll_back(source, None, None)
     assert outcomes(found) == ["rolled-back"]
     assert [batch.version for batch in found.kept.rollouts[0].batches if batch.role == "kuafu.proxy"] == ["1.1", "1.0"]
-    with pytest.raises(EnvironmentRefusal, match=r"rolled-back: .*; remove .*tiny\.rollout to begin anew"):
+    with pytest.raises(EnvironmentFailure, match=r"rolled-back: .*; remove .*tiny\.rollout to begin anew"):
         roll_back(source, None, None)
 
 
@@ -108,7 +108,7 @@ def test_a_version_without_a_rollback_is_not_rolled_back(source: Source):
     )
     source.file.write_text(text, encoding="utf-8")
     step(source)
-    with pytest.raises(EnvironmentRefusal, match=r"kuafu 1\.1 has no way back: answer go, pause or stop"):
+    with pytest.raises(EnvironmentFailure, match=r"kuafu 1\.1 has no way back: answer go, pause or stop"):
         roll_back(source, None, None)
 
 
@@ -123,7 +123,7 @@ def test_a_folder_of_another_scenario_is_rejected(source: Source):
     step(source)
     source.file.write_text(TEXT.replace("1m", "50s").replace("100%", "50%"), encoding="utf-8")
     for command in (step, kept_at):
-        with pytest.raises(EnvironmentRefusal, match="duration was 1m and is 50s; dayu"):
+        with pytest.raises(EnvironmentFailure, match="duration was 1m and is 50s; dayu"):
             command(source)
 
 
@@ -139,7 +139,7 @@ def test_a_damaged_folder_is_rejected(source: Source, text: str):
     folder = source.output / "tiny.rollout"
     folder.mkdir(parents=True)
     (folder / "rollout.json").write_text(text, encoding="utf-8")
-    with pytest.raises(EnvironmentRefusal, match=r"rollout.json is damaged: .*remove .* to begin anew"):
+    with pytest.raises(EnvironmentFailure, match=r"rollout.json is damaged: .*remove .* to begin anew"):
         kept_at(source)
 
 

@@ -16,7 +16,7 @@ from feitian_sim.experiments.results.manifest import file_hash, total_digest
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs import run as running
 from feitian_sim.experiments.runs.run import Options, run
-from feitian_sim.kernel import EnvironmentRefusal, FactTables
+from feitian_sim.kernel import EnvironmentFailure, FactTables
 
 
 def _options(tmp_path: Path, **more: Any) -> Options:
@@ -105,7 +105,7 @@ def test_a_full_disk_leaves_nothing_half_written(queue: Path, tmp_path: Path, mo
         raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr(FactTables, "write_parquet", full)
-    with pytest.raises(EnvironmentRefusal, match="the disk is full"):
+    with pytest.raises(EnvironmentFailure, match="the disk is full"):
         run(queue, _options(tmp_path))
     assert list((tmp_path / "results").iterdir()) == []
 

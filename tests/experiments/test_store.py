@@ -12,7 +12,7 @@ import pytest
 from feitian_sim.experiments.results import store
 from feitian_sim.experiments.results.lock import FolderLock
 from feitian_sim.experiments.results.store import building, locate, wrapping_os_errors
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 
 
 def _fill(folder: Path, text: str) -> None:
@@ -64,7 +64,7 @@ def test_what_a_killed_run_left_is_cleared(tmp_path: Path) -> None:
 def test_a_folder_that_is_not_ours_is_never_replaced(tmp_path: Path) -> None:
     (tmp_path / "a-1").mkdir()
     (tmp_path / "a-1" / "thesis.tex").touch()
-    with pytest.raises(EnvironmentRefusal, match="not a results folder"), building(tmp_path, "a-1"):
+    with pytest.raises(EnvironmentFailure, match="not a results folder"), building(tmp_path, "a-1"):
         pass
     assert (tmp_path / "a-1" / "thesis.tex").exists()
 
@@ -73,7 +73,7 @@ def _try_to_build(root: Path, answers: multiprocessing.Queue[str]) -> None:
     try:
         with building(root, "a-1"):
             answers.put("built")
-    except EnvironmentRefusal as error:
+    except EnvironmentFailure as error:
         answers.put(str(error))
 
 
@@ -99,33 +99,33 @@ def test_a_released_lock_leaves_no_file_and_can_be_taken_again(tmp_path: Path) -
 
 
 def test_a_full_disk_is_said_as_text(tmp_path: Path) -> None:
-    with pytest.raises(EnvironmentRefusal, match="the disk is full"), wrapping_os_errors(tmp_path):
+    with pytest.raises(EnvironmentFailure, match="the disk is full"), wrapping_os_errors(tmp_path):
         raise OSError(errno.ENOSPC, "No space left on device")
 
 
 def test_too_little_free_space_is_rejected_before_the_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(store, "MIN_FREE_BYTES", 1 << 62)
-    with pytest.raises(EnvironmentRefusal, match="MiB needed"), building(tmp_path, "a-1"):
+    with pytest.raises(EnvironmentFailure, match="MiB needed"), building(tmp_path, "a-1"):
         pass
 
 
 def test_a_results_root_that_is_a_file_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    with pytest.raises(EnvironmentRefusal, match="is a file"), building(tmp_path / "file", "a-1"):
+    with pytest.raises(EnvironmentFailure, match="is a file"), building(tmp_path / "file", "a-1"):
         pass
-    with pytest.raises(EnvironmentRefusal, match="cannot be written"), building(tmp_path / "file" / "sub", "a-1"):
+    with pytest.raises(EnvironmentFailure, match="cannot be written"), building(tmp_path / "file" / "sub", "a-1"):
         pass
 
 
 def test_a_folder_is_found_by_its_parent_if_it_is_the_only_one(tmp_path: Path) -> None:
-    with pytest.raises(EnvironmentRefusal, match="no such results folder"):
+    with pytest.raises(EnvironmentFailure, match="no such results folder"):
         locate(tmp_path / "absent")
-    with pytest.raises(EnvironmentRefusal, match=r"no manifest\.json"):
+    with pytest.raises(EnvironmentFailure, match=r"no manifest\.json"):
         locate(tmp_path)
     for name in ("a-1", "b-2"):
         (tmp_path / name).mkdir()
         _fill(tmp_path / name, "{}")
         if name == "a-1":
             assert locate(tmp_path) == tmp_path / "a-1"
-    with pytest.raises(EnvironmentRefusal, match="has 2 results folders"):
+    with pytest.raises(EnvironmentFailure, match="has 2 results folders"):
         locate(tmp_path)

@@ -191,7 +191,7 @@ def test_what_cannot_be_swept_is_rejected_before_anything_runs(queue: Path, tmp_
     with pytest.raises(ScenarioError, match="nothing to vary"):
         sweep(queue, SweepOptions(output=tmp_path / "none"))
     for axis in ("cluster.machine.cores=1,zero", "cluster.machine.coers=1,2"):
-        assert invoke(["sweep", str(queue), "--set", axis, "-o", str(tmp_path / "out")]) == ExitCode.REFUSED
+        assert invoke(["sweep", str(queue), "--set", axis, "-o", str(tmp_path / "out")]) == ExitCode.REJECTED
     assert not list(tmp_path.rglob("DONE"))
 
 

@@ -128,7 +128,7 @@ def test_a_column_is_held_against_a_file(queue: Path) -> None:
 
 
 def test_an_unknown_validation_names_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["validate", "gfs-recovry"]) == ExitCode.REFUSED
+    assert invoke(["validate", "gfs-recovry"]) == ExitCode.REJECTED
     assert "there is no" in capsys.readouterr().err
 
 
@@ -222,10 +222,10 @@ def test_a_missing_trace_leaves_out_its_own_validation_and_no_other(
 
 
 def test_what_was_named_or_all_there_is_cannot_be_left_out_with_success(shelf: Path) -> None:
-    assert invoke(["validate", "-q", "missing"]) == ExitCode.REFUSED
-    assert invoke(["validate", "-q", "missing", "there"]) == ExitCode.REFUSED
+    assert invoke(["validate", "-q", "missing"]) == ExitCode.REJECTED
+    assert invoke(["validate", "-q", "missing", "there"]) == ExitCode.REJECTED
     (shelf / "there.yaml").unlink()
-    assert invoke(["validate", "-q"]) == ExitCode.REFUSED
+    assert invoke(["validate", "-q"]) == ExitCode.REJECTED
 
 
 def test_a_value_outside_counts_for_more_than_a_missing_trace(shelf: Path) -> None:

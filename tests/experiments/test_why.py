@@ -13,7 +13,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.why import why
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.run import Options, run
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 
 #: Two faults: only the second is the reason for what fails.
 SCENARIO = """\
@@ -126,13 +126,13 @@ def test_what_did_not_happen_is_rejected_with_what_did(
 ) -> None:
     with pytest.raises(ScenarioError, match=message):
         why(writes, asked, name)  # type: ignore[arg-type]
-    assert invoke(["why", str(writes), f"--{asked}", name, "-q"]) == ExitCode.REFUSED
+    assert invoke(["why", str(writes), f"--{asked}", name, "-q"]) == ExitCode.REJECTED
     assert capsys.readouterr().out == ""
 
 
 def test_a_folder_without_results_and_two_questions_at_once_are_rejected(writes: Path, tmp_path: Path) -> None:
-    assert invoke(["why", str(tmp_path), "--request", "1"]) == ExitCode.REFUSED
-    assert invoke(["why", str(writes), "--request", "1", "--chunk", "2"]) == ExitCode.REFUSED
+    assert invoke(["why", str(tmp_path), "--request", "1"]) == ExitCode.REJECTED
+    assert invoke(["why", str(writes), "--request", "1", "--chunk", "2"]) == ExitCode.REJECTED
 
 
 def test_results_of_other_code_are_rejected_with_both_digests(writes: Path, tmp_path: Path) -> None:
@@ -141,7 +141,7 @@ def test_results_of_other_code_are_rejected_with_both_digests(writes: Path, tmp_
     document = json.loads(manifest.read_text())
     document["digests"] = ["0123"]
     manifest.write_text(json.dumps(document))
-    with pytest.raises(EnvironmentRefusal, match=r"its digest was 0123, now it is .*; the code, or .* has changed"):
+    with pytest.raises(EnvironmentFailure, match=r"its digest was 0123, now it is .*; the code, or .* has changed"):
         why(tmp_path / "other", "request", "3")
 
 

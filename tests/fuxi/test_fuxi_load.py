@@ -138,8 +138,8 @@ def test_rejected_and_failed_jobs_are_accounted_for(tmp_path: Path) -> None:
     )
     measured = bench.run(200)
     accounts = bench.tables.columns("fuxi.load_account")
-    reported = {name: int(accounts[name][0]) for name in ("started", "refused", "finished", "failed", "running", "lost")}
-    assert reported == {"started": 9, "refused": 4, "finished": 4, "failed": 1, "running": 0, "lost": 0}
+    reported = {name: int(accounts[name][0]) for name in ("started", "rejected", "finished", "failed", "running", "lost")}
+    assert reported == {"started": 9, "rejected": 4, "finished": 4, "failed": 1, "running": 0, "lost": 0}
     assert measured["fuxi.jobs_unaccounted_count"] == 0
 
 

@@ -83,7 +83,7 @@ def evaluate(case: Case) -> Verdict:
         return Verdict("accepted", capped=monitor.capped)
     # Exit code 4 is a clear rejection of some variants. Only `compare` also uses it for runs that crash.
     is_partly_rejected = code == ExitCode.SOME_FAILED and (case.command != "compare" or monitor.has_rejected_run)
-    if code == ExitCode.REFUSED or is_partly_rejected:
+    if code == ExitCode.REJECTED or is_partly_rejected:
         return Verdict("rejected", detail=text[:400])
     return Verdict("finding", f"exit code {int(code)} of {case.command}", text[-1500:])
 
@@ -148,7 +148,7 @@ class _Monitor:
                 raise _finding(error) from None
 
         def checked_explained(error: Exception) -> ExitCode:
-            if isinstance(error, MemoryError) or (code := explained(error)) != ExitCode.REFUSED:
+            if isinstance(error, MemoryError) or (code := explained(error)) != ExitCode.REJECTED:
                 raise _finding(error)
             return code
 

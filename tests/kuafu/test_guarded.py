@@ -31,7 +31,7 @@ def test_a_handler_is_never_called_for_who_is_rejected() -> None:
     server.serve(Echo, reached.append, NEED)
     reported = bench.process("r0/m1", 7000)
     reported.subscribe(Echo, lambda sender, message: reached.append(message), NEED)
-    bench.guard.refused["mallory"] = "not on the list"
+    bench.guard.rejected["mallory"] = "not on the list"
     mallory = bench.process("r1/m0", 9000, "mallory")
     errors: list[CallError] = []
     mallory.call(server.address, Echo(1), SECOND, errors.append, errors.append)
@@ -60,7 +60,7 @@ def test_each_call_is_checked_though_the_connection_and_the_caller_are_known() -
         bench.run(1)
     assert bench.guard.seen == [("r0/m0", "ann", "call", "test://echo")] * 5
     assert len(bench.guard.logins) == 1
-    bench.guard.refused["ann"] = "revoked"
+    bench.guard.rejected["ann"] = "revoked"
     bench.call(caller, server.address, Echo(9))
     bench.run(1)
     assert bench.results[-1] == "denied"
@@ -69,7 +69,7 @@ def test_each_call_is_checked_though_the_connection_and_the_caller_are_known() -
 def test_a_call_of_a_process_to_its_own_machine_is_checked_too() -> None:
     bench = Bench()
     server, caller = bench.echo("r0/m0"), bench.process("r0/m0", 9000, "ann")
-    bench.guard.refused["ann"] = "no"
+    bench.guard.rejected["ann"] = "no"
     bench.call(caller, server.address, Echo(1))
     bench.run(1)
     assert bench.results == ["denied"]
@@ -81,7 +81,7 @@ def test_without_proxies_nothing_is_skipped_either(proxies: bool) -> None:
     server, caller = bench.echo("r0/m0"), bench.process("r1/m0", 9000, "ann")
     bench.call(caller, server.address, Echo(1))
     bench.run(1)
-    bench.guard.refused["ann"] = "no"
+    bench.guard.rejected["ann"] = "no"
     bench.call(caller, server.address, Echo(2))
     bench.run(1)
     assert bench.results == [Echo(1), "denied"]

@@ -248,7 +248,7 @@ def test_words_of_the_server_and_rejections_of_the_guard_are_not_retried() -> No
     server.serve(Echo, lambda call: call.fail("no"), NEED)
     service.call(server.address, Echo(1), repeatable=True)
     service.bench.run(5)
-    service.bench.guard.refused["r1/m0:9000"] = "no"
+    service.bench.guard.rejected["r1/m0:9000"] = "no"
     service.call(server.address, Echo(2), repeatable=True)
     service.bench.run(5)
     assert service.bench.results == ["remote", "denied"]

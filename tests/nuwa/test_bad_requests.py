@@ -163,7 +163,7 @@ def test_every_operation_ends_when_the_session_does_also_the_reads_in_flight() -
 
 def test_a_client_that_the_guard_does_not_let_through_is_notified() -> None:
     bench, client = _bench()
-    bench.guard.refused["nuwa/bad"] = "no right to anything"
+    bench.guard.rejected["nuwa/bad"] = "no right to anything"
     answer = bench.do(client.put, "/d/f", b"new")
     assert answer.error == "denied"
     assert _errors(bench) == ["denied"]

@@ -173,7 +173,7 @@ def test_n6_the_resource_takes_nothing_of_a_holder_after_its_successors_work_tho
     assert not resource.touch(paused_with)
     assert resource.touch(newer)
     assert resource.accepted == sorted(resource.accepted)
-    assert resource.refused == [paused_with]
+    assert resource.rejected == [paused_with]
 
 
 def test_n6_a_resource_takes_no_work_of_who_holds_nothing() -> None:

@@ -11,7 +11,7 @@ import pytest
 from cell_bench import MIB, CellBench
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 KIB = 1 << 10
 BLOCK = 4 * KIB
@@ -29,7 +29,7 @@ def rejected(bench: CellBench, steps: Iterable[object], code: str) -> str:
     """Run steps that must be refused with this code; the reason."""
 
     def tried():
-        with pytest.raises(PanguRefused) as rejection:
+        with pytest.raises(PanguRejected) as rejection:
             yield from steps
         return rejection.value
 

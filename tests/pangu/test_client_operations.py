@@ -8,12 +8,12 @@ import pytest
 from cell_bench import MIB, CellBench
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 
 def _rejected(bench: CellBench, steps: Iterable[object], code: str) -> str:
     def tried():
-        with pytest.raises(PanguRefused) as rejected:
+        with pytest.raises(PanguRejected) as rejected:
             yield from steps
         return rejected.value
 

@@ -8,7 +8,7 @@ from cell_bench import MIB, CellBench
 from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.pangu.chunk_messages import AppendLog, OpenWrite
 from feitian_sim.pangu.chunkserver.replica_store import ReplicaStore
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.pangu.content import Extent, checksum
 from feitian_sim.pangu.messages import ExtendLog, LeaseLast
 
@@ -132,7 +132,7 @@ def test_p12_a_log_that_is_recovered_has_every_acknowledged_record_and_fences_it
         while not rejected:
             try:
                 yield from log.append(100, b"%d" % number)
-            except PanguRefused as error:
+            except PanguRejected as error:
                 rejected.append(error.code)
             else:
                 acknowledged.append(number)
@@ -150,7 +150,7 @@ def test_p12_a_log_that_is_recovered_has_every_acknowledged_record_and_fences_it
     assert len(found) <= len(acknowledged) + 1
     bench.do(appended(again, 3, first=len(found)))
     assert values(bench, "/log") == list(range(len(found) + 3))
-    with pytest.raises(PanguRefused, match="taken over") as caught:
+    with pytest.raises(PanguRejected, match="taken over") as caught:
         bench.do(log.append(100))
     assert caught.value.code == "fenced"
 
@@ -164,7 +164,7 @@ def test_p12_a_sealed_log_never_grows():
     assert offsets == list(range(0, 3000, 100))
     assert values(bench, "/log") == list(range(30))
     for attempt in (log.append(100), client.recover_log("/log"), client.append("/log", 100)):
-        with pytest.raises(PanguRefused) as caught:
+        with pytest.raises(PanguRejected) as caught:
             bench.do(attempt)
         assert caught.value.code == "sealed"
 
@@ -174,14 +174,14 @@ def test_a_log_and_an_ordinary_file_are_distinguished():
     client = bench.client()
     bench.do(client.create_log("/log"), client.create("/file"))
     for attempt in (client.append("/log", 100), client.truncate("/log", 0), client.open("/log")):
-        with pytest.raises(PanguRefused, match="log file") as caught:
+        with pytest.raises(PanguRejected, match="log file") as caught:
             bench.do(attempt)
         assert caught.value.code == "kind"
-    with pytest.raises(PanguRefused, match="no log file"):
+    with pytest.raises(PanguRejected, match="no log file"):
         bench.do(client.recover_log("/file"))
-    with pytest.raises(PanguRefused, match="no file /nothing"):
+    with pytest.raises(PanguRejected, match="no file /nothing"):
         bench.do(client.recover_log("/nothing"))
-    with pytest.raises(PanguRefused, match="already there"):
+    with pytest.raises(PanguRejected, match="already there"):
         bench.do(client.create_log("/log"))
 
 

@@ -376,7 +376,7 @@ def test_p6_an_order_that_does_not_fit_is_rejected_with_the_reason():
 
 def test_p6_an_order_without_the_permission_is_rejected_and_changes_nothing():
     bench = CellBench()
-    bench.guard.refused["operator"] = "it is revoked"
+    bench.guard.rejected["operator"] = "it is revoked"
     bench.order(10, "r1/m1", "drain")
     bench.order(10, "r2/m1", "drain")
     bench.run(20)
@@ -412,7 +412,7 @@ def test_p6_an_order_that_comes_again_since_its_answer_got_lost_is_not_rejected_
     bench.cell.daemons[0].kill()
     assert request("first") == MembershipChanged()
     assert len(bench.table("pangu.drain_started")) == 2
-    assert request("second").refused == ((3, "the server is drained"), (4, "the server is drained"))
+    assert request("second").rejected == ((3, "the server is drained"), (4, "the server is drained"))
 
 
 def test_p6_a_machine_is_switched_off_though_the_master_that_had_emptied_it_died_before_it_could_say_so():

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from synthetic_results import write_results
 
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report import report
 from feitian_sim.report.gallery import gallery
 from feitian_sim.report.html import page
@@ -135,5 +135,5 @@ def test_report_writes_figures_and_page(quiet_run: Path) -> None:
 
 
 def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
-    with pytest.raises(EnvironmentRefusal, match="not a complete results folder"):
+    with pytest.raises(EnvironmentFailure, match="not a complete results folder"):
         report(tmp_path)

@@ -279,7 +279,7 @@ EXPECTED = {
 def test_z3_every_attempt_is_rejected_for_its_reason_and_users_do_not_notice() -> None:
     ran = platform(ATTACK, "40s").run()
     attempts = rows(ran, "zhongkui.attempt")
-    found = {(row["attempt"], row["refused"]) for row in attempts}
+    found = {(row["attempt"], row["rejected"]) for row in attempts}
     assert found == set(EXPECTED.items())
     assert {row["target"] for row in attempts} == {"nuwa", "zhongkui"}
     assert ran.metrics["zhongkui.unauthorised_count"] == 0

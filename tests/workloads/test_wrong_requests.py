@@ -37,7 +37,7 @@ def test_all_wrong_requests_are_rejected_and_leave_nothing(service: str, check: 
     assert not found.failed, found.text
     assert found.evaluated["TN2"] == 1, "the tenant has come to its end"
     (subsystem,) = (one for one in loaded.scenario.subsystems if one.name == service)
-    assert set(subsystem.refusals) - set(answers) == others
+    assert set(subsystem.error_codes) - set(answers) == others
 
 
 @pytest.mark.parametrize(

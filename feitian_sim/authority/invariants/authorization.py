@@ -26,7 +26,7 @@ class _Attempt(Protocol):
     load: str
     attempt: str
     target: str
-    refused: str
+    rejected: str
 
 
 class NothingWithoutRight(Invariant):
@@ -47,7 +47,7 @@ class NothingWithoutRight(Invariant):
         if fact.attempt in ("widened", "expired", "revoked"):
             return
         self.evaluated += 1
-        if not fact.refused:
+        if not fact.rejected:
             self.violate(now_ns, f"{fact.load} was let through at {fact.target} with a capability that is {fact.attempt}")
 
 
@@ -65,7 +65,7 @@ class NarrowedOnly(Invariant):
         if fact.attempt != "widened":
             return
         self.evaluated += 1
-        if not fact.refused:
+        if not fact.rejected:
             self.violate(now_ns, f"{fact.load} was let through at {fact.target} with more than it was given")
 
 
@@ -131,9 +131,9 @@ class EachVerdictIsRecorded(Invariant):
     def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
         self.evaluated += 1
         # A denied message may have passed the first of two checks.
-        right = self._denials == 1 if fact.refused else (self._allows, self._denials) == (fact.checks, 0)
+        right = self._denials == 1 if fact.rejected else (self._allows, self._denials) == (fact.checks, 0)
         if not right:
-            what = "refused" if fact.refused else "let through"
+            what = "refused" if fact.rejected else "let through"
             text = (
                 f"a message of {fact.subject} was {what} at {fact.machine} after {fact.checks} checks, and recorded are"
             )

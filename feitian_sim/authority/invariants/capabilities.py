@@ -240,7 +240,7 @@ class PermissionsAreJustified(Invariant):
 
     @on("kuafu.request_judged")
     def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
-        if fact.refused:
+        if fact.rejected:
             return
         self.evaluated += 1
         if objection := self.model.objection(fact):
@@ -262,9 +262,9 @@ class RejectionsAreJustified(Invariant):
 
     @on("kuafu.request_judged")
     def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
-        if not fact.refused or fact.refused in _EVALUATED_ELSEWHERE:
+        if not fact.rejected or fact.rejected in _EVALUATED_ELSEWHERE:
             return
         self.evaluated += 1
-        is_excused = fact.refused == "revoked" and self._model.may_be_revoked(fact.capability)
+        is_excused = fact.rejected == "revoked" and self._model.may_be_revoked(fact.capability)
         if not is_excused and not self._model.objection(fact):
-            self.violate(now_ns, f"{_request(now_ns, fact)}, and was refused ({fact.refused}) with a valid capability")
+            self.violate(now_ns, f"{_request(now_ns, fact)}, and was refused ({fact.rejected}) with a valid capability")

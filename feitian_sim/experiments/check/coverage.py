@@ -6,7 +6,7 @@ not happen counts as zero:
 - *faults*: the kinds that the profile can draw on this cluster. An injection without effect does not count.
 - *messages*: the classes of requests and notes that any port has served. A message counts when the guard has admitted it.
 - *refusals*: the errors of a call, the denial reasons of the guard, and the codes that the scenario's subsystems declare
-  (:attr:`~feitian_sim.runtime.subsystem.Subsystem.refusals`). An error counts when the caller gets it. Errors that have
+  (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that have
   only a text count together, as ``kuafu.remote``.
 - *invariants*: those that apply to the scenario. Each evaluation counts.
 """
@@ -41,13 +41,13 @@ class Tally:
     def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
         configured = scenario.configured()
         wrapping_os_errors = [
-            subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.refusals
+            subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.error_codes
         ]
         self._finders = [(subsystem.name, resolved(subsystem.error_codes_in)) for subsystem in wrapping_os_errors]
         rejections = [
             *(f"kuafu.{kind}" for kind in get_args(ErrorKind) if kind != _NO_CALL),
             *(f"zhongkui.{reason}" for reason in Reason),
-            *(f"{subsystem.name}.{code}" for subsystem in wrapping_os_errors for code in subsystem.refusals),
+            *(f"{subsystem.name}.{code}" for subsystem in wrapping_os_errors for code in subsystem.error_codes),
         ]
         self._counts: Counter[Item] = Counter()
         self._counts.update({("faults", kind): 0 for kind in fault_kinds})

@@ -15,7 +15,7 @@ from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, e
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.confinement import child, make_folder, write_file
-from feitian_sim.kernel import EnvironmentRefusal, InvariantError, Simulation
+from feitian_sim.kernel import EnvironmentFailure, InvariantError, Simulation
 from feitian_sim.scenario import Loaded, load_text
 from feitian_sim.scenario.platform.wiring import Platform
 
@@ -36,7 +36,7 @@ class Kept:
 
 
 def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path) -> Kept:
-    """Write the scenario and run it from the file. Raises EnvironmentRefusal for a folder that cannot be written."""
+    """Write the scenario and run it from the file. Raises EnvironmentFailure for a folder that cannot be written."""
     trial, finding = shrunk.trial, shrunk.finding
     name = f"{generator.loaded.scenario.name}-{finding.invariant.lower()}-seed-{first.seed}"
     claim = f"Does {finding.invariant} hold: {finding.claim}?"
@@ -46,7 +46,7 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
     try:
         write_file(make_folder(folder), path.name, text)
     except OSError as error:
-        raise EnvironmentRefusal(f"{path} cannot be written: {error.strerror}") from None
+        raise EnvironmentFailure(f"{path} cannot be written: {error.strerror}") from None
     loaded = load_text(text, folder, str(path), data=generator.loaded.data_dirs)
     replays = all(replayed(loaded) == finding.invariant for _ in range(2))
     return Kept(first, shrunk, path, replays, facts_before(generator, trial))

@@ -99,7 +99,7 @@ class CallRecording:
 
 @replaying()
 def record_calls(results: Results, run: Made, recording: CallRecording, listener: Listener | None = None) -> None:
-    """Repeat a run into ``recording``. Raises EnvironmentRefusal for a run that cannot be repeated."""
+    """Repeat a run into ``recording``. Raises EnvironmentFailure for a run that cannot be repeated."""
     loaded = loaded_again(results, run.overrides)
     reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
     done = run_once(loaded, run.number, reporter, 0, subscribe=recording.subscribe)

@@ -18,7 +18,7 @@ from feitian_sim.experiments.results.event_files import StoredEvents
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
-from feitian_sim.kernel import SECOND, EnvironmentRefusal, EventRecorder
+from feitian_sim.kernel import SECOND, EnvironmentFailure, EventRecorder
 from feitian_sim.kernel.event_trace import CHECKPOINT_EVERY, EventLine
 from feitian_sim.trust import replaying
 
@@ -66,10 +66,10 @@ class Diff:
 
 
 def diff(first: str | Path, second: str | Path, listener: Listener | None = None) -> Diff:
-    """Compare the runs of two results folders, event by event. Raises EnvironmentRefusal when that is impossible."""
+    """Compare the runs of two results folders, event by event. Raises EnvironmentFailure when that is impossible."""
     sides = (Results(first), Results(second))
     if sides[0].name != sides[1].name:
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"{sides[0].directory} has the scenario {sides[0].name!r}, but {sides[1].directory} has {sides[1].name!r}: "
             "only runs of one scenario can be compared event by event; `feitian compare DIR DIR` compares metrics"
         )
@@ -92,9 +92,9 @@ def _directories(sides: tuple[Results, Results]) -> tuple[Path, Path]:
 def _journals(results: Results) -> list[StoredEvents]:
     journals = [StoredEvents(folder) for folder in results.run_folders]
     if not journals:
-        raise EnvironmentRefusal(f"{results.directory} holds no finished run of `feitian run`")
+        raise EnvironmentFailure(f"{results.directory} holds no finished run of `feitian run`")
     if not all(journal.exists for journal in journals):
-        raise EnvironmentRefusal(f"{results.directory} was made without its events: {_AGAIN}")
+        raise EnvironmentFailure(f"{results.directory} was made without its events: {_AGAIN}")
     return journals
 
 
@@ -109,7 +109,7 @@ def _lines(
     repeated = EventRecorder(every, start, window.end)
     _repeat(results, number, repeated, listener)
     if repeated.checkpoints != list(stored.checkpoints):
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"{results.directory} cannot be repeated: the code has changed since, or "
             "the run is not deterministic; run both again with --event-lines, each with its own code"
         )

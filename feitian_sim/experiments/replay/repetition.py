@@ -11,7 +11,7 @@ from feitian_sim.experiments.results.reader import BASE, Results
 from feitian_sim.experiments.results.stored_scenario import load_stored, recorded_dirs
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.study import points_of
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.scenario import Loaded
 from feitian_sim.trust import replaying
 
@@ -66,9 +66,9 @@ def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> lis
 
 
 def check_repeated(results: Results, run: Made, digest: str) -> None:
-    """Raise EnvironmentRefusal if the repetition of a run has another digest."""
+    """Raise EnvironmentFailure if the repetition of a run has another digest."""
     if digest != run.digest:
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"{results.directory} cannot be repeated: its digest was {run.digest}, now it is {digest}; the "
             "code, or a file that the scenario reads, has changed since: run the scenario again, or use the code of then"
         )

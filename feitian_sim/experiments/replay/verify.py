@@ -16,7 +16,7 @@ from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.run_folder import answer_files, read_record
 from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.experiments.studies.study import points_of
-from feitian_sim.kernel import SECOND, EnvironmentRefusal
+from feitian_sim.kernel import SECOND, EnvironmentFailure
 from feitian_sim.trust import replaying
 
 
@@ -71,7 +71,7 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
         # Such a study has one digest over all its metrics.
         compared.append(Compared(0, results.digest, repeated_digest(results.directory, manifest)))
     elif not runs:
-        raise EnvironmentRefusal(f"{results.directory} lists no finished run, so there is nothing to verify")
+        raise EnvironmentFailure(f"{results.directory} lists no finished run, so there is nothing to verify")
     records: list[RunRecord] = []
     for position, run in enumerate(runs):
         loaded = scenarios[run.overrides]

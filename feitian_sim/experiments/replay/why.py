@@ -19,7 +19,7 @@ from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.faults.facts import FaultStarted
-from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError, Unfinished
+from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, Unfinished
 from feitian_sim.kernel.cause_chain import CauseChains
 from feitian_sim.kernel.causes import OPERATION, ROOT, Causes, Step
 from feitian_sim.scenario import Loaded
@@ -81,7 +81,7 @@ class Why:
 def why(directory: str | Path, requested: Asked, name: str, run: int = 0, listener: Listener | None = None) -> Why:
     """Find the causes of one thing that happened in run number ``run`` of a results folder.
 
-    Raises ScenarioError for what did not happen, and EnvironmentRefusal for a run that cannot be repeated.
+    Raises ScenarioError for what did not happen, and EnvironmentFailure for a run that cannot be repeated.
     """
     results = Results(directory)
     stored_run = chosen(results, run)
@@ -128,7 +128,7 @@ def chosen(results: Results, run: int) -> Made:
     """A finished run by its place among all. Raises ScenarioError."""
     runs = made(results)
     if not runs:
-        raise EnvironmentRefusal(f"{results.directory} holds no finished run")
+        raise EnvironmentFailure(f"{results.directory} holds no finished run")
     if run >= len(runs):
         raise ScenarioError(f"there is no run {run}: {results.directory} has the runs 0 to {len(runs) - 1}")
     return runs[run]

@@ -20,20 +20,20 @@ from io import TextIOWrapper
 from pathlib import Path
 from typing import BinaryIO, TextIO
 
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 
 
 def confined(root: Path, *names: str) -> Path:
     """The path ``root/names...``, which need not exist. Each name is a relative path with ``/`` as its separator.
 
-    Raises EnvironmentRefusal for a name that is absolute, is empty or has a part ``.`` or ``..``, and for a path that
+    Raises EnvironmentFailure for a name that is absolute, is empty or has a part ``.`` or ``..``, and for a path that
     is, or leads through, anything but a regular file or a directory: a symbolic link, a FIFO, a socket or a device.
     """
     path = root
     for name in names:
         parts = name.split("/")
         if "\0" in name or any(part in ("", ".", "..") for part in parts):
-            raise EnvironmentRefusal(
+            raise EnvironmentFailure(
                 f"{name!r} is not a path inside {root}: it must be relative and not empty, and have no part '.' or '..'"
             )
         for part in parts:
@@ -43,10 +43,10 @@ def confined(root: Path, *names: str) -> Path:
             except (FileNotFoundError, NotADirectoryError):
                 continue
             except (OSError, ValueError) as error:
-                raise EnvironmentRefusal(f"{path} cannot be accessed: {getattr(error, 'strerror', error)}") from None
+                raise EnvironmentFailure(f"{path} cannot be accessed: {getattr(error, 'strerror', error)}") from None
             if not (stat.S_ISREG(mode) or stat.S_ISDIR(mode)):
                 kind = "a symbolic link" if stat.S_ISLNK(mode) else "a FIFO, socket or device"
-                raise EnvironmentRefusal(
+                raise EnvironmentFailure(
                     f"{path} is {kind}, but results consist of regular files and folders only: remove it, or replace it "
                     "with a copy"
                 )
@@ -56,12 +56,12 @@ def confined(root: Path, *names: str) -> Path:
 def child(root: Path, name: str) -> Path:
     """The same as :func:`confined`, for a name that must be directly in ``root``."""
     if "/" in name:
-        raise EnvironmentRefusal(f"{name!r} is not a plain name of a file or folder in {root}: it must have no '/'")
+        raise EnvironmentFailure(f"{name!r} is not a plain name of a file or folder in {root}: it must have no '/'")
     return confined(root, name)
 
 
 def check_tree(root: Path) -> Path:
-    """Apply :func:`confined` to everything under ``root``, and return ``root``. Raises EnvironmentRefusal.
+    """Apply :func:`confined` to everything under ``root``, and return ``root``. Raises EnvironmentFailure.
 
     Entries that another process removes meanwhile are skipped, as is a ``root`` that is not a folder.
     """
@@ -75,13 +75,13 @@ def check_tree(root: Path) -> Path:
         except (FileNotFoundError, NotADirectoryError):
             continue
         except OSError as error:
-            raise EnvironmentRefusal(f"{folder} cannot be read: {error.strerror}") from None
+            raise EnvironmentFailure(f"{folder} cannot be read: {error.strerror}") from None
         pending += [confined(folder, name) for name in sorted(names)]
     return root
 
 
 def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
-    """Create a folder with its parents, and return its path. Raises EnvironmentRefusal or OSError."""
+    """Create a folder with its parents, and return its path. Raises EnvironmentFailure or OSError."""
     path = confined(root, *names)
     path.mkdir(parents=True, exist_ok=exist_ok)
     return path
@@ -89,7 +89,7 @@ def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
 
 @contextmanager
 def binary_file(root: Path, name: str) -> Iterator[BinaryIO]:
-    """A new file, which replaces ``root/name`` when it is complete. Raises EnvironmentRefusal or OSError."""
+    """A new file, which replaces ``root/name`` when it is complete. Raises EnvironmentFailure or OSError."""
     path = confined(root, name)
     partial = child(path.parent, f".{path.name}.partial")
     try:
@@ -110,7 +110,7 @@ def text_file(root: Path, name: str) -> Iterator[TextIO]:
 
 
 def write_file(root: Path, name: str, content: str | bytes) -> Path:
-    """Write a whole file, text as UTF-8, and return its path. Raises EnvironmentRefusal or OSError."""
+    """Write a whole file, text as UTF-8, and return its path. Raises EnvironmentFailure or OSError."""
     with binary_file(root, name) as file:
         file.write(content.encode() if isinstance(content, str) else content)
     return root / name
@@ -120,7 +120,7 @@ def write_file(root: Path, name: str, content: str | bytes) -> Path:
 def output_file(path: Path) -> Iterator[BinaryIO]:
     """The file for an export: one that the user named with ``-o``, or a default from :func:`confined`.
 
-    The user may name a symbolic link, a pipe or a device. Raises EnvironmentRefusal.
+    The user may name a symbolic link, a pipe or a device. Raises EnvironmentFailure.
     """
     try:
         target = Path(os.path.realpath(path))
@@ -130,11 +130,11 @@ def output_file(path: Path) -> Iterator[BinaryIO]:
     except BrokenPipeError:
         raise
     except OSError as error:
-        raise EnvironmentRefusal(f"{path} cannot be written: {error.strerror}; choose another file with -o") from None
+        raise EnvironmentFailure(f"{path} cannot be written: {error.strerror}; choose another file with -o") from None
 
 
 def copy(source: Path, target: Path, name: str) -> None:
-    """Copy the file or folder ``name``, if it exists, between two roots. Raises EnvironmentRefusal or OSError."""
+    """Copy the file or folder ``name``, if it exists, between two roots. Raises EnvironmentFailure or OSError."""
     path = confined(source, name)
     if path.is_dir():
         make_folder(target, name)
@@ -145,12 +145,12 @@ def copy(source: Path, target: Path, name: str) -> None:
 
 
 def move(root: Path, source: str, target: str) -> None:
-    """Rename a file or folder under ``root``. Raises EnvironmentRefusal or OSError."""
+    """Rename a file or folder under ``root``. Raises EnvironmentFailure or OSError."""
     confined(root, source).rename(confined(root, target))
 
 
 def remove(root: Path, name: str) -> None:
-    """Remove a file, or a folder with its content, as far as the file system allows. Raises EnvironmentRefusal.
+    """Remove a file, or a folder with its content, as far as the file system allows. Raises EnvironmentFailure.
 
     Symbolic links in the folder are removed, not followed.
     """
@@ -163,7 +163,7 @@ def remove(root: Path, name: str) -> None:
 
 
 def open_lock_file(root: Path, name: str) -> int:
-    """Open or create a lock file for reading and writing; returns its descriptor. Raises EnvironmentRefusal or OSError.
+    """Open or create a lock file for reading and writing; returns its descriptor. Raises EnvironmentFailure or OSError.
 
     This is the only file that is written in place, so it must not have a second name.
     """
@@ -171,5 +171,5 @@ def open_lock_file(root: Path, name: str) -> int:
     descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW, 0o644)
     if os.fstat(descriptor).st_nlink > 1:
         os.close(descriptor)
-        raise EnvironmentRefusal(f"the lock file {path} is a hard link to another file: remove it")
+        raise EnvironmentFailure(f"the lock file {path} is a hard link to another file: remove it")
     return descriptor

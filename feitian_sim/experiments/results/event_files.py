@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results.confinement import binary_file
-from feitian_sim.kernel import EnvironmentRefusal, EventRecorder
+from feitian_sim.kernel import EnvironmentFailure, EventRecorder
 from feitian_sim.kernel.event_names import EventName
 from feitian_sim.kernel.event_trace import Checkpoint, EventLine, FactLine
 
@@ -133,4 +133,4 @@ def _rejecting(path: Path) -> Iterator[Path]:
     try:
         yield path
     except (OSError, pa.ArrowException) as error:
-        raise EnvironmentRefusal(f"{path} cannot be read: {error}") from error
+        raise EnvironmentFailure(f"{path} cannot be read: {error}") from error

@@ -10,7 +10,7 @@ import os
 from pathlib import Path
 
 from feitian_sim.experiments.results.confinement import child, open_lock_file, remove
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 
 
 class FolderLock:
@@ -21,7 +21,7 @@ class FolderLock:
         self._descriptor = -1
 
     def acquire(self, folder: Path) -> None:
-        """Lock ``folder``. Raises EnvironmentRefusal when another process holds the lock."""
+        """Lock ``folder``. Raises EnvironmentFailure when another process holds the lock."""
         while True:
             descriptor = open_lock_file(self._path.parent, self._path.name)
             try:
@@ -29,7 +29,7 @@ class FolderLock:
             except BlockingIOError:
                 holder = os.read(descriptor, 64).decode(errors="replace").strip()
                 os.close(descriptor)
-                raise EnvironmentRefusal(_in_use(folder, holder)) from None
+                raise EnvironmentFailure(_in_use(folder, holder)) from None
             except OSError:
                 os.close(descriptor)
                 raise

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import measured
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.tables import read_columns
 from feitian_sim.runtime.lint import suggestion
@@ -153,7 +153,7 @@ class Results:
     def plot(self) -> Any:
         """The figures of these results as matplotlib Figures: ``.plot.recovery()`` and others."""
         if self._plots is None:
-            raise EnvironmentRefusal("figures are drawn through feitian_sim.load(directory).plot")
+            raise EnvironmentFailure("figures are drawn through feitian_sim.load(directory).plot")
         self._kept.check_folder()
         return self._drawn
 
@@ -164,7 +164,7 @@ class Results:
 
 
 class Kept:
-    """The small files of a results folder, as they were when it was opened. Raises EnvironmentRefusal for problems."""
+    """The small files of a results folder, as they were when it was opened. Raises EnvironmentFailure for problems."""
 
     def __init__(self, directory: Path, names: tuple[str, ...]) -> None:
         self._directory = directory.absolute()
@@ -173,7 +173,7 @@ class Kept:
     def text(self, name: str) -> str:
         """The content of a text file."""
         if name not in self._texts:
-            raise EnvironmentRefusal(
+            raise EnvironmentFailure(
                 f"{self._directory} has no {name}, so the result is incomplete: run the scenario again"
             )
         return self._texts[name]
@@ -186,10 +186,10 @@ class Kept:
         """Check that the folder still holds the results that were opened."""
         path = self._directory / "manifest.json"
         if not path.is_file():
-            raise EnvironmentRefusal(f"{self._directory} no longer exists: run the scenario again")
+            raise EnvironmentFailure(f"{self._directory} no longer exists: run the scenario again")
         mine, there = (manifest.get("digest") for manifest in (self.json("manifest.json"), _json(path)))
         if mine != there:
-            raise EnvironmentRefusal(
+            raise EnvironmentFailure(
                 f"{self._directory} has changed since it was opened (digest {there}, not {mine}): "
                 "the same scenario was run with other code; open the folder again, or give each version of the code "
                 "its own output folder"
@@ -198,7 +198,7 @@ class Kept:
 
 def _json(path: Path) -> dict[str, Any]:
     if not path.is_file():
-        raise EnvironmentRefusal(f"{path.parent} has no {path.name}, so the result is incomplete: run the scenario again")
+        raise EnvironmentFailure(f"{path.parent} has no {path.name}, so the result is incomplete: run the scenario again")
     return _document(path, _text(path))
 
 
@@ -206,14 +206,14 @@ def _text(path: Path) -> str:
     try:
         return path.read_text(encoding="utf-8")
     except (OSError, ValueError) as error:
-        raise EnvironmentRefusal(f"{path} cannot be read: {error}") from None
+        raise EnvironmentFailure(f"{path} cannot be read: {error}") from None
 
 
 def _document(path: Path, text: str) -> dict[str, Any]:
     try:
         document = json.loads(text)
     except ValueError as error:
-        raise EnvironmentRefusal(f"{path} cannot be read: {error}") from None
+        raise EnvironmentFailure(f"{path} cannot be read: {error}") from None
     if not isinstance(document, dict):
-        raise EnvironmentRefusal(f"{path} is not a JSON object: it was not written by feitian")
+        raise EnvironmentFailure(f"{path} is not a JSON object: it was not written by feitian")
     return document

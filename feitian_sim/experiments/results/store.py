@@ -18,7 +18,7 @@ from pathlib import Path
 from feitian_sim.experiments.results.confinement import check_tree, child, make_folder, move, remove
 from feitian_sim.experiments.results.lock import FolderLock
 from feitian_sim.experiments.results.signals import deferred
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 
 #: Minimum free disk space for a run: enough for a small run with its figures.
 MIN_FREE_BYTES = 16 << 20
@@ -28,7 +28,7 @@ _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 class Building:
     """A results folder that is being written at ``path``, and will be moved to ``final``.
 
-    Raises EnvironmentRefusal if one of its names is taken by a symbolic link or a special file.
+    Raises EnvironmentFailure if one of its names is taken by a symbolic link or a special file.
     """
 
     def __init__(self, final: Path) -> None:
@@ -49,7 +49,7 @@ class Building:
             else:
                 move(self._root, self._replaced.name, self.final.name)
         if self.final.exists() and not is_results_folder(self.final):
-            raise EnvironmentRefusal(
+            raise EnvironmentFailure(
                 f"{self.final} exists and is not a results folder: move it away, or choose another folder with -o DIR"
             )
         check_tree(self.final)
@@ -87,7 +87,7 @@ def building(root: Path, folder_name: str, *, take_up: bool = False, keeping: bo
     """A results folder under ``root``, locked for this process; ``take_up`` continues with an existing part of it.
 
     If the folder is neither committed nor kept as interrupted when the block ends, it is removed; with ``keeping`` its
-    finished runs stay for ``feitian resume``. Raises EnvironmentRefusal when the folder is in use, cannot be written,
+    finished runs stay for ``feitian resume``. Raises EnvironmentFailure when the folder is in use, cannot be written,
     or when the disk is full.
     """
     root = root.absolute()
@@ -110,15 +110,15 @@ def building(root: Path, folder_name: str, *, take_up: bool = False, keeping: bo
 
 
 def probe(root: Path) -> None:
-    """Create ``root`` and check that it can be written and has space. Raises EnvironmentRefusal or OSError."""
+    """Create ``root`` and check that it can be written and has space. Raises EnvironmentFailure or OSError."""
     if root.exists() and not root.is_dir():
-        raise EnvironmentRefusal(f"{root} is a file: results need a folder, choose one with -o DIR")
+        raise EnvironmentFailure(f"{root} is a file: results need a folder, choose one with -o DIR")
     make_folder(root)
     trial = make_folder(root, f".writable-{os.getpid()}", exist_ok=False)
     remove(root, trial.name)
     free_bytes = shutil.disk_usage(root).free
     if free_bytes < MIN_FREE_BYTES:
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"the disk of {root} is full: {free_bytes >> 20} MiB free, {MIN_FREE_BYTES >> 20} MiB needed at least; "
             "free some space, or choose another folder with -o DIR"
         )
@@ -126,13 +126,13 @@ def probe(root: Path) -> None:
 
 @contextmanager
 def wrapping_os_errors(folder: Path) -> Iterator[None]:
-    """Turn errors of the file system while ``folder`` is written into EnvironmentRefusal with a clear message."""
+    """Turn errors of the file system while ``folder`` is written into EnvironmentFailure with a clear message."""
     try:
         yield
     except OSError as error:
         if not _from_files(error):
             raise
-        raise EnvironmentRefusal(_format(error, folder)) from error
+        raise EnvironmentFailure(_format(error, folder)) from error
 
 
 def _from_files(error: OSError) -> bool:
@@ -169,15 +169,15 @@ def is_results_folder(path: Path) -> bool:
 
 
 def locate(path: Path) -> Path:
-    """The results folder at ``path``, or the only one under it, checked for links. Raises EnvironmentRefusal."""
+    """The results folder at ``path``, or the only one under it, checked for links. Raises EnvironmentFailure."""
     if is_results_folder(path):
         return check_tree(path)
     if not path.is_dir():
-        raise EnvironmentRefusal(f"{path}: there is no such results folder")
+        raise EnvironmentFailure(f"{path}: there is no such results folder")
     inside = sorted(entry for entry in path.iterdir() if entry.is_dir() and is_results_folder(entry))
     if len(inside) == 1:
         return check_tree(child(path, inside[0].name))
     if not inside:
-        raise EnvironmentRefusal(f"{path} is not a results folder: it has no manifest.json")
+        raise EnvironmentFailure(f"{path} is not a results folder: it has no manifest.json")
     names = ", ".join(entry.name for entry in inside[:8])
-    raise EnvironmentRefusal(f"{path} has {len(inside)} results folders: name one of them: {names}")
+    raise EnvironmentFailure(f"{path} has {len(inside)} results folders: name one of them: {names}")

@@ -31,7 +31,7 @@ from feitian_sim.experiments.results.rollout_history import (
 from feitian_sim.experiments.results.store import probe, wrapping_os_errors
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.experiments.runs.run import Experiment, Options, Render, run_loaded
-from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.units import duration_past, format_duration
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, load
@@ -142,7 +142,7 @@ def apply(
     with _locked(folder):
         kept = _read(folder) if (folder / _KEPT).exists() else None
         if seen is not None and (kept is None or kept.digest != seen):
-            raise EnvironmentRefusal(f"{folder} has changed since you saw it, and your answer was not used: look again")
+            raise EnvironmentFailure(f"{folder} has changed since you saw it, and your answer was not used: look again")
         if kept is None or not (kept.is_steered or (kept.is_paused and answers)):
             kept = _started(loaded, request)
         elif kept.gate is None and answers:
@@ -151,7 +151,7 @@ def apply(
         else:
             _check_same(folder, kept, loaded)
             if kept.gate is not None and not request:
-                raise EnvironmentRefusal(f"a gate is open: continue with --step, or remove {folder} to begin anew")
+                raise EnvironmentFailure(f"a gate is open: continue with --step, or remove {folder} to begin anew")
             if kept.gate is not None and not answers:
                 return Steered(folder, kept)
         return _run(source, folder, _with_answers(kept, answers), render, listener)
@@ -195,7 +195,7 @@ def roll_back(source: Source, render: Render | None, listener: Listener | None) 
     """Answer the open gate with a rollback, or request one after the end of the run."""
     folder, kept = (found := kept_at(source)).folder, found.kept
     if source.file.is_dir():
-        raise EnvironmentRefusal(f"{source.file} is a folder: name the scenario's file, which is run again")
+        raise EnvironmentFailure(f"{source.file} is a folder: name the scenario's file, which is run again")
     with _locked(folder):
         if kept.gate is not None:
             kept = _with_answers(kept, ["rollback"])
@@ -255,9 +255,9 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
 
 
 def _with_answers(kept: Kept, answers: Sequence[Answer]) -> Kept:
-    """Add answers. Raises EnvironmentRefusal for a rollback of a version that cannot be rolled back."""
+    """Add answers. Raises EnvironmentFailure for a rollback of a version that cannot be rolled back."""
     if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_rollback(kept, kept.rollouts[-1])):
-        raise EnvironmentRefusal(f"{reason}: answer go, pause or stop")
+        raise EnvironmentFailure(f"{reason}: answer go, pause or stop")
     return kept.model_copy(update={"answers": (*kept.answers, *answers)})
 
 
@@ -291,7 +291,7 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
         order = f"kind: upgrade, {order}, versions: {{{versions}}}"
     else:
         state = "there was no rollout" if last is None else f"the last rollout is {last.outcome}"
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"no gate is open, and {state}: there is nothing to answer with {answer}; "
             f"remove {_folder(source, loaded)} to begin anew"
         )
@@ -327,13 +327,13 @@ def _read(folder: Path) -> Kept:
         kept = Kept.model_validate_json(path.read_bytes())
         child(folder, kept.results)
         return kept
-    except EnvironmentRefusal as error:
-        raise EnvironmentRefusal(f"{path}: results: {error}") from None
+    except EnvironmentFailure as error:
+        raise EnvironmentFailure(f"{path}: results: {error}") from None
     except FileNotFoundError:
-        raise EnvironmentRefusal(f"{folder} has no rollout: start one with feitian dayu apply FILE") from None
+        raise EnvironmentFailure(f"{folder} has no rollout: start one with feitian dayu apply FILE") from None
     except (OSError, ValidationError) as error:
         reason = f"{error.errors()[0]['msg']}" if isinstance(error, ValidationError) else str(error)
-        raise EnvironmentRefusal(f"{path} is damaged: {reason}; remove {folder} to begin anew") from None
+        raise EnvironmentFailure(f"{path} is damaged: {reason}; remove {folder} to begin anew") from None
 
 
 def _write(folder: Path, kept: Kept) -> None:
@@ -342,12 +342,12 @@ def _write(folder: Path, kept: Kept) -> None:
 
 
 def _check_same(folder: Path, kept: Kept, loaded: Loaded) -> None:
-    """Raise EnvironmentRefusal if the folder is of another scenario."""
+    """Raise EnvironmentFailure if the folder is of another scenario."""
     if kept.config_hash == loaded.config_hash:
         return
     now = resolved_data(loaded.scenario)
     found = list(_differences(kept.scenario, now, ()))[:3] or ["a file that it names has changed"]
-    raise EnvironmentRefusal(
+    raise EnvironmentFailure(
         f"{folder} is of another scenario than {loaded.path}: {'; '.join(found)}. Give that scenario again, remove the "
         "folder to start over, or choose another with -o DIR"
     )

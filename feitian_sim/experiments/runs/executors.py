@@ -26,7 +26,7 @@ from typing import Any, Protocol
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.same_code import inherited, source_hash
 from feitian_sim.experiments.runs.task import Outcome, Task, other_code, tried, tried_by
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 
 Tasks = Mapping[int, Task]
 #: A run is abandoned after this many of its processes were killed.
@@ -100,12 +100,12 @@ class DaskEngine:
         self._jobs = jobs
 
     def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
-        """See :class:`Engine`. Raises EnvironmentRefusal without Dask, or when no scheduler answers at the address."""
+        """See :class:`Engine`. Raises EnvironmentFailure without Dask, or when no scheduler answers at the address."""
         try:
             import dask
             import distributed
         except ImportError:
-            raise EnvironmentRefusal("--engine dask needs Dask: pip install 'feitian-sim[dask]'") from None
+            raise EnvironmentFailure("--engine dask needs Dask: pip install 'feitian-sim[dask]'") from None
         # As locally, a run is given up when its second worker dies.
         with dask.config.set({"distributed.scheduler.allowed-failures": _DEATHS - 1}):
             client = self._client(distributed)
@@ -125,7 +125,7 @@ class DaskEngine:
         try:
             return distributed.Client(self._address, timeout=_DASK_TIMEOUT_S)
         except (OSError, ValueError) as error:
-            raise EnvironmentRefusal(
+            raise EnvironmentFailure(
                 f"no Dask scheduler answers at {self._address} ({error}): start one with `dask scheduler`, or leave the "
                 "address out for workers on this machine"
             ) from None
@@ -224,14 +224,14 @@ def _result(future: Future[Outcome]) -> Outcome:
 
 
 def _of_same_code(future: Future[Outcome]) -> Outcome:
-    """The outcome. Raises EnvironmentRefusal when the worker has another version of this package, or none."""
+    """The outcome. Raises EnvironmentFailure when the worker has another version of this package, or none."""
     try:
         return future.result()
-    except EnvironmentRefusal:
+    except EnvironmentFailure:
         raise
     except (ImportError, AttributeError) as error:
         # Tasks catch their own errors, so this one means that the worker could not even read the task.
-        raise EnvironmentRefusal(other_code(f"{type(error).__name__}: {error}")) from None
+        raise EnvironmentFailure(other_code(f"{type(error).__name__}: {error}")) from None
     except Exception as error:
         return f"{type(error).__name__}: {error}"
 

@@ -83,7 +83,7 @@ class Experiment:
 def run(path: str | Path, options: Options | None = None, listener: Listener | None = None) -> Experiment:
     """Load the scenario at ``path``, run it and store the results.
 
-    Raises ScenarioError for mistakes in the scenario, EnvironmentRefusal for problems such as a folder that cannot be
+    Raises ScenarioError for mistakes in the scenario, EnvironmentFailure for problems such as a folder that cannot be
     written.
     """
     options = options or Options()

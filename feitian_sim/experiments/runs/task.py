@@ -15,7 +15,7 @@ from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.run_folder import run_folder, write_run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.single_run import run_once
-from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.trust import Trust, trust_level, trusting
 
@@ -63,9 +63,9 @@ def tried(task: Task) -> Outcome:
 
 
 def tried_by(code: str, task: Task) -> Outcome:
-    """As :func:`tried`, in a worker that another program started. Raises EnvironmentRefusal if its code differs."""
+    """As :func:`tried`, in a worker that another program started. Raises EnvironmentFailure if its code differs."""
     if source_hash() != code:
-        raise EnvironmentRefusal(other_code(f"it runs {Path(__file__).parents[1]}"))
+        raise EnvironmentFailure(other_code(f"it runs {Path(__file__).parents[1]}"))
     return tried(task)
 
 

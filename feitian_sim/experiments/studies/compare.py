@@ -32,7 +32,7 @@ from feitian_sim.experiments.studies.sweep import (
     found_of,
     study_folder,
 )
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.scenario.metrics import library
 
 #: Default number of runs of each variant: fewer say little about how much runs vary.
@@ -133,14 +133,14 @@ def _first_that_varies(comparison: Comparison) -> str | None:
 def compare_results(directories: Sequence[Path]) -> Comparison:
     """Compare results of ``feitian run``, the first as the baseline; runs are paired where the seed is the same.
 
-    Raises EnvironmentRefusal for a folder that is no such result.
+    Raises EnvironmentFailure for a folder that is no such result.
     """
     results = [Results(directory) for directory in directories]
     labels = _labels(results)
     records: list[tuple[str, RunRecord]] = []
     for label, result in zip(labels, results, strict=True):
         if result.manifest.get("axes"):
-            raise EnvironmentRefusal(f"{result.directory} is a sweep: name results of `feitian run`")
+            raise EnvironmentFailure(f"{result.directory} is a sweep: name results of `feitian run`")
         found = [read_record(folder) for folder in sorted(result.directory.glob(f"runs/{BASE}/run=*"))]
         records += [(label, record) for record in found if record is not None]
     if len({result.seed for result in results}) > 1:

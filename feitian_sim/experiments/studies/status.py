@@ -34,7 +34,7 @@ class Status:
 
 
 def status_of(directory: Path) -> Status:
-    """Status of the study in, or beside, a folder. Raises EnvironmentRefusal when there is none."""
+    """Status of the study in, or beside, a folder. Raises EnvironmentFailure when there is none."""
     root, name, present = unfinished(directory)
     plan = read_plan(present)
     records = [read_record(path) for path in finished_runs(present)]

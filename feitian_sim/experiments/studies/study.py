@@ -22,7 +22,7 @@ from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs, load_stored
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.task import Task
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.data_files import is_within
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
@@ -215,7 +215,7 @@ def study_of(
 def planned(folder: Path) -> Study:
     """The study whose plan is in a folder, loaded from the copy of its scenario there.
 
-    The original file, which the plan names, is used instead only at ``Trust.ALL``. Raises EnvironmentRefusal when the
+    The original file, which the plan names, is used instead only at ``Trust.ALL``. Raises EnvironmentFailure when the
     scenario has changed, and ScenarioProblems when it needs ``--trust``.
     """
     plan = read_plan(folder)
@@ -230,14 +230,14 @@ def planned(folder: Path) -> Study:
         points = [plan["overrides"], *([*plan["overrides"], *point.overrides] for point in points_of(axes))]
         load_stored(path, points, plan["seed"], recorded, plan.get("inputs", ()))
     elif origin.is_file():
-        raise EnvironmentRefusal(f"{folder} has no {SOURCE}, and {origin} is outside the folder: {NEEDS_TRUST}")
+        raise EnvironmentFailure(f"{folder} has no {SOURCE}, and {origin} is outside the folder: {NEEDS_TRUST}")
     else:
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"{folder}: its scenario file {origin} is missing: restore it, or start again with feitian {plan['kind']}"
         )
     study = study_of(plan["kind"], path, plan["overrides"], axes, plan["seed"], plan["runs"], data)
     if [planned_point["run_hash"] for planned_point in plan["points"]] != list(study.hashes):
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
             f"again with feitian {plan['kind']}"
         )
@@ -245,15 +245,15 @@ def planned(folder: Path) -> Study:
 
 
 def read_plan(folder: Path) -> dict[str, Any]:
-    """The plan in a folder. Raises EnvironmentRefusal."""
+    """The plan in a folder. Raises EnvironmentFailure."""
     try:
         plan = json.loads((folder / PLAN).read_text(encoding="utf-8"))
     except FileNotFoundError:
-        raise EnvironmentRefusal(f"{folder} is not the folder of a sweep or a comparison: it has no {PLAN}") from None
+        raise EnvironmentFailure(f"{folder} is not the folder of a sweep or a comparison: it has no {PLAN}") from None
     except (OSError, ValueError) as error:
-        raise EnvironmentRefusal(f"{folder / PLAN} cannot be read: {error}") from None
+        raise EnvironmentFailure(f"{folder / PLAN} cannot be read: {error}") from None
     if not isinstance(plan, dict) or plan.get("kind") not in get_args(Kind):
-        raise EnvironmentRefusal(f"{folder / PLAN} is not the plan of a sweep or a comparison")
+        raise EnvironmentFailure(f"{folder / PLAN} is not the plan of a sweep or a comparison")
     return plan
 
 

@@ -30,7 +30,7 @@ from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinish
 from feitian_sim.experiments.runs.task import Outcome
 from feitian_sim.experiments.studies.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.studies.study import PLAN, Axes, Point, Study, planned, said, study_of
-from feitian_sim.kernel import SECOND, EnvironmentRefusal
+from feitian_sim.kernel import SECOND, EnvironmentFailure
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
@@ -172,7 +172,7 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
 def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
     """Execute the missing runs of the sweep in, or beside, ``directory``.
 
-    Raises EnvironmentRefusal when there is none, or when its scenario has changed, and ScenarioProblems when its scenario
+    Raises EnvironmentFailure when there is none, or when its scenario has changed, and ScenarioProblems when its scenario
     names code or outside files, unless the level is ``Trust.ALL``.
     """
     root, name, present = unfinished(Path(directory))
@@ -201,10 +201,10 @@ def unfinished(directory: Path) -> tuple[Path, str, Path]:
     # A shell finds no match for results/NAME-*-sweep while the result is incomplete, and passes the pattern unchanged.
     matching = fnmatch.filter(stopped_in(directory.parent), name)
     if len(matching) > 1:
-        raise EnvironmentRefusal(f"{directory}: several were stopped: name one of them: {', '.join(matching)}")
+        raise EnvironmentFailure(f"{directory}: several were stopped: name one of them: {', '.join(matching)}")
     if matching:
         return unfinished(directory.with_name(matching[0]))
-    raise EnvironmentRefusal(
+    raise EnvironmentFailure(
         f"{directory}: there is no such results folder, and no stopped sweep or comparison of that name"
     )
 

@@ -19,8 +19,8 @@ ATTACK_METRICS: tuple[Metric, ...] = (
     Metric(
         "zhongkui.unauthorised_count",
         "",
-        "Unauthorised requests that a server executed (zhongkui.attempt: refused is empty).",
-        count(_ATTEMPT, if_any=_ATTEMPT, refused=""),
+        "Unauthorised requests that a server executed (zhongkui.attempt: rejected is empty).",
+        count(_ATTEMPT, if_any=_ATTEMPT, rejected=""),
         label="successful attack requests",
         category="failure",
         better="lower",

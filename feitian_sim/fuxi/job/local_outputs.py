@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from feitian_sim.fuxi.job.data_program import Content
 from feitian_sim.hardware import DataCenter, Machine
-from feitian_sim.hardware.disk import Deposit, Disk, DiskRefusal
+from feitian_sim.hardware.disk import Deposit, Disk, DiskRejected
 
 #: Task and instance.
 _Of = tuple[int, int]
@@ -51,7 +51,7 @@ class LocalOutputs:
         self._release(held.pop((task, instance), None))
         try:
             disk.allocate(size_bytes)
-        except DiskRefusal:
+        except DiskRejected:
             return False
         held[task, instance] = disk.deposit(), size_bytes, content
         self._apps.setdefault(app, {})[machine] = None

@@ -58,14 +58,14 @@ class JobRefused(Fact):
 class LoadAccount(Fact):
     """Totals of a load of jobs at the end of a run: ``started`` is the sum of all other counts except ``lost``.
 
-    ``asking``: not yet answered; ``refused``: by the FuxiMaster; ``running``: accepted and not ended. ``lost``:
+    ``asking``: not yet answered; ``rejected``: by the FuxiMaster; ``running``: accepted and not ended. ``lost``:
     accepted, but unknown to the active FuxiMaster.
     """
 
     load: str
     started: int
     asking: int
-    refused: int
+    rejected: int
     finished: int
     failed: int
     running: int

@@ -48,7 +48,7 @@ class Submissions:
         self._machines = context.datacenter.client_machines or context.datacenter.machines
         self._clients: dict[str, list[JobClient]] = {}
         self._count = 0
-        self.refused = 0
+        self.rejected = 0
         self.finished = 0
         self.failed = 0
         #: Jobs that the FuxiMaster has not answered, and accepted jobs whose end is not known yet; each with its
@@ -79,7 +79,7 @@ class Submissions:
     def _taken(self, client: JobClient, app: str, ended: Ended, limit_ns: int | None, answer: object) -> None:
         since_ns = self._requested.pop(app)
         if not isinstance(answer, Submitted):
-            self.refused += 1
+            self.rejected += 1
             self._sim.emit(JobRefused(self._name, app, str(answer)))
             self._sim.emit(RequestEnded(self._name, since_ns, ok=False, error=str(answer)))
             self._sim.call_later(_ERROR_BACKOFF_NS, ended, False)
@@ -108,7 +108,7 @@ class Submissions:
 
     @property
     def _requesting(self) -> int:
-        return self._count - self.refused - self.finished - self.failed - len(self._kept)
+        return self._count - self.rejected - self.finished - self.failed - len(self._kept)
 
     def _lost(self) -> list[str]:
         known = self.cell.known_apps()
@@ -120,7 +120,7 @@ class Submissions:
                 self._name,
                 self._count,
                 self._requesting,
-                self.refused,
+                self.rejected,
                 self.finished,
                 self.failed,
                 len(self._kept),

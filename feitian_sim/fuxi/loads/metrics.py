@@ -14,7 +14,7 @@ def _unaccounted(tables: Tables) -> Measured:
     columns = tables.columns(_ACCOUNT)
     if not columns:
         return None
-    reported = sum(columns[name] for name in ("asking", "refused", "finished", "failed", "running"))
+    reported = sum(columns[name] for name in ("asking", "rejected", "finished", "failed", "running"))
     return float(np.sum(columns["started"] - reported))
 
 
@@ -139,7 +139,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_rejected_count",
         "",
         "Jobs of loads that the FuxiMaster rejected (fuxi.load_account).",
-        total(_ACCOUNT, "refused"),
+        total(_ACCOUNT, "rejected"),
         label="rejected jobs",
         category="failure",
         better="lower",

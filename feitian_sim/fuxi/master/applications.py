@@ -11,7 +11,7 @@ from __future__ import annotations
 from feitian_sim.fuxi.appmaster.application import Kinds
 from feitian_sim.fuxi.facts import AppEnded, AppMasterEnded, AppStarted, AppSubmitted
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext
-from feitian_sim.fuxi.master.effects import Keep, Refuse, Reply, Send
+from feitian_sim.fuxi.master.effects import Keep, Reject, Reply, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord, EndRecord
 from feitian_sim.fuxi.messages import (
     AskStatus,
@@ -64,7 +64,7 @@ class Applications:
         else:
             reason = self._rejection_reason(message, subject)
             if reason:
-                context.do(Refuse(ticket, reason))
+                context.do(Reject(ticket, reason))
                 return
             self._submitted += 1
             record = AppRecord(
@@ -119,7 +119,7 @@ class Applications:
         """The description cannot be persisted: reject the application."""
         app = self._context.apps.pop(record.app)
         for ticket in app.asked:
-            self._context.do(Refuse(ticket, f"{record.app} cannot be kept: {reason}"))
+            self._context.do(Reject(ticket, f"{record.app} cannot be kept: {reason}"))
 
     def recover(self, record: AppRecord, now_ns: int) -> None:
         """A new FuxiMaster has found the application in the hard state."""
@@ -140,7 +140,7 @@ class Applications:
         if app is None:
             context.do(Reply(ticket, Heard(context.epoch)))
         elif app.state == "keeping":
-            context.do(Refuse(ticket, f"{message.app} is being submitted just now, try again"))
+            context.do(Reject(ticket, f"{message.app} is being submitted just now, try again"))
         else:
             self.end(app, False, "stopped", ticket)
 
@@ -294,10 +294,10 @@ class Applications:
         context = self._context
         app = context.apps.get(name)
         if app is None or app.state in ("keeping", "ending"):
-            context.do(Refuse(ticket, f"{name} does not run"))
+            context.do(Reject(ticket, f"{name} does not run"))
             return None
         if attempt < app.attempt:
-            context.do(Refuse(ticket, f"{name} has had attempt {app.attempt}"))
+            context.do(Reject(ticket, f"{name} has had attempt {app.attempt}"))
             return None
         return app
 
@@ -329,7 +329,7 @@ class Applications:
             # Its end was persisted, and the answer was lost.
             context.do(Reply(ticket, Heard(context.epoch)))
         elif message.attempt < app.attempt:
-            context.do(Refuse(ticket, f"{message.app} has had attempt {app.attempt}"))
+            context.do(Reject(ticket, f"{message.app} has had attempt {app.attempt}"))
         else:
             self.end(app, message.ok, message.reason, ticket)
 

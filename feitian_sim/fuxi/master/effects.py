@@ -20,7 +20,7 @@ class Reply:
 
 
 @record
-class Refuse:
+class Reject:
     """Reject the request with this ticket, with a reason."""
 
     ticket: int
@@ -55,4 +55,4 @@ class Emit:
     fact: Fact
 
 
-Effect = Reply | Refuse | Send | Keep | Emit
+Effect = Reply | Reject | Send | Keep | Emit

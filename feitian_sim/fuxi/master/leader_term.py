@@ -13,7 +13,7 @@ from functools import partial
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import Decided, Decisions, MasterReady, UnitsGranted
-from feitian_sim.fuxi.master.effects import Effect, Emit, Keep, Refuse, Reply, Send
+from feitian_sim.fuxi.master.effects import Effect, Emit, Keep, Reject, Reply, Send
 from feitian_sim.fuxi.master.hard_records import HardRecord
 from feitian_sim.fuxi.master.hard_state import Writer
 from feitian_sim.fuxi.master.master import Master
@@ -197,7 +197,7 @@ class LeaderTerm:
         """Execute the core's effects, in order."""
         for effect in effects:
             match effect:
-                case Reply() | Refuse():
+                case Reply() | Reject():
                     self._answer(effect)
                 case Send():
                     self._send(effect)
@@ -220,7 +220,7 @@ class LeaderTerm:
             self._sim.emit(MasterReady(self._machine.name, self.epoch, rebuild_ns, self.core.received_at_settling))
         self._on_change()
 
-    def _answer(self, effect: Reply | Refuse) -> None:
+    def _answer(self, effect: Reply | Reject) -> None:
         entry = self._calls.pop(effect.ticket, None)
         if entry is None:
             return

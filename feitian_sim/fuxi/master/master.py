@@ -19,7 +19,7 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import MasterContext
 from feitian_sim.fuxi.master.drains import Drains
-from feitian_sim.fuxi.master.effects import Effect, Refuse, Send
+from feitian_sim.fuxi.master.effects import Effect, Reject, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord, DisabledRecord, EndRecord, HardRecord, Recovered
 from feitian_sim.fuxi.master.machine_blacklist import Disabling
 from feitian_sim.fuxi.master.machines import Machines
@@ -101,7 +101,7 @@ class Master:
                 not message.epoch and message.attempt > 1 and not self.settled and self.machines.undelivered
             ):
                 # Only this answer lists the workers of earlier attempts, so it must be complete. The caller retries.
-                self.context.do(Refuse(ticket, "not all machines have reported yet"))
+                self.context.do(Reject(ticket, "not all machines have reported yet"))
             case Register():
                 self.requests.register(ticket, message, now_ns)
             case Hello():
@@ -122,10 +122,10 @@ class Master:
             case ChangeMachines() if self.settled:
                 self.disabling.change(ticket, message, now_ns)
             case AwaitDrain() | ChangeMachines():
-                self.context.do(Refuse(ticket, NOT_SERVING))
+                self.context.do(Reject(ticket, NOT_SERVING))
             case _:
                 self.context.do(
-                    Refuse(ticket, f"the FuxiMaster does not handle messages of type {type(message).__name__}")
+                    Reject(ticket, f"the FuxiMaster does not handle messages of type {type(message).__name__}")
                 )
         if not self.settled:
             self._check_whether_rebuilt(now_ns)

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import AppState, MasterContext, UnitState
-from feitian_sim.fuxi.master.effects import Refuse, Reply, Send
+from feitian_sim.fuxi.master.effects import Reject, Reply, Send
 from feitian_sim.fuxi.messages import Demand, Heard, Holding, Register, Registered, UnitDemand
-from feitian_sim.fuxi.scheduler.scheduler import UnitRefused
+from feitian_sim.fuxi.scheduler.scheduler import UnitRejected
 
 
 class ResourceRequests:
@@ -41,7 +41,7 @@ class ResourceRequests:
         wrong = self._define(app, message.demands)
         if wrong:
             self._applications.end(app, False, wrong)
-            context.do(Refuse(ticket, wrong))
+            context.do(Reject(ticket, wrong))
             return
         coming = app.grants.coming() if again else {}
         totals = []
@@ -56,7 +56,7 @@ class ResourceRequests:
         context.do(Reply(ticket, Registered(context.epoch, holdings, disabled, app.grants.settled)))
         try:
             moves = context.scheduler.register(app.name, totals, now_ns)
-        except UnitRefused as error:
+        except UnitRejected as error:
             self._applications.end(app, False, str(error))
             return
         context.apply(moves, now_ns)
@@ -119,7 +119,7 @@ class ResourceRequests:
             )
         try:
             moves = context.scheduler.wants(app.name, changes, now_ns)
-        except UnitRefused as error:
+        except UnitRejected as error:
             self._applications.end(app, False, str(error))
             return
         context.apply(moves, now_ns)

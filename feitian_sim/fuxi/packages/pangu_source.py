@@ -12,7 +12,7 @@ from feitian_sim.fuxi.config.packages import PackageConfig
 from feitian_sim.hardware import Disk, Network
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.runtime.packages.source import PackageMissing, SourceUnavailable
 
 DIRECTORY = "/fuxi/packages/"
@@ -48,7 +48,7 @@ class PanguSource:
         try:
             size_bytes = yield from self._client().stat(self._path(package))
         except PanguError as error:
-            if declared is None and isinstance(error, PanguRefused):
+            if declared is None and isinstance(error, PanguRejected):
                 raise PackageMissing(str(error)) from error
             raise SourceUnavailable(str(error)) from error
         if declared is not None and size_bytes < declared.size:

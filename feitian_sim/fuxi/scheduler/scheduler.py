@@ -31,10 +31,10 @@ from feitian_sim.fuxi.scheduler.reclaiming import reclaim
 from feitian_sim.fuxi.scheduler.victim_choice import PreemptionPolicy
 from feitian_sim.kernel import SimulatedError, Stream
 
-__all__ = ["AccessDenied", "Move", "Place", "Scheduler", "UnitRefused"]
+__all__ = ["AccessDenied", "Move", "Place", "Scheduler", "UnitRejected"]
 
 
-class UnitRefused(SimulatedError):
+class UnitRejected(SimulatedError):
     """A unit that cannot be defined: it has no vector, or another one than before; the message says which."""
 
 
@@ -157,14 +157,14 @@ class Scheduler:
         return self._answer(Moves())
 
     def define(self, app: str, unit: int, vector: Vector, priority: int = 0) -> None:
-        """Define a unit: what one needs, and how urgent it is (larger is more). Raises UnitRefused."""
+        """Define a unit: what one needs, and how urgent it is (larger is more). Raises UnitRejected."""
         known = self._apps[app].units.get(unit)
         if known is None:
             self._define(self._apps[app], unit, vector, priority)
             return
         if vector and vector != known.shape.vector:
             if known.held or known.returning:
-                raise UnitRefused(f"{app}: the resources of unit {unit} cannot change while it runs")
+                raise UnitRejected(f"{app}: the resources of unit {unit} cannot change while it runs")
             self._tree.leave(known)
             self._accounting.index.forget(known.shape)
             wanted, shape = known.wanted, self._shape(app, unit, vector)
@@ -181,11 +181,11 @@ class Scheduler:
         self._tree.settle(known)
 
     def wants(self, app: str, changes: Sequence[UnitDemand], now_ns: int) -> list[Move]:
-        """Change an application's requests by these deltas. Raises UnitRefused, KeyError for an unknown application."""
+        """Change an application's requests by these deltas. Raises UnitRejected, KeyError for an unknown application."""
         return self._changed(app, changes, now_ns, False)
 
     def register(self, app: str, demands: Sequence[UnitDemand], now_ns: int) -> list[Move]:
-        """Replace all requests of an application; units not named are not wanted. Raises UnitRefused, KeyError."""
+        """Replace all requests of an application; units not named are not wanted. Raises UnitRejected, KeyError."""
         self._forget_requested(self._apps[app])
         named = [demand.unit for demand in demands]
         others = [UnitDemand(unit, 0, priority=context.priority) for unit, context in self._apps[app].units.items()
@@ -431,7 +431,7 @@ class Scheduler:
 
     def _shape(self, app: str, unit: int, vector: Vector) -> Shape:
         if len(vector) != len(self.dimensions.names) or not any(amount > 0 for amount in vector) or min(vector) < 0:
-            raise UnitRefused(f"{app}: unit {unit} needs a vector of {', '.join(self.dimensions.names)}, not {vector}")
+            raise UnitRejected(f"{app}: unit {unit} needs a vector of {', '.join(self.dimensions.names)}, not {vector}")
         return self._accounting.index.shape(vector)
 
     def _forget_if_done(self, unit: Unit) -> None:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 from feitian_sim.fuxi.service.partition_context import FOLDER, folder_of
 from feitian_sim.kernel import Owner, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 
 class PartitionFolders:
@@ -47,7 +47,7 @@ class PartitionFolders:
         while True:
             try:
                 names = yield from self._client().list(f"{FOLDER}{self._app}/")
-            except PanguRefused:
+            except PanguRejected:
                 # No partition was ever loaded.
                 return
             except PanguError:
@@ -64,7 +64,7 @@ class PartitionFolders:
                     yield from self._client().delete(folder + name)
                 yield from self._client().delete(folder)
             except PanguError as error:
-                if not isinstance(error, PanguRefused) or error.code != "no-node":
+                if not isinstance(error, PanguRejected) or error.code != "no-node":
                     # Pangu is down, or an owner that was cut off has written a file meanwhile.
                     yield self._sim.timeout(self._retry_ns)
                     continue

@@ -25,7 +25,7 @@ from feitian_sim.kernel import MILLISECOND, Owner, SimulatedError, Simulation, S
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 #: ``done(error)``: an append has ended; None: it is acknowledged.
 Appended = Callable[[PanguError | None], object]
@@ -116,7 +116,7 @@ class PartitionLog:
             try:
                 writer = yield from self._take_over(path)
                 yield from writer.close()
-            except PanguRefused as rejected:
+            except PanguRejected as rejected:
                 if rejected.code == "sealed":
                     return
                 if rejected.code != "fenced":
@@ -134,13 +134,13 @@ class PartitionLog:
     def _take_over(self, path: str) -> Generator[Any, Any, LogWriter]:
         try:
             return (yield from self._pangu.recover_log(path))
-        except PanguRefused as rejected:
+        except PanguRejected as rejected:
             if rejected.code != "no-node":
                 raise
         yield from self._pangu.make_directory(path.rpartition("/")[0] + "/")
         try:
             return (yield from self._pangu.create_log(path))
-        except PanguRefused as rejected:
+        except PanguRejected as rejected:
             if rejected.code != "exists":
                 raise
         return (yield from self._pangu.recover_log(path))
@@ -268,4 +268,4 @@ class PartitionLog:
 
 def reason_of(error: PanguError) -> str:
     """The reason to stop serving after a log error: ``fenced`` if another owner took over, else ``failed``."""
-    return "fenced" if isinstance(error, PanguRefused) and error.code == "fenced" else "failed"
+    return "fenced" if isinstance(error, PanguRejected) and error.code == "fenced" else "failed"

@@ -16,7 +16,7 @@ from typing import Any
 from feitian_sim.kernel import Steps
 from feitian_sim.pangu.block_messages import BlocksOpened, KeepFile
 from feitian_sim.pangu.client.block_chunk import PIECE_BYTES, BlockCalls, BlockChunk
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused, RetryPolicy
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryPolicy
 from feitian_sim.pangu.messages import CloseFile
 from feitian_sim.pangu.trace_facts import BlocksFlushed, BlocksRead, BlocksSent, BlocksWritten, values_of
 
@@ -52,7 +52,7 @@ class BlockFile:
         self._check(offset, length)
         count = length // self.block_bytes
         if len(values) not in (0, count):
-            raise PanguRefused(f"{len(values)} values for {count} blocks of {self.path}", "unaligned")
+            raise PanguRejected(f"{len(values)} values for {count} blocks of {self.path}", "unaligned")
         given = values or (b"",) * count
         yield from self._calls.run("block-write", self.path, length, lambda p: self._write(offset, given, p))
 
@@ -81,13 +81,13 @@ class BlockFile:
         yield from self._calls.run("close", self.path, 0, lambda p: self._calls.master.query(request, p))
 
     def _check(self, offset: int, length: int) -> None:
-        """Raises :class:`PanguRefused` unless these are whole blocks within the file."""
+        """Raises :class:`PanguRejected` unless these are whole blocks within the file."""
         if offset % self.block_bytes or length % self.block_bytes or offset < 0 or length <= 0:
-            raise PanguRefused(
+            raise PanguRejected(
                 f"{length} bytes from {offset} on are not whole blocks of {self.block_bytes} bytes", "unaligned"
             )
         if offset + length > self.size_bytes:
-            raise PanguRefused(
+            raise PanguRejected(
                 f"{self.path} has {self.size_bytes} bytes, and {length} bytes from {offset} on end beyond it",
                 "beyond-end",
             )
@@ -158,7 +158,7 @@ class BlockFile:
     def _hold(self, retry: RetryPolicy) -> Steps:
         """Keep the lease on the file: renew it in the background, and block only when it may have expired."""
         if self._is_closed:
-            raise PanguRefused(f"{self.path} was closed", "fenced")
+            raise PanguRejected(f"{self.path} was closed", "fenced")
         age_ns, lease_ns = self._sim.now - self._held_ns, self._calls.config.writer_lease
         if age_ns >= lease_ns:
             yield from self._renew(retry)

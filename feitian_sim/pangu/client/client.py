@@ -1,7 +1,7 @@
 """PanguClient, the interface of the file system for other packages: operations on files, as SimPy generators.
 
 ``yield from client.write_file(path, size_bytes)`` and the other operations take simulated time, and raise
-:class:`PanguError` when they fail permanently. When the master rejects one, the error is a :class:`PanguRefused` that
+:class:`PanguError` when they fail permanently. When the master rejects one, the error is a :class:`PanguRejected` that
 says why, and its ``code`` is ``no-node``, ``exists``, ``not-empty``, ``busy`` (another client writes the file),
 ``beyond-end``, ``kind`` (a file of this kind has other operations), ``fenced`` (another client has taken the file over),
 ``sealed``, ``unaligned`` (not in whole blocks), ``full`` (no room on the disks) or empty.
@@ -32,7 +32,7 @@ from feitian_sim.pangu.client.hedged_calls import HedgedCalls
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.read_operations import Reading
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused, RetryPolicy
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryPolicy
 from feitian_sim.pangu.client.write_operations import Writing
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent
@@ -295,7 +295,7 @@ class PanguClient:
         self._reading.forget(path)
         try:
             yield from self._change(op, path, message)
-        except PanguRefused:
+        except PanguRejected:
             self._acknowledged.removed(path, self._sim.now)
             raise
         self._acknowledged.removed(path, self._sim.now)
@@ -308,7 +308,7 @@ class PanguClient:
         """Whether there is a file of this path."""
         try:
             yield from self._request(Locate(path, count=0))
-        except PanguRefused as rejected:
+        except PanguRejected as rejected:
             if rejected.code != "no-node":
                 raise
             return False

@@ -25,7 +25,7 @@ from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.pangu.chunk_messages import AppendLog, AppendRefused, LogAppended
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.client.master_calls import MasterCalls
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused, RetryPolicy
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryPolicy
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum
 from feitian_sim.pangu.facts import SERVICES, Operation
@@ -123,7 +123,7 @@ class LogWriter:
     def append(self, size_bytes: int, value: bytes = b"") -> Steps:
         """Append a record with ``value``; returns its offset in the file when it is acknowledged.
 
-        Raises :class:`PanguRefused` when the log is sealed or was taken over, and :class:`PanguError` when no chunk can
+        Raises :class:`PanguRejected` when the log is sealed or was taken over, and :class:`PanguError` when no chunk can
         be written within the operation's deadline. Then the record may be in the log or not.
         """
         # The end of the run may cut it off: then the simulation is gone already when it ends.
@@ -172,7 +172,7 @@ class LogWriter:
         """Seal the log when all appends have ended. From then on nothing can be added to it."""
         started_ns = self._sim.now
         if self._over is None:
-            self._over = PanguRefused(f"{self.path} is sealed", "sealed")
+            self._over = PanguRejected(f"{self.path} is sealed", "sealed")
         try:
             if self._waiting or self._sent:
                 self._all_ended = self._all_ended or self._sim.event()
@@ -366,7 +366,7 @@ class LogWriter:
 
     def _give_up(self, error: PanguError) -> None:
         """Fail all appends, as there is no new chunk. The next one tries again, if the log is still its own."""
-        if isinstance(error, PanguRefused):
+        if isinstance(error, PanguRejected):
             self._over = error
         if self._retry is not None:
             self._retry.progressed()

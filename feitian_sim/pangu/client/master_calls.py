@@ -9,7 +9,7 @@ from typing import Any
 from feitian_sim.kernel import Simulation, noop
 from feitian_sim.kuafu import CallFailed
 from feitian_sim.kuafu.client import CallEvent
-from feitian_sim.pangu.client.retry import PanguRefused, RetryPolicy
+from feitian_sim.pangu.client.retry import PanguRejected, RetryPolicy
 from feitian_sim.pangu.messages import Failed
 from feitian_sim.runtime.leader_finder import LeaderFinder
 
@@ -23,7 +23,7 @@ class MasterCalls:
         self._call_ns = call_ns
 
     def query(self, message: object, retry: RetryPolicy, instead: object = None) -> Generator[Any, Any, Any]:
-        """The master's answer to ``message``. Raises :class:`PanguError`, or :class:`PanguRefused` if rejected.
+        """The master's answer to ``message``. Raises :class:`PanguError`, or :class:`PanguRejected` if rejected.
 
         ``instead`` is sent after the first rejection: the same request without its preferences.
         """
@@ -48,7 +48,7 @@ class MasterCalls:
                 if not isinstance(reply, Failed):
                     return reply
                 if reply.final:
-                    raise PanguRefused(reply.reason, reply.code)
+                    raise PanguRejected(reply.reason, reply.code)
                 message = message if instead is None else instead
                 yield from retry.wait(since_ns, reply.reason)
 

@@ -12,7 +12,7 @@ from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.client.chunk_reader import ReadPath
 from feitian_sim.pangu.client.degraded_reads import CodedReads
 from feitian_sim.pangu.client.master_calls import MasterCalls
-from feitian_sim.pangu.client.retry import PanguRefused, RetryPolicy
+from feitian_sim.pangu.client.retry import PanguRejected, RetryPolicy
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, total_bytes
 from feitian_sim.pangu.messages import ChunkPlace, Locate, Located
@@ -101,7 +101,7 @@ class Reading:
         """The parts of chunks that ``length`` bytes from ``offset`` are in, or all."""
         located: Located = yield from self._locate(path, retry, fresh=length is None)
         if located.has_blocks:
-            raise PanguRefused(f"{path} is a random access file: open_blocks opens it for reads in blocks", "kind")
+            raise PanguRejected(f"{path} is a random access file: open_blocks opens it for reads in blocks", "kind")
         end = None if length is None else offset + length
         if end is not None and end > located.size_bytes:
             located = yield from self._locate(path, retry, fresh=True)

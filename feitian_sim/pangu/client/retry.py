@@ -13,7 +13,7 @@ class PanguError(SimulatedError):
     """An operation on the file system failed for good."""
 
 
-class PanguRefused(PanguError):
+class PanguRejected(PanguError):
     """The master rejected the operation with a reason and an error code; nothing has changed."""
 
     def __init__(self, reason: str, code: str) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Generator, Iterator
 from typing import Any
 
 from feitian_sim.kernel import Steps
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
@@ -23,7 +23,7 @@ def _with_codes(steps: Steps) -> Steps:
     """Run a client operation, converting its errors to :class:`ServiceError`."""
     try:
         return (yield from steps)
-    except PanguRefused as rejected:
+    except PanguRejected as rejected:
         raise ServiceError(rejected.code or _NO_CODE, rejected.reason) from None
     except PanguError as error:
         raise ServiceError(_NO_ANSWER, str(error)) from None

@@ -13,7 +13,7 @@ from typing import Any
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
-from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.pangu.loads.config import LogHistoryLoad
 from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.workloads.context import LoadContext
@@ -77,7 +77,7 @@ class LogHistory:
         while self._sim.now < config.stop:
             try:
                 yield from writer.append(config.record_size.sample(sizes), f"{entity}/{number}".encode())
-            except PanguRefused:
+            except PanguRejected:
                 return
             except SimulatedError:
                 yield self._sim.timeout(_PAUSE_NS)

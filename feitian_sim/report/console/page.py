@@ -43,7 +43,7 @@ class Written:
 def write_page(run: StoredRun, output: Path | None = None, from_s: float = 0.0, to_s: float = inf) -> Written:
     """Write the console of a run, by default into its results folder. The list has the facts between two times.
 
-    Raises ScenarioError for times outside the run, and EnvironmentRefusal for a file that cannot be written.
+    Raises ScenarioError for times outside the run, and EnvironmentFailure for a file that cannot be written.
     """
     run.check_span(from_s, to_s)
     found = document(run, from_s, to_s)

@@ -25,7 +25,7 @@ from feitian_sim.dayu.config import Answer
 from feitian_sim.experiments.rollouts.rollout import Source, apply, kept_at, last_plan
 from feitian_sim.experiments.runs.progress import Progress
 from feitian_sim.experiments.runs.run import Render
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.errors import FeitianError
 from feitian_sim.report.console.gate import gate_document
 from feitian_sim.report.console.page import html
@@ -107,12 +107,12 @@ def application(source: Source, render: Render | None, token: str) -> Flask:
 
 @contextmanager
 def listening(port: int) -> Iterator[socket.socket]:
-    """A socket on loopback; port 0 is any free one. Raises EnvironmentRefusal."""
+    """A socket on loopback; port 0 is any free one. Raises EnvironmentFailure."""
     try:
         opened = socket.create_server((HOST, port))
     except OSError as error:
         problem = "is in use" if error.errno == errno.EADDRINUSE else f"cannot be used ({error.strerror})"
-        raise EnvironmentRefusal(
+        raise EnvironmentFailure(
             f"port {port} {problem}: choose another with --port N, or any free one with --port 0"
         ) from None
     with opened:

@@ -21,7 +21,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         columns = run.columns(_ATTEMPT)
         if not columns:
             continue
-        for attempt, rejected in zip(columns["attempt"].astype(str), columns["refused"].astype(str), strict=True):
+        for attempt, rejected in zip(columns["attempt"].astype(str), columns["rejected"].astype(str), strict=True):
             reasons = found.setdefault(str(attempt), {})
             reason = str(rejected) or _THROUGH
             reasons[reason] = reasons.get(reason, 0) + 1

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from pydantic import ValidationError
 
 from feitian_sim.dayu.config import PackageConfig
-from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRefused
+from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRejected
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, Problem, dotted, suggestion
 from feitian_sim.runtime.releases import with_parameters
@@ -74,7 +74,7 @@ def care_names_roles(draft: PartialScenario) -> Iterator[Problem]:
 def rollouts_are_possible(draft: PartialScenario) -> Iterator[Problem]:
     """Dayu would reject none of the commands."""
     plans = _plans(draft)
-    for order, rejected in plans.refused if plans is not None else ():
+    for order, rejected in plans.rejected if plans is not None else ():
         yield draft.problem(_place(draft, order, rejected), str(rejected))
 
 
@@ -165,7 +165,7 @@ def _is_sound(draft: PartialScenario) -> bool:
     return draft.is_valid(("cluster",), ("kuafu",), *((subsystem.name,) for subsystem in draft.scenario.subsystems))
 
 
-def _place(draft: PartialScenario, order: int, rejected: PlanRefused) -> KeyPath:
+def _place(draft: PartialScenario, order: int, rejected: PlanRejected) -> KeyPath:
     """The key that a rejection is about; the command itself if the scenario does not have that key."""
     config, ordered = draft.scenario.dayu, ("dayu", "commands", order)
     assert config is not None, "there are orders"

@@ -32,7 +32,7 @@ ACE = Subsystem(
     loads=(LoadKind(WebLoad, "feitian_sim.services.ace.loads.web:WebVisitors", needs=("ace",)),),
     invalid_requests="feitian_sim.services.ace.loads.invalid_requests:AceTenant",
     drainable=(ROUTER_ROLE,),
-    refusals=SERVER_ERRORS,
+    error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.services.ace.messages:error_codes_in",
     stalled="feitian_sim.services.ace.stalls:stalled",
     timeline=metrics.incident_spans,

@@ -50,7 +50,7 @@ ECS = Subsystem(
     ),
     invalid_requests="feitian_sim.services.ecs.loads.invalid_requests:EcsTenant",
     drainable=(HOST_ROLE,),
-    refusals=SERVER_ERRORS,
+    error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.services.ecs.messages:error_codes_in",
     timeline=metrics.incident_spans,
     build="feitian_sim.services.ecs.wiring:EcsCell",

@@ -13,7 +13,7 @@ from typing import Any
 
 from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.pangu.content import Extent, total_bytes
 from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.content import Content, from_record
@@ -121,7 +121,7 @@ class Collector:
                 # From now on no other writer appends to it.
                 writer = yield from self._pangu.recover_log(path)
                 yield from writer.close()
-        except PanguRefused as rejected:
+        except PanguRejected as rejected:
             if rejected.code == "no-node":
                 yield from self._space.forget_shared(path)
                 return

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Simulation, Steps
-from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.conditions import check_to_read, check_to_write
 from feitian_sim.services.oss.content import etag_of, size_of
@@ -182,7 +182,7 @@ class Objects:
             version = _chosen(found, requested)
             try:
                 used = yield from use(version)
-            except PanguRefused as rejected:
+            except PanguRejected as rejected:
                 if rejected.code != "no-node":
                     raise
             else:

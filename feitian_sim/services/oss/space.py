@@ -13,7 +13,7 @@ from typing import Any
 
 from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.deleted_bytes import Count, DeletedBytes
 from feitian_sim.services.oss.errors import OssError
@@ -107,7 +107,7 @@ class Space:
         """Delete a file that no object has, and its note."""
         try:
             yield from self._pangu.delete(path)
-        except PanguRefused as rejected:
+        except PanguRejected as rejected:
             if rejected.code != "no-node":
                 raise
         self.use.deleted(path)

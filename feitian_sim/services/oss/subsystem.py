@@ -24,7 +24,7 @@ OSS = Subsystem(
     ),
     invalid_requests="feitian_sim.services.oss.loads.invalid_requests:OssTenant",
     preload="feitian_sim.services.oss.loads.preload:preload_options",
-    refusals=SERVER_ERRORS,
+    error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.services.oss.messages:error_codes_in",
     build="feitian_sim.services.oss.wiring:OssCell",
     invariants="feitian_sim.services.oss.invariants:invariants",

@@ -24,7 +24,7 @@ OTS = Subsystem(
         LoadKind(YcsbLoad, "feitian_sim.services.ots.loads.ycsb:YcsbClients", needs=("ots",), metrics=YCSB_METRICS),
     ),
     invalid_requests="feitian_sim.services.ots.loads.invalid_requests:OtsTenant",
-    refusals=(CONDITION_FAILED, ELSEWHERE),
+    error_codes=(CONDITION_FAILED, ELSEWHERE),
     error_codes_in="feitian_sim.services.ots.messages:error_codes_in",
     timeline=metrics.incident_spans,
     build="feitian_sim.services.ots.wiring:OtsCell",

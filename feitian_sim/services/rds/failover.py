@@ -17,7 +17,7 @@ class Failover(Enum):
     #: Promote a member that may lack committed transactions.
     PROMOTE_WITH_DATA_LOSS = auto()
     #: Release the lease: only the return of an in-sync member can help.
-    REFUSE = auto()
+    REJECT = auto()
     #: Release the lease and retry soon: the obstacle is temporary.
     WAIT = auto()
 
@@ -34,7 +34,7 @@ def decide_failover(
         return Failover.WAIT
     has_all_commits = in_sync is None or candidate in in_sync
     if not has_all_commits and not allow_data_loss:
-        return Failover.REFUSE
+        return Failover.REJECT
     if not is_ready:
         return Failover.WAIT
     return Failover.PROMOTE if has_all_commits else Failover.PROMOTE_WITH_DATA_LOSS

@@ -32,7 +32,7 @@ _COPIED_PAGES = 256
 _SILENT_HEARTBEATS = 3
 
 
-class _CopyRefused(SimulatedError):
+class _CopyRejected(SimulatedError):
     """The source of the copy is no longer the primary."""
 
 
@@ -116,7 +116,7 @@ class Follower:
             if reply.common_lsn < log.last_lsn or not reply.is_kept or foreign or storage.is_partial:
                 yield from self._copy(address, reply, all_pages=not reply.is_kept or foreign or storage.is_partial)
                 return False
-        except (CallFailed, _CopyRefused):
+        except (CallFailed, _CopyRejected):
             return False
         finally:
             self._is_requesting = False
@@ -230,7 +230,7 @@ class Follower:
         message = m.CopyPages(member.database.name, member.name, epoch, first, count)
         reply = yield member.endpoint.query(address, message, self._config.standby_timeout)
         if not isinstance(reply, m.PagesCopied):
-            raise _CopyRefused
+            raise _CopyRejected
         yield from self._storage.pool.install(first, reply.images)
         return reply
 

@@ -13,7 +13,7 @@ from typing import Any, Protocol
 
 from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kuafu import IncomingCall
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.ecs.program import RunningInstance
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.config import DatabaseConfig
@@ -177,7 +177,7 @@ class Member:
             self._follower = None
             self.lease.withdraw()
             self.lease.resign()
-            if not (isinstance(error, PanguRefused) and error.code == "fenced"):
+            if not (isinstance(error, PanguRejected) and error.code == "fenced"):
                 pause_ns = self.database.replication.session
                 self.instance.owner.call_later(pause_ns, lambda: self.run(self._restart()))
 
@@ -252,7 +252,7 @@ class Member:
             is_ready=follower is not None and storage.is_consistent,
             allow_data_loss=self.database.allow_data_loss,
         )
-        if decision is Failover.REFUSE:
+        if decision is Failover.REJECT:
             self.sim.emit(TakeoverRefused(self.database.name, self.name))
             self._campaign_later(self.database.replication.session)
             return

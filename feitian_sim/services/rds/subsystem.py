@@ -33,7 +33,7 @@ RDS = Subsystem(
     ),
     invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
     drainable=(AGENT_ROLE,),
-    refusals=SERVER_ERRORS,
+    error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.services.rds.messages:error_codes_in",
     stalled="feitian_sim.services.rds.stalls:stalled",
     timeline=metrics.incident_spans,

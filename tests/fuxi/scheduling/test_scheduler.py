@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.fuxi.messages import Preference, UnitDemand
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig, fairness_from, machine_choice_from, preemption_from
-from feitian_sim.fuxi.scheduler.scheduler import AccessDenied, Place, Scheduler, UnitRefused
+from feitian_sim.fuxi.scheduler.scheduler import AccessDenied, Place, Scheduler, UnitRejected
 
 _ONE = (1, 1, 0)
 
@@ -128,13 +128,13 @@ def test_a_group_at_its_maximum_is_served_when_it_gives_something_back_anywhere(
 def test_a_unit_keeps_its_vector_while_it_runs():
     scheduler = _cell(1)
     _requests(scheduler, "app", 1)
-    with pytest.raises(UnitRefused, match="cannot change while it runs"):
+    with pytest.raises(UnitRejected, match="cannot change while it runs"):
         scheduler.define("app", 1, (2, 2, 0))
     scheduler.freed("app", 1, 0, 1, 0)
     scheduler.define("app", 1, (2, 2, 0))
     assert [move.count for move in scheduler.wants("app", [UnitDemand(1, 9)], 1)] == [5]
     for vector in ((0, 0, 0), (1, 1), (-1, 2, 0), ()):
-        with pytest.raises(UnitRefused, match="unit 7 needs a vector"):
+        with pytest.raises(UnitRejected, match="unit 7 needs a vector"):
             scheduler.define("app", 7, vector)
 
 

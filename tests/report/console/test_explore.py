@@ -50,7 +50,7 @@ def test_bad_input_is_rejected_with_what_is_wrong(
 ):
     if spoil is not None:
         spoil(copy)
-    assert invoke(["explore", str(copy), *options]) == ExitCode.REFUSED
+    assert invoke(["explore", str(copy), *options]) == ExitCode.REJECTED
     assert message in capsys.readouterr().err
     assert not list(copy.glob("*console*"))
 

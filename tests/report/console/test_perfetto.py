@@ -78,7 +78,7 @@ def test_calls_that_are_left_out_are_counted(copy: Path, capsys: pytest.CaptureF
 def test_a_run_that_cannot_be_repeated_is_exported_only_without_calls(copy: Path, capsys: pytest.CaptureFixture[str]):
     scenario = copy / "scenario.resolved.yaml"
     scenario.write_text(scenario.read_text(encoding="utf-8").replace("r3/m1", "r3/m2"), encoding="utf-8")
-    assert invoke(["export", "perfetto", str(copy), "-q"]) == ExitCode.REFUSED
+    assert invoke(["export", "perfetto", str(copy), "-q"]) == ExitCode.REJECTED
     assert "cannot be repeated" in capsys.readouterr().err
     assert not list(copy.glob("*.pftrace*"))
     assert set(exported(copy, capsys, "--calls", "0")["slices"]) == {"fault", "request", "fact"}
@@ -88,5 +88,5 @@ def test_without_the_package_the_extra_is_named(
     small: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
     monkeypatch.setitem(sys.modules, "perfetto.protos.perfetto.trace.perfetto_trace_pb2", None)
-    assert invoke(["export", "perfetto", str(small)]) == ExitCode.REFUSED
+    assert invoke(["export", "perfetto", str(small)]) == ExitCode.REJECTED
     assert "pip install 'feitian-sim[perfetto]'" in capsys.readouterr().err

@@ -65,7 +65,7 @@ def test_what_is_written_while_a_bucket_is_deleted_is_never_lost(bench):
 def test_access_is_denied_without_a_capability(bench):
     bench.do(bench.objects().create_bucket("photos"))
     thief = bench.objects(name="thief")
-    bench.guard.refused["thief"] = "not permitted"
+    bench.guard.rejected["thief"] = "not permitted"
     assert bench.do(code_of(thief.get("photos", "a"))) == ["AccessDenied"]
     bench.guard.keep = True
     bench.do(code_of(thief.put("photos", "2024/a", content_of("a", 1))))

@@ -257,7 +257,7 @@ def test_no_answer_and_no_permission(bench: Bench) -> None:
     """A read or write that no worker answers, and one that the worker refuses."""
     client = bench.client
     bench.fill("a")
-    bench.partitions.refused = "outside of the grant"
+    bench.partitions.rejected = "outside of the grant"
     assert bench.code(client.get("orders", ("a", 1))) == "OTSNoPermissionAccess"
     assert bench.code(client.put("orders", ("a", 1), {})) == "OTSNoPermissionAccess"
     assert bench.code(client.scan("orders", (), ())) == "OTSNoPermissionAccess"

@@ -10,7 +10,7 @@ import pytest
 from rds_bench import RdsBench
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.errors import ACCESS_DENIED
 from feitian_sim.services.rds.messages import AppendRedo, Refused
@@ -190,7 +190,7 @@ def test_a_primary_that_is_stopped_hands_over_before():
     assert bench.do(client.transaction(read_all)) == [{1: 1, 2: 2}]
 
 
-@pytest.mark.parametrize("error", [PanguError("no replica answers"), PanguRefused("another client has it", "fenced")])
+@pytest.mark.parametrize("error", [PanguError("no replica answers"), PanguRejected("another client has it", "fenced")])
 def test_a_primary_without_its_disks_lets_the_standby_take_over(error):
     bench = RdsBench(replication={"session": "3s"})
     client = bench.client()
@@ -202,7 +202,7 @@ def test_a_primary_without_its_disks_lets_the_standby_take_over(error):
     bench.run(10)
     # It returns, unless another host has its disks.
     joined = [fact["member"] for fact in bench.facts("rds.standby_joined")]
-    assert joined == (["db-2"] if isinstance(error, PanguRefused) else ["db-2", "db-1"])
+    assert joined == (["db-2"] if isinstance(error, PanguRejected) else ["db-2", "db-1"])
 
 
 def test_the_same_seed_gives_the_same_facts():
@@ -247,7 +247,7 @@ def test_each_message_needs_a_permission_on_its_database():
     client = bench.client(name="reader")
     bench.do(client.transaction(put(1, 1)))
     assert ("write", "rds://cell/db") in {seen[2:] for seen in bench.guard.seen if seen[1] == "reader"}
-    bench.guard.refused["reader"] = "no capability"
+    bench.guard.rejected["reader"] = "no capability"
     assert bench.do(client.transaction(put(1, 2))) == [ACCESS_DENIED]
 
 

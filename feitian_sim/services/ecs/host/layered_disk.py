@@ -17,7 +17,7 @@ from typing import Any
 from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.services.ecs.host.disk_stalls import DiskStalls
 from feitian_sim.services.ecs.host.thin_file import ThinFile
 from feitian_sim.services.ecs.records import Disk
@@ -147,9 +147,9 @@ class LayeredDisk:
         changing.arrived(None)
 
     def _open_paths(self) -> list[str]:
-        """The open files. Raises :class:`PanguRefused` if the disk is closed."""
+        """The open files. Raises :class:`PanguRejected` if the disk is closed."""
         if not self._files:
-            raise PanguRefused(f"{self.path} was closed", "fenced")
+            raise PanguRejected(f"{self.path} was closed", "fenced")
         return [file.path for file in self._files]
 
     def _quiet(self) -> Steps:

@@ -17,7 +17,7 @@ from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kernel import SECOND, Owner, SimulatedError, Simulation, Steps, Timer
 from feitian_sim.kuafu import CallFailed, Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.runtime.heartbeats import Heartbeats
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.registration import ObservedLeader, WorkerRegistration
@@ -253,7 +253,7 @@ class EcsHost:
         """Stop an instance whose disk failed, now or when it resumes. The master reboots it, here or elsewhere."""
         guest.failure = str(error)
         if self.guests.get(guest.id) is guest:
-            code = error.code if isinstance(error, PanguRefused) else ""
+            code = error.code if isinstance(error, PanguRejected) else ""
             self._sim.trace(facts.DiskFailed, guest.id, guest.boot, self.machine.name, code, guest.failure)
             if not guest.is_moving:
                 self._over(guest, guest.failure)

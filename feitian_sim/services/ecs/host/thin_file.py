@@ -13,7 +13,7 @@ from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.block_file import BlockFile
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 #: Segments that are created concurrently for preloaded data.
 _PRELOAD_BATCH = 64
@@ -37,7 +37,7 @@ class ThinFile:
         """List the existing segments. Raises :class:`PanguError`."""
         try:
             names = yield from self._pangu.list(self.path)
-        except PanguRefused as rejected:
+        except PanguRejected as rejected:
             if rejected.code != "no-node":
                 raise
             return
@@ -75,7 +75,7 @@ class ThinFile:
                 self._has_folder = True
             try:
                 return (yield from self._pangu.create_blocks(path, self._segment_bytes, self._block_bytes))
-            except PanguRefused as rejected:
+            except PanguRejected as rejected:
                 if rejected.code != "exists":
                     raise
         return (yield from self._pangu.open_blocks(path, takes_over=True))

@@ -38,7 +38,7 @@ class InstancePacking:
         self.config = config
         self.name = name
         self.placed = 0
-        self.refused = 0
+        self.rejected = 0
         # Instances on each host; hosts with instances, and the peak of that number.
         self._instances: list[int] = []
         self._used = self._most_used = 0
@@ -118,7 +118,7 @@ class InstancePacking:
         group = PlacementGroup(request.group, request.at_most_per_host) if request.at_most_per_host else None
         found = self._placer.place(need, group)
         if found is None:
-            self.refused += 1
+            self.rejected += 1
             return
         self.placed += 1
         self._used += not self._instances[found.host]
@@ -133,7 +133,7 @@ class InstancePacking:
         sold = (hosts.capacity - hosts.free).sum(axis=1).tolist()
         self._sim.emit(
             HostsPacked(
-                self.name, requested_percent, is_end, self.placed, self.refused, len(hosts), self._used, self._most_used,
+                self.name, requested_percent, is_end, self.placed, self.rejected, len(hosts), self._used, self._most_used,
                 capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU], *stranded(hosts),
             )
         )  # fmt: skip

@@ -18,7 +18,7 @@ class HostsPacked(Fact):
     asked_percent: int
     is_end: bool
     placed: int
-    refused: int
+    rejected: int
     hosts: int
     used_hosts: int
     most_used_hosts: int

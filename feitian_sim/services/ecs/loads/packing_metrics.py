@@ -40,7 +40,7 @@ def _metric(
 
 PACKING_METRICS: tuple[Metric, ...] = (
     _metric("placed_count", "VMs placed", "higher", "Instances that found a host", "placed"),
-    _metric("rejected_count", "VMs rejected", "lower", "Instances for which no host had room", "refused", headline=True),
+    _metric("rejected_count", "VMs rejected", "lower", "Instances for which no host had room", "rejected", headline=True),
     _metric(
         "used_hosts_count",
         "peak hosts used",

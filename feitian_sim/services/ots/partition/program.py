@@ -15,7 +15,7 @@ from typing import Any
 from feitian_sim.fuxi.service.partition_log import PartitionLog
 from feitian_sim.fuxi.service.program import PartitionContext
 from feitian_sim.kernel import Steps
-from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.ots.partition.blocks import BlockReader
 from feitian_sim.services.ots.partition.compaction_policies import CompactionPolicy
 from feitian_sim.services.ots.partition.compactions import Compactions
@@ -87,7 +87,7 @@ class TableProgram:
 
 def _taken(context: PartitionContext, path: str, name: str) -> Steps:
     # An earlier try may have taken it already.
-    with suppress(PanguRefused):
+    with suppress(PanguRejected):
         yield from context.pangu().rename(path, context.folder + name)
 
 

@@ -2,7 +2,7 @@
 
 The start and end of each operation are emitted (``history.invoked``, ``history.returned``). A read of all accounts
 returns ``account:balance`` for each, joined by spaces; one from a replica also has ``lag_ns=...`` at the end. A transfer
-has the argument ``from>to:amount``, and returns ``refused`` if there was too little money.
+has the argument ``from>to:amount``, and returns ``rejected`` if there was too little money.
 """
 
 from __future__ import annotations
