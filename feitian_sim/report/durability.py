@@ -24,7 +24,7 @@ from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, TWIN_GREY, SeriesStyle, paper_style
+from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, BASELINE_GREY, SeriesStyle, paper_style
 
 DOCUMENT = "durability.json"
 Part = Mapping[str, Any]
@@ -90,7 +90,7 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
         for label, own in ranks.items()
         if label not in bounds and not any(rank != own and rank[0] <= own[0] and rank[1] <= own[1] for rank in sure)
     )
-    panel.axes.plot(*np.array(front).reshape(-1, 2).T, color=TWIN_GREY, linewidth=0.7, drawstyle="steps-post", **RING)
+    panel.axes.plot(*np.array(front).reshape(-1, 2).T, color=BASELINE_GREY, linewidth=0.7, drawstyle="steps-post", **RING)
     for number, variant in enumerate(variants):
         if variant["label"] not in known:
             continue
@@ -129,7 +129,7 @@ def methods(document: Part) -> Drawing | Omitted:
     builder = FigureBuilder([0.7 + 0.3 * len(variants)], PAGE_IN)
     with paper_style():
         panel = builder.panel("methods", _PLAIN, _PLAIN, "")
-        panel.axes.axvline(1, color=TWIN_GREY, linewidth=0.7)
+        panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7)
         for place, (method, name) in enumerate(METHODS.items()):
             series_style: dict[str, Any] = {
                 "color": CYCLE[place].colour,

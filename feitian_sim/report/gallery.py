@@ -28,11 +28,11 @@ class Gallery:
         return [path for drawing in self.drawings for path in drawing.save(folder, formats)]
 
 
-def gallery(data: RunData, width_in: float = COLUMN_IN, twin: bool = True) -> Gallery:
+def gallery(data: RunData, width_in: float = COLUMN_IN, baseline: bool = True) -> Gallery:
     """Draw every figure that has data."""
     drawings, omitted = [], {}
     for name, draw in FIGURES.items():
-        drawn = draw(data, width_in, twin) if data.runs else Omitted("no run was finished")
+        drawn = draw(data, width_in, baseline) if data.runs else Omitted("no run was finished")
         if isinstance(drawn, Omitted):
             omitted[name] = drawn.reason
         else:

@@ -17,139 +17,139 @@ class Plots:
     def __init__(self, folder: str | Path) -> None:
         self._data = RunData(folder)
 
-    def draw(self, name: str, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def draw(self, name: str, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """The figure with that name; raises ScenarioError with the reason when the run has no data for it."""
         if name not in FIGURES:
             raise ScenarioError(f"there is no figure {name!r} (figures: {', '.join(FIGURES)})")
-        drawn = FIGURES[name](self._data, width_in, twin)
+        drawn = FIGURES[name](self._data, width_in, baseline)
         if isinstance(drawn, Omitted):
             raise ScenarioError(f"no figure {name!r}: {drawn.reason}")
         return drawn
 
-    def recovery(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def recovery(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Redundancy, repair and clients' throughput on one time axis."""
-        return self.draw("recovery", width_in, twin)
+        return self.draw("recovery", width_in, baseline)
 
-    def throughput(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def throughput(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Clients' throughput by operation."""
-        return self.draw("throughput", width_in, twin)
+        return self.draw("throughput", width_in, baseline)
 
-    def latency(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def latency(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Latency percentiles over time."""
-        return self.draw("latency", width_in, twin)
+        return self.draw("latency", width_in, baseline)
 
-    def redundancy(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def redundancy(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Chunks by missing replicas over time."""
-        return self.draw("redundancy", width_in, twin)
+        return self.draw("redundancy", width_in, baseline)
 
-    def repair(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def repair(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Repair throughput and queue over time."""
-        return self.draw("repair", width_in, twin)
+        return self.draw("repair", width_in, baseline)
 
-    def traffic(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def traffic(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Traffic by class of link over time."""
-        return self.draw("traffic", width_in, twin)
+        return self.draw("traffic", width_in, baseline)
 
-    def power(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def power(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Power of machines, disks and switches over time."""
-        return self.draw("power", width_in, twin)
+        return self.draw("power", width_in, baseline)
 
-    def disk_use(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def disk_use(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Disk use of each machine before and after."""
-        return self.draw("disk-use", width_in, twin)
+        return self.draw("disk-use", width_in, baseline)
 
-    def machine_use(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def machine_use(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Cores, memory, GPUs, disk space and NIC in use over time, by kind of machine."""
-        return self.draw("machine-use", width_in, twin)
+        return self.draw("machine-use", width_in, baseline)
 
-    def flows(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def flows(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Distribution of flow completion times."""
-        return self.draw("flows", width_in, twin)
+        return self.draw("flows", width_in, baseline)
 
-    def resources(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def resources(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Resources requested, granted and used over time."""
-        return self.draw("resources", width_in, twin)
+        return self.draw("resources", width_in, baseline)
 
-    def job_queue(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def job_queue(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Jobs and instances that wait and run over time."""
-        return self.draw("job-queue", width_in, twin)
+        return self.draw("job-queue", width_in, baseline)
 
-    def completion(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def completion(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Distribution of completion times of jobs and of their slowdown."""
-        return self.draw("completion", width_in, twin)
+        return self.draw("completion", width_in, baseline)
 
-    def job_gantt(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def job_gantt(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Gantt chart of the most eventful job."""
-        return self.draw("job-gantt", width_in, twin)
+        return self.draw("job-gantt", width_in, baseline)
 
-    def job_dag(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def job_dag(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """The tasks of the largest job with the critical path."""
-        return self.draw("job-dag", width_in, twin)
+        return self.draw("job-dag", width_in, baseline)
 
-    def quota(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def quota(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Shares of quota groups over time."""
-        return self.draw("quota", width_in, twin)
+        return self.draw("quota", width_in, baseline)
 
-    def decisions(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def decisions(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Latency and rate of the FuxiMaster's decisions."""
-        return self.draw("decisions", width_in, twin)
+        return self.draw("decisions", width_in, baseline)
 
-    def service(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def service(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Requests to services, their latency, and the partitions over time."""
-        return self.draw("service", width_in, twin)
+        return self.draw("service", width_in, baseline)
 
-    def tables(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def tables(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Operations on tables of OTS, their latency, and the partitions over time."""
-        return self.draw("tables", width_in, twin)
+        return self.draw("tables", width_in, baseline)
 
-    def objects(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def objects(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Operations on objects of OSS, their latency, and the space that they take, over time."""
-        return self.draw("objects", width_in, twin)
+        return self.draw("objects", width_in, baseline)
 
-    def instances(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def instances(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Use of ECS hosts, capacity sold, and instances that are down or rejected, over time."""
-        return self.draw("instances", width_in, twin)
+        return self.draw("instances", width_in, baseline)
 
-    def migrations(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def migrations(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Rounds of live migrations, and how long they took and paused their instances."""
-        return self.draw("migrations", width_in, twin)
+        return self.draw("migrations", width_in, baseline)
 
-    def databases(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def databases(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Transaction rate, commit latency and read-replica lag of databases, over time."""
-        return self.draw("databases", width_in, twin)
+        return self.draw("databases", width_in, baseline)
 
-    def pages(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def pages(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Pages of web applications, how long users wait for them, and the instances behind them, over time."""
-        return self.draw("pages", width_in, twin)
+        return self.draw("pages", width_in, baseline)
 
-    def layers(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def layers(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """What the first fault did in each layer of the platform, from the hardware up to users."""
-        return self.draw("layers", width_in, twin)
+        return self.draw("layers", width_in, baseline)
 
-    def queries(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def queries(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """How long statements of ODPS take, and the queries that run and wait, over time."""
-        return self.draw("queries", width_in, twin)
+        return self.draw("queries", width_in, baseline)
 
-    def waiting(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def waiting(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Share of requests that wait longer than a time."""
-        return self.draw("waiting", width_in, twin)
+        return self.draw("waiting", width_in, baseline)
 
-    def coordination(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def coordination(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Rate and latency of Nuwa's clients over time."""
-        return self.draw("coordination", width_in, twin)
+        return self.draw("coordination", width_in, baseline)
 
-    def rollout(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def rollout(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Versions by module over time, and the impact on users."""
-        return self.draw("rollout", width_in, twin)
+        return self.draw("rollout", width_in, baseline)
 
-    def alarms(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def alarms(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Alarms by rule over time, and the faults that happened."""
-        return self.draw("alarms", width_in, twin)
+        return self.draw("alarms", width_in, baseline)
 
-    def detection(self, width_in: float = PAGE_IN, twin: bool = True) -> Drawing:
+    def detection(self, width_in: float = PAGE_IN, baseline: bool = True) -> Drawing:
         """Recall, precision, time to detect and false alarms for each kind of fault."""
-        return self.draw("detection", width_in, twin)
+        return self.draw("detection", width_in, baseline)
 
-    def attempts(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
+    def attempts(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
         """Attempts of a compromised machine, by the reason for their rejection."""
-        return self.draw("attempts", width_in, twin)
+        return self.draw("attempts", width_in, baseline)

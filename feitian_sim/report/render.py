@@ -21,7 +21,7 @@ _PAGE = "report.html"
 
 
 def render(
-    folder: str | Path, formats: Sequence[str] = DRAWN, twin: bool = True, width_in: float = COLUMN_IN
+    folder: str | Path, formats: Sequence[str] = DRAWN, baseline: bool = True, width_in: float = COLUMN_IN
 ) -> list[Path]:
     """Write ``figures/<name>.<format>`` and ``figures/<name>.csv`` for a results folder; returns the paths."""
     if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
@@ -29,17 +29,17 @@ def render(
     data = RunData(folder)
     if data.is_sweep:
         return render_study(folder, formats)
-    return gallery(data, width_in, twin).save(data.folder / "figures", formats)
+    return gallery(data, width_in, baseline).save(data.folder / "figures", formats)
 
 
-def report(folder: str | Path, formats: Sequence[str] = DRAWN, twin: bool = True) -> list[Path]:
+def report(folder: str | Path, formats: Sequence[str] = DRAWN, baseline: bool = True) -> list[Path]:
     """Write the figures and ``report.html`` of a results folder, drawing each figure once; returns the paths."""
     if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
         return _render_durability(Path(folder), formats)
     data = RunData(folder)
     if data.is_sweep:
         return render_study(folder, formats)
-    shown = gallery(data, twin=twin)
+    shown = gallery(data, baseline=baseline)
     paths = shown.save(data.folder / "figures", formats)
     return [*paths, write_file(data.folder, _PAGE, page(data, shown))]
 

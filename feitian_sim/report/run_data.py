@@ -130,13 +130,13 @@ class RunData:
         return self.finished("base")
 
     @cached_property
-    def twin(self) -> Tables | None:
+    def baseline(self) -> Tables | None:
         """The fault-free baseline: the first run repeated without faults, if there is one."""
         finished = self.finished("baseline")
         return finished[0] if finished else None
 
     def finished(self, axes: str) -> tuple[Tables, ...]:
-        """The finished runs in a folder under ``runs/``: ``base``, ``twin``, or a point of a study."""
+        """The finished runs in a folder under ``runs/``: ``base``, ``baseline``, or a point of a study."""
         confined(self.folder, "runs", axes)
         done = sorted(self.folder.glob(f"runs/{axes}/run=*/DONE"))
         return tuple(stored_tables(path.parent, self.duration_s, self.warmup_s) for path in done)

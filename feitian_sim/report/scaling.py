@@ -24,7 +24,7 @@ from feitian_sim.report.style import (
     DOTTED,
     DRAWN,
     OPERATION_STYLES,
-    TWIN_GREY,
+    BASELINE_GREY,
     SeriesStyle,
     paper_style,
 )
@@ -80,7 +80,7 @@ def _throughput(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
     panel = builder.panel("throughput", Scale(1.0, "server"), rate(largest), "all clients together")
     for operation, series in shown.items():
         ideal = Series(series.x, series.y[0] * series.x / series.x[0])
-        panel.line("in proportion", ideal, SeriesStyle(TWIN_GREY, DOTTED, 1.2), front=2)
+        panel.line("in proportion", ideal, SeriesStyle(BASELINE_GREY, DOTTED, 1.2), front=2)
         series_style = OPERATION_STYLES[operation]
         panel.line(operation, series, SeriesStyle(series_style.colour, series_style.dash, series_style.width, "o"))
         panel.axes.lines[-1].set_markersize(3)

@@ -35,7 +35,7 @@ BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK = (
     "#56B4E9",
     "#000000",
 )
-TWIN_GREY = "#9A9A9A"
+BASELINE_GREY = "#9A9A9A"
 MARK_GREY = "#333333"
 
 #: Fills of fault windows, with a hatch that distinguishes them in grey.
@@ -104,9 +104,9 @@ def operation_style(operation: str) -> SeriesStyle:
     return OPERATION_STYLES.get(operation, CYCLE[6])
 
 
-def twin(series_style: SeriesStyle) -> SeriesStyle:
+def baseline(series_style: SeriesStyle) -> SeriesStyle:
     """The style for the fault-free baseline: the same dashes, thin and grey."""
-    return SeriesStyle(TWIN_GREY, series_style.dash, 0.7)
+    return SeriesStyle(BASELINE_GREY, series_style.dash, 0.7)
 
 
 @contextmanager

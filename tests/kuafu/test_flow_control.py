@@ -87,14 +87,14 @@ def test_k7_callers_of_another_server_do_not_notice_a_slow_one_behind_the_same_p
     def mean_ns(flood: bool) -> float:
         bench = Bench(window="64KiB")
         slow, quick = bench.echo("r0/m0", 7000, after_ns=10 * SECOND), bench.echo("r0/m0", 7001)
-        noisy, calm = bench.process("r1/m0", 9000), bench.process("r1/m0", 9001)
+        noisy, fault_free = bench.process("r1/m0", 9000), bench.process("r1/m0", 9001)
         if flood:
             for number in range(100):
                 noisy.call(slow.address, Echo(number, 16 * KIB), 3600 * SECOND, _ignore, _ignore)
         bench.run(1)
         started = bench.sim.now
         for number in range(50):
-            bench.sim.call_later(number * 20 * MILLISECOND, bench.call, calm, quick.address, Echo(number))
+            bench.sim.call_later(number * 20 * MILLISECOND, bench.call, fault_free, quick.address, Echo(number))
         bench.run(5)
         assert len(bench.ends) == 50
         return sum(time - started - number * 20 * MILLISECOND for number, (time, _) in enumerate(bench.ends)) / 50
@@ -105,10 +105,10 @@ def test_k7_callers_of_another_server_do_not_notice_a_slow_one_behind_the_same_p
 def test_k7_a_noisy_caller_does_not_starve_another_of_the_same_server() -> None:
     bench = Bench(window="32KiB")
     server = bench.echo("r0/m0", after_ns=5 * MILLISECOND)
-    noisy, calm = bench.process("r1/m0", 9000), bench.process("r1/m0", 9001)
+    noisy, fault_free = bench.process("r1/m0", 9000), bench.process("r1/m0", 9001)
     for number in range(500):
         noisy.call(server.address, Echo(number, 4 * KIB), 3600 * SECOND, _ignore, _ignore)
-    bench.call(calm, server.address, Echo(1, 4 * KIB))
+    bench.call(fault_free, server.address, Echo(1, 4 * KIB))
     bench.run(60)
     ((ended, _),) = bench.ends
     # Its turn comes next: within two rounds of the window, and not after the 500 that came before.

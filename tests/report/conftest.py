@@ -17,10 +17,10 @@ def one_run(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture(scope="session")
 def five_runs(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Results of five runs without a twin."""
-    return write_results(tmp_path_factory.mktemp("five"), runs=5, twin=False)
+    return write_results(tmp_path_factory.mktemp("five"), runs=5, baseline=False)
 
 
 @pytest.fixture
 def quiet_run(tmp_path: Path) -> Path:
     """Results of a run in which nothing happened."""
-    return write_results(tmp_path / "quiet", runs=1, twin=False, eventful=False)
+    return write_results(tmp_path / "quiet", runs=1, baseline=False, eventful=False)

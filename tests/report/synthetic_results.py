@@ -46,7 +46,7 @@ MANIFEST = {
 }
 
 
-def write_results(folder: Path, runs: int = 1, twin: bool = True, eventful: bool = True) -> Path:
+def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: bool = True) -> Path:
     """A complete results folder."""
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "scenario.resolved.yaml").write_text(SCENARIO, encoding="utf-8")
@@ -88,7 +88,7 @@ def write_results(folder: Path, runs: int = 1, twin: bool = True, eventful: bool
         else:
             path.mkdir(parents=True)
             (path / "DONE").touch()
-    if twin:
+    if baseline:
         write_run(folder / "runs" / "baseline" / "run=0000", seed=0, faulty=False)
     return folder
 

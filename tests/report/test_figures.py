@@ -134,7 +134,7 @@ def test_a_page_wide_figure(one_run: Path) -> None:
 
 
 def test_the_baseline_can_be_left_out(one_run: Path) -> None:
-    with_baseline, without = (Plots(one_run).draw("throughput", twin=twin).csv() for twin in (True, False))
+    with_baseline, without = (Plots(one_run).draw("throughput", baseline=baseline).csv() for baseline in (True, False))
     assert "read, no fault" in with_baseline
     assert "no fault" not in without
 
@@ -169,7 +169,7 @@ def write_facts(run: Path, kind: str, values: dict[str, object], rows_emitted: i
 
 
 def test_an_operation_that_lasts_a_thousand_times_longer_is_inside_the_plot(tmp_path: Path) -> None:
-    folder = write_results(tmp_path / "outage", twin=False)
+    folder = write_results(tmp_path / "outage", baseline=False)
     still = {"ends_as": "pangu.operation", "what": "read", "load": "serve", "start_s": DURATION_S - 1000, "count": 1}
     write_facts(folder / "runs" / "base" / "run=0000", "run.unfinished", {"time_s": DURATION_S, **still})
     drawing = Plots(folder).draw("latency")
@@ -180,7 +180,7 @@ def test_an_operation_that_lasts_a_thousand_times_longer_is_inside_the_plot(tmp_
 
 
 def test_many_kinds_of_faults_take_few_rows_and_no_name_is_cut(tmp_path: Path) -> None:
-    folder = write_results(tmp_path / "storm", twin=False)
+    folder = write_results(tmp_path / "storm", baseline=False)
     kinds = ["network-partition"] * 3 + [f"a-very-special-fault-{number}" for number in range(12)]
     names, started_s = np.array(kinds, dtype=object), np.linspace(100.0, 900.0, len(kinds))
     affected = {"time_s": started_s, "fault": names, "kind": names, "target": "r3/m1,r3/m2 | r0,r1,r2,r4,r5,r6"}
@@ -195,7 +195,7 @@ def test_many_kinds_of_faults_take_few_rows_and_no_name_is_cut(tmp_path: Path) -
 
 
 def test_what_nobody_had_answered_is_drawn_open_to_the_end(tmp_path: Path) -> None:
-    folder = write_results(tmp_path / "stuck", twin=False, eventful=False)
+    folder = write_results(tmp_path / "stuck", baseline=False, eventful=False)
     run = folder / "runs" / "base" / "run=0000"
     count = 300
     ended_s = np.linspace(1.0, 1200.0, count)

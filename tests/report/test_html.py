@@ -93,7 +93,7 @@ def test_the_verdict_says_how_many_expectations_held(text: str) -> None:
 
 @pytest.mark.parametrize(("failed", "words"), [(1, "FAILED"), (0, "UNKNOWN")])
 def test_not_known_is_not_failed(tmp_path: Path, failed: int, words: str) -> None:
-    folder = write_results(tmp_path / "run", twin=False, eventful=False)
+    folder = write_results(tmp_path / "run", baseline=False, eventful=False)
     path = folder / "summary.json"
     summary = json.loads(path.read_text(encoding="utf-8"))
     summary["expectations"][1] |= {"at_least": True, "runs_held": 0, "runs_failed": failed}

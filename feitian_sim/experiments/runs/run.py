@@ -33,7 +33,7 @@ from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.plugins import imported_beside
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
-TWIN = "baseline"
+BASELINE = "baseline"
 #: Draws the figures of a results folder into it; returns the files written. Passed in from the layer above.
 Render = Callable[[Path], list[Path]]
 
@@ -147,7 +147,7 @@ def _simulate(
         faultless = replace(loaded, scenario=scenario.model_copy(update={"faults": ()}))
         done = run_once(faultless, 0, reporter, scenario.runs)
         with wrapping_os_errors(folder.final):
-            write_run(folder.path / "runs" / TWIN, 0, done)
+            write_run(folder.path / "runs" / BASELINE, 0, done)
 
 
 def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
@@ -213,7 +213,7 @@ def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], started: S
         return
     finished = {f"run={record.run:04}" for record in records}
     with wrapping_os_errors(folder.final):
-        for name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json", f"runs/{TWIN}"):
+        for name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json", f"runs/{BASELINE}"):
             remove(folder.path, name)
         for path in sorted((folder.path / "runs" / BASE).iterdir()):
             if path.name not in finished:

@@ -62,8 +62,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         rates_panel(builder, data, _PAGE, maximum=5)
         if curves:
             panel = percentile_panel(builder, data, "page", curves)
-            if with_baseline and data.twin is not None:
-                add_fault_free_period(panel, percentile_curves((data.twin,), _pages, windows))
+            if with_baseline and data.baseline is not None:
+                add_fault_free_period(panel, percentile_curves((data.baseline,), _pages, windows))
         _instances_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("pages", "Pages of web applications", _caption(data, float(windows[1])))

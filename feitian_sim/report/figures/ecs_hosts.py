@@ -21,7 +21,7 @@ from feitian_sim.report.style import (
     GREEN,
     SKY,
     SOLID,
-    TWIN_GREY,
+    BASELINE_GREY,
     VERMILLION,
     SeriesStyle,
     paper_style,
@@ -34,7 +34,7 @@ _COUNT, _PERCENT = Scale(1.0, ""), Scale(0.01, "%")
 #: Lines of the first two panels: a column of the samples, the column that it is divided by, and the style.
 _HOSTS = MappingProxyType(
     {
-        "there": ("hosts", "", SeriesStyle(TWIN_GREY, SOLID, 1.4)),
+        "there": ("hosts", "", SeriesStyle(BASELINE_GREY, SOLID, 1.4)),
         "with instances": ("used_hosts", "", SeriesStyle(BLUE, SOLID)),
     }
 )

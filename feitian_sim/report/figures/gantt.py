@@ -13,7 +13,7 @@ from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, P
 from feitian_sim.report.figures.jobs import all_attempts_of, most_eventful_job, natural
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
-from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, TWIN_GREY, VERMILLION, paper_style
+from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, BASELINE_GREY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_span
 
 _COLOURS = (BLUE, ORANGE, GREEN, PURPLE, SKY)
@@ -94,7 +94,7 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
     width = max(0.5, min(4.0, 0.55 * 72 * builder.heights_in[0] / max(1, count)))
     for number, name in enumerate(names):
         own = number < len(_COLOURS)
-        colour = _COLOURS[number] if own else TWIN_GREY
+        colour = _COLOURS[number] if own else BASELINE_GREY
         label = name if own else "other tasks"
         chosen = [index for index, task in enumerate(tasks) if task == name]
         started, ended = attempts["started_s"][chosen], attempts["time_s"][chosen]

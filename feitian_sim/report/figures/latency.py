@@ -15,7 +15,7 @@ from feitian_sim.report.figures.operations import longest_open_s, operation_name
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, edges, over_runs, window_percentiles
-from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, paper_style, twin
+from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, paper_style, baseline
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 #: Style of each percentile; p99 is heavier and dotted, so that it is visible in grey print, too.
@@ -45,8 +45,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             open_s = longest_open_s(data.runs, "pangu.operation", name)
             # Operations that started shortly before the end are no sign of a problem.
             panel = percentile_panel(builder, data, name, shown[name], open_s if open_s > windows[1] else 0.0)
-            if with_baseline and data.twin is not None:
-                add_fault_free_period(panel, percentile_curves((data.twin,), took_by(name), windows))
+            if with_baseline and data.baseline is not None:
+                add_fault_free_period(panel, percentile_curves((data.baseline,), took_by(name), windows))
     draw_timeline(builder, data)
     return builder.finish("latency", "Operation latency", _caption(data, float(windows[1]), names))
 
@@ -54,7 +54,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 def add_fault_free_period(panel: Panel, curves: dict[int, Series]) -> None:
     """Add the median of the fault-free baseline, if it has enough operations."""
     if 50 in curves:
-        panel.line("p50, no fault", curves[50], twin(_PERCENTILES[50]), front=2)
+        panel.line("p50, no fault", curves[50], baseline(_PERCENTILES[50]), front=2)
 
 
 def percentile_panel(

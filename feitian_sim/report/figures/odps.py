@@ -36,8 +36,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             # Statements are few: often no window has enough for p95, and the median hides what a fault did.
             slowest = {"slowest": (slowest_curve(data.runs, windows), _SLOWEST)}
             panel = percentile_panel(builder, data, "statement", curves, beside=slowest)
-            if with_baseline and data.twin is not None:
-                add_fault_free_period(panel, percentile_curves((data.twin,), _statements, windows))
+            if with_baseline and data.baseline is not None:
+                add_fault_free_period(panel, percentile_curves((data.baseline,), _statements, windows))
         _queries_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("queries", "Queries of ODPS", _caption(data, float(windows[1])))

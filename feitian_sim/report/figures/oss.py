@@ -48,8 +48,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             op, is_large = _SHOWN[name]
             open_s = 0.0 if is_large else longest_open_s(data.runs, _OPERATION, op)
             panel = percentile_panel(builder, data, name, curves[name], open_s if open_s > windows[1] else 0.0)
-            if with_baseline and data.twin is not None:
-                add_fault_free_period(panel, percentile_curves((data.twin,), _took(op, is_large), windows))
+            if with_baseline and data.baseline is not None:
+                add_fault_free_period(panel, percentile_curves((data.baseline,), _took(op, is_large), windows))
         _space(builder, data)
     draw_timeline(builder, data)
     return builder.finish("objects", "Operations on objects", _caption(data, float(windows[1])))

@@ -37,8 +37,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         for op, curves in shown.items():
             open_s = longest_open_s(data.runs, _OPERATION, op)
             panel = percentile_panel(builder, data, op, curves, open_s if open_s > windows[1] else 0.0)
-            if with_baseline and data.twin is not None:
-                add_fault_free_period(panel, percentile_curves((data.twin,), took_by(_OPERATION, op), windows))
+            if with_baseline and data.baseline is not None:
+                add_fault_free_period(panel, percentile_curves((data.baseline,), took_by(_OPERATION, op), windows))
         partitions_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("tables", "Operations on tables", _caption(data, float(windows[1])))

@@ -36,8 +36,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         rates_panel(builder, data, _TRANSACTION, maximum=5)
         if curves:
             panel = percentile_panel(builder, data, "commit", curves)
-            if with_baseline and data.twin is not None:
-                add_fault_free_period(panel, percentile_curves((data.twin,), _commits, windows))
+            if with_baseline and data.baseline is not None:
+                add_fault_free_period(panel, percentile_curves((data.baseline,), _commits, windows))
         if has_replicas:
             _lag_panel(builder, data)
     draw_timeline(builder, data)

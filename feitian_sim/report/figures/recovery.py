@@ -35,6 +35,6 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 def _caption(data: RunData, at_risk: bool, with_baseline: bool) -> str:
     risk = "chunks that miss replicas" if at_risk else "replicas that the master had to restore (maximum per window)"
     text = f"From fault to full redundancy: {risk}, bytes cloned per second, and what the clients got meanwhile."
-    if with_baseline and data.twin is not None:
+    if with_baseline and data.baseline is not None:
         text += " Grey: the same scenario and seed without its faults."
     return text + format_runs(data)

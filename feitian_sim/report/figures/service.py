@@ -42,8 +42,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         curves = percentile_curves(data.runs, _took, windows)
         if curves:
             panel = percentile_panel(builder, data, "request", curves)
-            if with_baseline and data.twin is not None:
-                add_fault_free_period(panel, percentile_curves((data.twin,), _took, windows))
+            if with_baseline and data.baseline is not None:
+                add_fault_free_period(panel, percentile_curves((data.baseline,), _took, windows))
         partitions_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("service", "Requests to services", _caption(data, float(windows[1])))

@@ -7,7 +7,7 @@ from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.operations import failures, operation_names, throughput, window_edges
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import CYCLE, SeriesStyle, operation_style, paper_style, twin
+from feitian_sim.report.style import CYCLE, SeriesStyle, operation_style, paper_style, baseline
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _FAILED = SeriesStyle(CYCLE[6].colour, width=0.9)
@@ -45,9 +45,9 @@ def throughput_panel(builder: FigureBuilder, data: RunData, with_baseline: bool)
     scale = rate(max(series.largest for series in shown.values()))
     panel = builder.panel("throughput", time_scale(data), scale, "throughput")
     for name, series in shown.items():
-        if with_baseline and data.twin is not None:
-            calm = throughput((data.twin,), name, windows)
-            panel.line(f"{name}, no fault", calm, twin(operation_style(name)), steps=True, front=2)
+        if with_baseline and data.baseline is not None:
+            fault_free = throughput((data.baseline,), name, windows)
+            panel.line(f"{name}, no fault", fault_free, baseline(operation_style(name)), steps=True, front=2)
         panel.line(name, series, operation_style(name), steps=True)
     panel.axes.set_ylim(bottom=0)
     return panel
@@ -60,7 +60,7 @@ def caption(data: RunData, with_baseline: bool) -> str:
         f"Bytes per second that clients moved successfully, by operation, in windows of {format_seconds(window_s)}; "
         "each operation's bytes are spread evenly over its duration."
     )
-    if with_baseline and data.twin is not None:
+    if with_baseline and data.baseline is not None:
         text += " Grey: the same scenario and seed without its faults."
     return text + format_runs(data)
 

@@ -68,8 +68,8 @@ def test_oversubscribed_cores_are_shared_by_weight():
 def test_what_one_does_not_want_is_for_the_others():
     """One core: a steady load of 0.2 cores gets all of it, the other instance the rest."""
     bench = Bench(1000)
-    calm, busy = bench.instance("calm", 1), bench.instance("busy", 1)
-    calm.keep_busy(200)
+    fault_free, busy = bench.instance("calm", 1), bench.instance("busy", 1)
+    fault_free.keep_busy(200)
     bench.compute(busy, "busy", 8)
     bench.sim.run_until(60 * SECOND)
     assert bench.ends["busy"] == pytest.approx(10.0, abs=1e-6)
