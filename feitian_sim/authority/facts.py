@@ -134,7 +134,7 @@ class ChangeProposed(Fact):
     """
 
     version: int
-    asked_ns: int
+    requested_ns: int
     is_kept: bool
     subject: str
     serial: str

@@ -244,10 +244,10 @@ class ReleaseNeeds(Fact):
 
 @fact("dayu.process_stopped", canonical=False, detail=True)
 class ProcessStopped(Fact):
-    """A node daemon stops a process to install ``version``, on a command of this epoch received at ``told_ns``."""
+    """A node daemon stops a process to install ``version``, on a command of this epoch received at ``notified_ns``."""
 
     machine: str
     role: str
     version: str
     epoch: int
-    told_ns: int
+    notified_ns: int

@@ -192,7 +192,7 @@ class EnoughStayUp(Invariant):
             # A machine that joins has had no such process yet.
             and (machine, fact.role) in installed.running
             # A machine that timed out while its process was stopped is not waited for.
-            and installed.away.get(machine, 0) <= stopped.told_ns
+            and installed.away.get(machine, 0) <= stopped.notified_ns
         ]
         maximum = role.at_once or (1 if role.is_group else max(1, int(len(machines) * installed.care.batch)))
         racks = dict.fromkeys(machine.partition("/")[0] for machine in at_once)
@@ -210,7 +210,7 @@ class EnoughStayUp(Invariant):
             for machine in down
             if (machine, fact.role) in installed.stopped
             or machine in installed.away
-            or installed.down[machine, fact.role] < fact.told_ns - _RECEIVED_NS
+            or installed.down[machine, fact.role] < fact.notified_ns - _RECEIVED_NS
         ]
         if len(machines) - len(known) - 1 < majority:
             text = f"{fact.role} on {fact.machine} was stopped while {' '.join(known)} were down"

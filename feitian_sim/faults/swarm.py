@@ -369,7 +369,7 @@ class Profile:
     """The probability of each family to be on, and the maximum number of injections of an enabled family."""
 
     on: Mapping[str, float]
-    strikes: int
+    injections: int
     #: Name of its random streams, if not its own: recorded seeds depend on it.
     stream: str = ""
 
@@ -450,7 +450,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
         draw = FaultSampler(stream(family), targets, until_ns, haste)
         if not draw.chance(likely):
             continue
-        for _ in range(1 + draw.stream.integer(chosen.strikes)):
+        for _ in range(1 + draw.stream.integer(chosen.injections)):
             lines += _inject(family, draw)
     return lines
 

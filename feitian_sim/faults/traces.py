@@ -54,7 +54,7 @@ class TraceReading:
 
     file: str
     rows: int
-    strikes: tuple[TraceInjection, ...]
+    injections: tuple[TraceInjection, ...]
     dropped: Mapping[str, int]
 
 

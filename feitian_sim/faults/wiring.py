@@ -154,12 +154,12 @@ class InstalledFault:
         assert trace is not None, self._fault
         cluster = self._context.datacenter.config
         reading = read_trace(trace, self._fault.unit, cluster, base_dir, data_dirs, duration_ns, ends=self._fault.ends)
-        kept = len(reading.strikes)
+        kept = len(reading.injections)
         cause = "; ".join(f"{reason}: {count}" for reason, count in reading.dropped.items())
         self._sim.emit(TraceRead(self.id, reading.file, reading.rows, kept, reading.rows - kept, cause))
         for reason, count in reading.dropped.items():
             self._sim.emit(TraceDropped(self.id, reason, count))
-        for injection in reading.strikes:
+        for injection in reading.injections:
             self._sim.call_at(injection.time_ns, self._inject_traced, injection)
 
     def _inject_traced(self, injection: TraceInjection) -> None:

@@ -52,13 +52,13 @@ class AppEnded(Fact):
 class MasterReady(Fact):
     """A new FuxiMaster has started granting resources.
 
-    ``rebuild_ns``: time since its election; ``heard``: number of Tubos that had reported by then.
+    ``rebuild_ns``: time since its election; ``received``: number of Tubos that had reported by then.
     """
 
     machine: str
     epoch: int
     rebuild_ns: int
-    heard: int
+    received: int
 
 
 @fact("fuxi.master_stopped")

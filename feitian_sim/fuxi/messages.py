@@ -171,7 +171,7 @@ class Hello:
     #: The last FuxiMaster that it knew, the last :class:`Allow` of that one, and the last :class:`News` that this
     #: includes.
     epoch: int = 0
-    heard: int = 0
+    received: int = 0
     seq: int = 0
     #: Counts the starts of the machine: after a restart no earlier process exists.
     boot: int = 0
@@ -358,7 +358,7 @@ class Register:
     #: The FuxiMaster that it was registered with last, the last :class:`Granted` of that one, and the last
     #: :class:`Demand` that ``demands`` include.
     epoch: int = 0
-    heard: int = 0
+    received: int = 0
     seq: int = 0
 
     @property

@@ -26,7 +26,7 @@ WAITING, STARTING, RUNNING, ENDING, GONE = range(5)
 class Process:
     """One process of an application, from its request to its end."""
 
-    __slots__ = ("allowed_ns", "app", "asked_ns", "number", "owner", "ready_ns", "state", "unit", "reason")
+    __slots__ = ("allowed_ns", "app", "requested_ns", "number", "owner", "ready_ns", "state", "unit", "reason")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, requested_ns: int) -> None:
         self.app = app
@@ -36,7 +36,7 @@ class Process:
         self.state = WAITING
         #: Set while the process holds resources.
         self.owner: Owner | None = None
-        self.asked_ns = requested_ns
+        self.requested_ns = requested_ns
         self.allowed_ns = 0
         self.ready_ns = 0
         #: Why it is being ended; empty while it is not.
@@ -228,7 +228,7 @@ class ProcessTable:
         self._serial = 0
         #: The last FuxiMaster that has called this machine, and the last of its numbered allowances.
         self.epoch = 0
-        self.heard = 0
+        self.received = 0
         #: How often the machine has started.
         self.boot = 0
         #: Processes that died while there was no Tubo.
@@ -251,7 +251,7 @@ class ProcessTable:
         """The machine is down: every process dies with it."""
         apps, self.apps = self.apps, {}
         self._live.clear()
-        self.epoch = self.heard = 0
+        self.epoch = self.received = 0
         self.unreaped = []
         self.boot += 1
         for app in apps.values():

@@ -81,12 +81,12 @@ class Deposit:
     """A handle to data stored on a disk, for checking later whether the disk still has it."""
 
     disk: Disk
-    life: int
+    incarnation: int
 
     @property
     def is_kept(self) -> bool:
         """Whether the disk still has the data."""
-        return self.life == self.disk.life
+        return self.incarnation == self.disk.incarnation
 
     @property
     def is_there(self) -> bool:
@@ -108,7 +108,7 @@ class Disk:
         self.contents: DiskContents | None = None
         self.failed = False
         #: How often the disk has lost everything.
-        self.life = 0
+        self.incarnation = 0
         #: Faults of the disk while it works.
         self.trouble = DiskFaults(self._set_hung)
         #: Capacity, and what is taken of it.
@@ -187,7 +187,7 @@ class Disk:
 
     def deposit(self) -> Deposit:
         """A handle to data stored now, for checking later whether the disk still has it."""
-        return Deposit(self, self.life)
+        return Deposit(self, self.incarnation)
 
     def release(self, size_bytes: int) -> None:
         """Free space; on a failed disk this does nothing."""
@@ -553,7 +553,7 @@ class Disk:
             self.contents.lost()
 
     def _empty(self) -> None:
-        self.life += 1
+        self.incarnation += 1
         self.machine.use(-self.used_bytes)
         self.used_bytes = 0
         self.unsynced_bytes = 0

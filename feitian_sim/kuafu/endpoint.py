@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from feitian_sim.kuafu.rpc import Kuafu
 
 Handler = Callable[[IncomingCall], object]
-Hearer = Callable[[str, Any], object]
+NoteHandler = Callable[[str, Any], object]
 _NEVER = 1 << 62
 #: Sentinel: no cached capability, so it must be derived from the message.
 _UNKNOWN = object()
@@ -91,7 +91,7 @@ class Endpoint:
         #: Incarnations of the servers that have answered at-most-once calls, by address.
         self.incarnations: dict[str, int] = {}
         self._handlers: dict[type, Handler] = {}
-        self._subscribers: dict[type, Hearer] = {}
+        self._subscribers: dict[type, NoteHandler] = {}
         self._needs: dict[type, Need] = {}
         self._entry: Need | None = None
         # Requests that have arrived and are not answered, by the call's number.
@@ -337,7 +337,7 @@ class Endpoint:
                 self._replies = ReplyTable(self.incarnation, self.answer)
         self._need(message_class, needs)
 
-    def subscribe(self, message_class: type, handler: Hearer, needs: Need) -> None:
+    def subscribe(self, message_class: type, handler: NoteHandler, needs: Need) -> None:
         """Call ``handler(sender_address, message)`` for each note of this class that the guard allows."""
         assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
         self._subscribers[message_class] = handler
@@ -399,9 +399,9 @@ class Endpoint:
 
     def _admit(self, request: Request) -> None:
         if not request.number:
-            hearer = self._subscribers.get(type(request.message))
-            if hearer is not None:
-                hearer(request.caller.address, request.message)
+            note_handler = self._subscribers.get(type(request.message))
+            if note_handler is not None:
+                note_handler(request.caller.address, request.message)
             return
         if self._held_bytes and self._held_bytes + request.size_bytes > self._kuafu.inbox_bytes:
             if self._backlog is None:

@@ -150,7 +150,7 @@ class NuwaClient:
     @property
     def notices_received(self) -> int:
         """Number of notices received from the server to which it is connected."""
-        return self._delivery.heard
+        return self._delivery.received
 
     # Session
 

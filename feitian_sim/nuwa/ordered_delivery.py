@@ -28,7 +28,7 @@ class OrderedDelivery:
         self._emit = notify
         self._on_missing = on_missing
         #: Notices received from the first on, without a gap.
-        self.heard = 0
+        self.received = 0
         self._early: dict[int, Fired] = {}
         # Answers that wait: the number of notices due before each, its callback, and the callback if it is dropped.
         self._held: list[tuple[int, Say, Say]] = []
@@ -39,7 +39,7 @@ class OrderedDelivery:
 
         Waiting answers are dropped and requested again: delivered now, they would overtake their notices.
         """
-        self.heard = 0
+        self.received = 0
         self._early.clear()
         held, self._held = self._held, []
         self._rest()
@@ -55,7 +55,7 @@ class OrderedDelivery:
 
     def after(self, notices: int, say: Say, dropped: Say) -> None:
         """Call ``say()`` once this number of notices has arrived, perhaps now; ``dropped()`` if they never will."""
-        if notices <= self.heard:
+        if notices <= self.received:
             say()
             return
         self._held.append((notices, say, dropped))
@@ -65,11 +65,11 @@ class OrderedDelivery:
     def take(self, fired: Fired) -> None:
         """Deliver a notice, then the early ones after it, each followed by the answers that waited for it."""
         self._early[fired.order] = fired
-        while self.heard + 1 in self._early:
-            self.heard += 1
-            self._emit(self._early.pop(self.heard))
-            late = [say for notices, say, _ in self._held if notices <= self.heard]
-            self._held = [entry for entry in self._held if entry[0] > self.heard]
+        while self.received + 1 in self._early:
+            self.received += 1
+            self._emit(self._early.pop(self.received))
+            late = [say for notices, say, _ in self._held if notices <= self.received]
+            self._held = [entry for entry in self._held if entry[0] > self.received]
             if not self._held:
                 self._rest()
             for say in late:

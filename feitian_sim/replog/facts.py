@@ -127,11 +127,11 @@ class BatchDurable(Fact):
 
 @fact("replog.read_allowed", canonical=False, detail=True)
 class ReadAllowed(Fact):
-    """A member's state was confirmed as the newest, for a read that started at ``asked_ns``."""
+    """A member's state was confirmed as the newest, for a read that started at ``requested_ns``."""
 
     group: str
     member: int
-    asked_ns: int
+    requested_ns: int
 
 
 @fact("replog.members", canonical=False, detail=True)

@@ -127,13 +127,13 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
         found = _sources(fault, kind, name, where, horizon_ns, stream.child(name))
         if isinstance(found, str):
             (unfollowed if destroys else delaying).append(f"{name} ({found})")
-        elif destroys and found and not found[0].strikes.any():
+        elif destroys and found and not found[0].injections.any():
             raise ScenarioError(
                 f"faults[{position}]: {name} never occurs within the horizon of {horizon_ns / SECOND / 86400:g} days, "
                 "so no metric would account for it: give a longer horizon (--horizon), or leave the fault out"
             )
         else:
-            sources += [source for source in found if source.strikes.any()]
+            sources += [source for source in found if source.injections.any()]
     return FailureSources(tuple(sources), tuple(unfollowed), tuple(delaying), tuple(ignored), tuple(traced))
 
 
@@ -142,7 +142,7 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
     folders = loaded.base_dir, loaded.data_dirs
     injections = read_trace(
         fault.trace, fault.unit, loaded.scenario.cluster, *folders, horizon_ns, ends=fault.ends
-    ).strikes
+    ).injections
     names = where.disks if fault.unit == "disk" else where.servers
     count, member = len(names), _members({unit_name: number for number, unit_name in enumerate(names)}, fault.unit, where)
     each = np.full(BINS, len(injections) * _DAMAGING.get(fault.kind, 1) / count / BINS)
@@ -197,7 +197,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
         name, "loss", unit, injections, member, np.arange(count), np.ones(count, dtype=np.int64), times_s=times_s
     )
     if is_burst and len(chosen) == 1:
-        source = replace(source, strikes=injections / count)
+        source = replace(source, injections=injections / count)
     elif is_burst:
         source = replace(source, domain=np.zeros(count, dtype=np.int64), taken=np.array([len(chosen)]))
     if kind in _DAMAGING:

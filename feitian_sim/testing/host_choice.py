@@ -40,7 +40,7 @@ def _check_choice(
     policy: HostPolicy, hosts: HostTable, need: Need, allowed: np.typing.NDArray[np.bool_], uniform: float
 ) -> None:
     where = f"{policy!r}, {need}, allowed hosts {np.flatnonzero(allowed).tolist()}"
-    free, gpus, mask = hosts.free.copy(), hosts.cards.copy(), allowed.copy()
+    free, gpus, mask = hosts.free.copy(), hosts.gpu_devices.copy(), allowed.copy()
     host = policy.choose(hosts, need, allowed, uniform)
     if not allowed.any():
         assert host == -1, f"{where}: chose {host}, and none is allowed"
@@ -53,7 +53,7 @@ def _check_choice(
             assert 0 <= gpu < len(gpus), f"{where}: chose card {gpu}, which host {host} does not have"
             assert gpus[gpu, host] >= need.gpu_thousandths, f"{where}: chose card {gpu}, which has no room"
     assert np.array_equal(mask, allowed), f"{where}: choosing changed the allowed hosts"
-    same = np.array_equal(free, hosts.free) and np.array_equal(gpus, hosts.cards)
+    same = np.array_equal(free, hosts.free) and np.array_equal(gpus, hosts.gpu_devices)
     assert same, f"{where}: choosing changed the host table"
     again = policy.choose(hosts, need, allowed, uniform)
     assert again == host, f"{where}: the same arguments gave {host}, then {again}"
@@ -72,7 +72,7 @@ def _check_in_placer(policy: HostPolicy) -> None:
         if found is not None:
             placed.append(found)
         assert (hosts.free >= 0).all(), f"{policy!r}: a host is overcommitted"
-        assert (hosts.cards >= 0).all(), f"{policy!r}: a GPU is overcommitted"
+        assert (hosts.gpu_devices >= 0).all(), f"{policy!r}: a GPU is overcommitted"
     for found in placed:
         placer.free(found)
     assert np.array_equal(hosts.free, whole), f"{policy!r}: not all allocated resources were freed"

@@ -32,9 +32,9 @@ class Cell:
         self.platform: Platform = build(load_text(CELL + extra))
         self.sim = self.platform.sim
         self.denied: list[Denied] = []
-        self.heard: list[NewsHeard] = []
+        self.received: list[NewsHeard] = []
         self.sim.facts.subscribe(Denied, lambda _, item: self.denied.append(item))
-        self.sim.facts.subscribe(NewsHeard, lambda _, item: self.heard.append(item))
+        self.sim.facts.subscribe(NewsHeard, lambda _, item: self.received.append(item))
         self.operator = self.caller("r0/m0", self.platform.identities.operator(), 40_000)
         machine = self.platform.datacenter.machine("r3/m2")
         credential = self.platform.identities.module("test.echo", machine.name)
@@ -78,7 +78,7 @@ def test_after_a_change_of_keys_the_old_signatures_stay_good_until_everybody_has
     old = credential.capabilities[0]
     assert cell.echoes(user)
     assert cell.query(cell.operator, AUTHORITY, Rotate()) == Done(1)
-    assert len(cell.heard) == len(cell.platform.cell(AuthorityCell).agents)
+    assert len(cell.received) == len(cell.platform.cell(AuthorityCell).agents)
     assert cell.echoes(user)
     cell.sim.run_until(8 * DAY)
     assert credential.capabilities[0].key_id != old.key_id
@@ -111,7 +111,7 @@ def test_only_operators_change_anything(cell: Cell) -> None:
         end = cell.query(ann, AUTHORITY, change)
         assert isinstance(end, CallError)
         assert (end.kind, end.text) == ("denied", "permission-missing")
-    assert not cell.heard
+    assert not cell.received
 
 
 def test_nothing_but_renewal_is_open_to_everybody(cell: Cell) -> None:
@@ -140,10 +140,10 @@ def test_a_machine_that_was_down_asks_when_it_is_back(cell: Cell) -> None:
     machine.switch_off("test")
     cell.sim.run_until(cell.sim.now + SECOND)
     assert cell.query(cell.operator, AUTHORITY, Revoke(subject="user:ann")) == Done(1)
-    assert "r3/m2" not in [one.machine for one in cell.heard]
+    assert "r3/m2" not in [one.machine for one in cell.received]
     machine.switch_on()
     cell.sim.run_until(cell.sim.now + 10 * MINUTE)
-    assert "r3/m2" in [one.machine for one in cell.heard]
+    assert "r3/m2" in [one.machine for one in cell.received]
 
 
 def test_processes_renew_before_their_capabilities_end() -> None:

@@ -192,8 +192,8 @@ def test_a_wearing_disk_fails_as_often_as_its_renewals(cell: Path):
     )
     (source,) = failure_sources(load(cell, (f"faults=[{fault}]",)), YEAR, Simulation(1).stream("t")).sources
     # Its successor hardly fails in what is left of the year.
-    assert source.strikes.sum() == pytest.approx(1 - math.exp(0.4**3 - 0.6**3), rel=0.005)
-    assert source.strikes[-1] > 1.8 * source.strikes[0]
+    assert source.injections.sum() == pytest.approx(1 - math.exp(0.4**3 - 0.6**3), rel=0.005)
+    assert source.injections[-1] > 1.8 * source.injections[0]
 
 
 @pytest.mark.slow

@@ -61,7 +61,7 @@ def test_a_pilot_run_looks_more_often_where_much_happens():
     load = "load: [{kind: requests, arrival: {kind: poisson, rate: 100/s}, service: 1ms}]\n"
     pilot = pilot_run(load_text(HEAD.replace("100s", "1year") + load), 0.2)
     assert not pilot.is_whole
-    assert pilot.looks[-1][0] < 365 * 86_400 / 2000
+    assert pilot.samples[-1][0] < 365 * 86_400 / 2000
 
 
 def test_each_row_of_a_failure_trace_costs_the_replicas_of_one_disk(tmp_path: Path):

@@ -43,9 +43,9 @@ def test_kept_and_dropped_add_up_to_the_published_count(
 ) -> None:
     read = published(data_dir, format=trace_format)
     assert read.rows == row_count
-    assert len(read.strikes) + sum(read.dropped.values()) == row_count
-    assert read.strikes
-    assert [injection.time_ns for injection in read.strikes] == sorted(injection.time_ns for injection in read.strikes)
+    assert len(read.injections) + sum(read.dropped.values()) == row_count
+    assert read.injections
+    assert [injection.time_ns for injection in read.injections] == sorted(injection.time_ns for injection in read.injections)
 
 
 @pytest.mark.data
@@ -55,16 +55,16 @@ def test_a_cluster_with_room_gives_each_published_rack_its_own(
 ) -> None:
     wide = ClusterConfig(racks=4000, machines_per_rack=1)
     read = published(data_dir, wide, format=trace_format, start=None, length="20years", where={})
-    assert len(read.strikes) == row_count
-    assert len({injection.target.split("/")[0] for injection in read.strikes}) == rack_count
+    assert len(read.injections) == row_count
+    assert len({injection.target.split("/")[0] for injection in read.injections}) == rack_count
 
 
 @pytest.mark.data
 def test_two_windows_share_the_whole_of_alpine(data_dir: Path) -> None:
     first = published(data_dir, format="hpc-alpine", start="2019-01-01T00:00:00-0500", length="365d")
     second = published(data_dir, format="hpc-alpine", start="2020-01-01T00:00:00-0500", length="366d")
-    assert len(first.strikes) + len(second.strikes) == 2222
-    assert first.dropped == {"after the window": len(second.strikes)}
+    assert len(first.injections) + len(second.injections) == 2222
+    assert first.dropped == {"after the window": len(second.injections)}
 
 
 @pytest.mark.data
@@ -72,8 +72,8 @@ def test_cut_keeps_the_rate_of_a_disk(data_dir: Path) -> None:
     whole = published(data_dir, format="hpc-alpine", length="2years")
     cut = published(data_dir, format="hpc-alpine", length="2years", fit="cut")
     # 10 of 39 racks, 8 of 8 enclosures, 12 of 106 slots.
-    expected = len(whole.strikes) * 10 / 39 * 12 / 106
-    assert abs(len(cut.strikes) - expected) < 3.3 * expected**0.5
+    expected = len(whole.injections) * 10 / 39 * 12 / 106
+    assert abs(len(cut.injections) - expected) < 3.3 * expected**0.5
 
 
 @pytest.mark.data
@@ -85,14 +85,14 @@ def test_cut_of_serial_numbers_is_rejected(data_dir: Path) -> None:
 def test_fold_numbers_by_first_appearance_and_moves_on_each_time_round(tmp_path: Path) -> None:
     cluster = ClusterConfig.model_validate({"racks": 2, "machines_per_rack": 2, "machine": {"disks": 2}})
     text = "when,rack,box,slot\n1,z,9,5\n2,a,9,5\n3,q,9,5\n4,z,8,7\n5,z,8,6\n6,z,8,5\n"
-    targets = [injection.target for injection in reading(tmp_path, text, cluster=cluster).strikes]
+    targets = [injection.target for injection in reading(tmp_path, text, cluster=cluster).injections]
     assert targets == ["r0/m0/d0", "r1/m0/d0", "r0/m1/d0", "r0/m1/d0", "r0/m1/d1", "r0/m1/d0"]
 
 
 def test_the_window_moves_no_failure(tmp_path: Path) -> None:
     text = "when,rack,box,slot\n1,z,9,5\n2,a,9,5\n"
     late = reading(tmp_path, text, start="2")
-    assert [(injection.time_ns, injection.target) for injection in late.strikes] == [(0, "r1/m0/d0")]
+    assert [(injection.time_ns, injection.target) for injection in late.injections] == [(0, "r1/m0/d0")]
     assert late.dropped == {"before the window": 1}
 
 
@@ -100,7 +100,7 @@ def test_cut_keeps_the_lowest_numbers(tmp_path: Path) -> None:
     cluster = ClusterConfig.model_validate({"racks": 1, "machines_per_rack": 9, "machine": {"disks": 2}})
     text = "when,rack,box,slot\n1,2,1,3\n2,10,1,3\n3,2,1,20\n4,2,1,100\n"
     read = reading(tmp_path, text, cluster=cluster, fit="cut")
-    assert [injection.target for injection in read.strikes] == ["r0/m0/d0", "r0/m0/d1"]
+    assert [injection.target for injection in read.injections] == ["r0/m0/d0", "r0/m0/d1"]
     assert read.dropped == {"beyond the cluster": 2}
 
 
@@ -114,15 +114,15 @@ def test_what_strikes_after_the_run_is_counted(tmp_path: Path) -> None:
 def test_time_scale_stretches_instants_and_down_times(tmp_path: Path) -> None:
     text = "when,rack,box,slot,down\n10,a,1,1,2\n"
     read = reading(tmp_path, text, unit="machine", time_scale=0.5, columns={**COLUMNS, "down_minutes": "down"})
-    assert read.strikes[0].time_ns == 5 * SECOND
-    assert read.strikes[0].duration_ns == MINUTE
+    assert read.injections[0].time_ns == 5 * SECOND
+    assert read.injections[0].duration_ns == MINUTE
 
 
 def test_where_drops_with_the_reason(tmp_path: Path) -> None:
     text = "when,rack,box,slot,act\n1,a,1,1,cycle\n2,a,1,2,replacement\n"
     read = reading(tmp_path, text, where={"act": ["replacement"]})
     assert read.dropped == {"act is cycle": 1}
-    assert [injection.target for injection in read.strikes] == ["r0/m0/d1"]
+    assert [injection.target for injection in read.injections] == ["r0/m0/d1"]
 
 
 def test_a_row_that_is_left_out_need_not_say_what_failed(tmp_path: Path) -> None:
@@ -148,7 +148,7 @@ def test_a_row_that_does_not_parse_is_named_by_line(tmp_path: Path, row: str, sa
     assert "on_bad_row: drop" in str(caught.value)
     dropped = reading(tmp_path, text, on_bad_row="drop")
     assert dropped.dropped == {"does not parse": 1}
-    assert len(dropped.strikes) == 1
+    assert len(dropped.injections) == 1
 
 
 @pytest.mark.parametrize(
@@ -211,13 +211,13 @@ def test_a_trace_starts_at_midnight_before_its_first_row(
 ) -> None:
     text = f"when,rack,box,slot\n{later},a,1,1\n{first},a,1,2\n"
     read = reading(tmp_path, text, time_format=time_format)
-    assert [injection.time_ns for injection in read.strikes] == [13 * HOUR + 36 * MINUTE + 43 * SECOND, 24 * HOUR]
+    assert [injection.time_ns for injection in read.injections] == [13 * HOUR + 36 * MINUTE + 43 * SECOND, 24 * HOUR]
 
 
 @pytest.mark.parametrize("start", ["1115856000", "2005-05-12"])
 def test_a_start_is_written_as_in_the_trace_or_as_a_date(tmp_path: Path, start: str) -> None:
     read = reading(tmp_path, "when,rack,box,slot\n1115856060,a,1,1\n", start=start)
-    assert [injection.time_ns for injection in read.strikes] == [MINUTE]
+    assert [injection.time_ns for injection in read.injections] == [MINUTE]
 
 
 @pytest.mark.parametrize(
@@ -249,9 +249,9 @@ def test_a_trace_of_which_nothing_strikes_in_the_run_is_rejected(tmp_path: Path)
     assert 'trace.start: "1115856000"' in _nothing(tmp_path, start="1115820000")
     for remedy in ({"start": "1115818603"}, {"start": "1115856000"}):
         config = TraceConfig.model_validate({"file": "t.csv", "columns": COLUMNS, "time_format": "seconds", **remedy})
-        assert read_trace(config, "disk", CLUSTER, tmp_path, end_ns=HOUR).strikes
+        assert read_trace(config, "disk", CLUSTER, tmp_path, end_ns=HOUR).injections
     config = TraceConfig.model_validate({"file": "t.csv", "columns": COLUMNS, "time_format": "seconds"})
-    assert read_trace(config, "disk", CLUSTER, tmp_path, end_ns=14 * HOUR).strikes
+    assert read_trace(config, "disk", CLUSTER, tmp_path, end_ns=14 * HOUR).injections
 
 
 def test_a_trace_without_rows_or_without_wanted_ones_is_rejected(tmp_path: Path) -> None:
@@ -263,10 +263,10 @@ def test_a_trace_without_rows_or_without_wanted_ones_is_rejected(tmp_path: Path)
 def test_a_column_that_the_fault_does_not_read_is_not_demanded(tmp_path: Path) -> None:
     """A machine that crashes needs no disk, neither the column nor its cells; what has no end needs no time of it."""
     columns = {**COLUMNS, "down_minutes": "down"}
-    assert reading(tmp_path, "when,rack,box,down\n1,a,1,5\n", unit="machine", columns=columns).strikes
+    assert reading(tmp_path, "when,rack,box,down\n1,a,1,5\n", unit="machine", columns=columns).injections
     (tmp_path / "t.csv").write_text("when,rack,box,slot\n1,a,1,1\n")
     config = TraceConfig.model_validate({"file": "t.csv", "columns": columns, "time_format": "seconds"})
-    assert read_trace(config, "disk", CLUSTER, tmp_path, ends=False).strikes
+    assert read_trace(config, "disk", CLUSTER, tmp_path, ends=False).injections
 
 
 def test_missing_columns_are_named_at_once_with_the_nearest(tmp_path: Path) -> None:
@@ -276,7 +276,7 @@ def test_missing_columns_are_named_at_once_with_the_nearest(tmp_path: Path) -> N
 
 
 def test_the_mark_that_spreadsheets_write_is_no_part_of_a_name(tmp_path: Path) -> None:
-    assert reading(tmp_path, "\ufeffwhen,rack,box,slot\n1,a,1,1\n").strikes
+    assert reading(tmp_path, "\ufeffwhen,rack,box,slot\n1,a,1,1\n").injections
 
 
 @pytest.mark.data
@@ -290,4 +290,4 @@ def test_nodes_of_grid5000_fail_from_the_day_of_the_first_row_on(data_dir: Path)
     }
     read = read_trace(TraceConfig.model_validate(fields), "machine", CLUSTER, None, [data_dir])
     assert read.rows == 42285
-    assert 0 <= read.strikes[0].time_ns < 48 * HOUR
+    assert 0 <= read.injections[0].time_ns < 48 * HOUR

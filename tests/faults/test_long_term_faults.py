@@ -120,5 +120,5 @@ def test_a_trace_of_the_clusters_own_names_strikes_those_and_others_are_rejected
     with pytest.raises(ScenarioError, match=r"t.csv:3: there is no machine 'r1/m12'; did you mean r1/m1\?"):
         read_trace(TraceConfig.model_validate(fields), "machine", cluster, tmp_path)
     reading = read_trace(TraceConfig.model_validate({**fields, "on_bad_row": "drop"}), "machine", cluster, tmp_path)
-    assert [injection.target for injection in reading.strikes] == ["r2/m1", "r0/m1"]
+    assert [injection.target for injection in reading.injections] == ["r2/m1", "r0/m1"]
     assert reading.dropped == {"not in the cluster": 1}

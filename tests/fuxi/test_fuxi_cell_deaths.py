@@ -51,7 +51,7 @@ def test_a_fuxi_master_that_dies_costs_no_worker_anything():
         assert cell.ends[name].state == "finished"
     (second,) = cell.of(MasterReady)
     assert second.epoch == 2
-    assert second.heard == len(cell.fuxi.machines)
+    assert second.received == len(cell.fuxi.machines)
     assert 0 < second.rebuild_ns < 3 * 10**9
     assert cell.ended_workers("crashed", "revoked") == []
     assert len([item for item in cell.of(WorkerReady) if item.app == "a"]) == 20

@@ -46,7 +46,7 @@ class Bench:
         machines = ClusterConfig.model_validate({"racks": 2, "machines_per_rack": 2, "machine": {"cores": 4, "disks": 1}})
         self.hardware = DataCenter(self.sim, machines)
         self.kuafu = Kuafu(self.sim, self.hardware, PlainGuard())
-        self.heard: list[Any] = []
+        self.received: list[Any] = []
         self.said: list[Any] = []
         self.epoch = 1
         self.answers = True
@@ -93,22 +93,22 @@ class Bench:
     # What the application hears
 
     def granted(self, *what: Any) -> None:
-        self.heard.append(("granted", *what))
+        self.received.append(("granted", *what))
 
     def taken_back(self, *what: Any) -> None:
-        self.heard.append(("taken_back", *what))
+        self.received.append(("taken_back", *what))
 
     def lost(self, *what: Any) -> None:
-        self.heard.append(("lost", *what))
+        self.received.append(("lost", *what))
 
     def disabled(self, *what: Any) -> None:
-        self.heard.append(("disabled", *what))
+        self.received.append(("disabled", *what))
 
     def enabled(self, *what: Any) -> None:
-        self.heard.append(("enabled", *what))
+        self.received.append(("enabled", *what))
 
     def restored(self, *what: Any) -> None:
-        self.heard.append(("restored", *what))
+        self.received.append(("restored", *what))
 
 
 @pytest.fixture
@@ -145,13 +145,13 @@ def test_grants_count_once_and_in_order(bench: Bench):
     bench.run()
     assert bench.grant(1, (1, "r0/m1", 2)) == Heard(1)
     assert bench.grant(1, (1, "r0/m1", 2)) == Heard(1)
-    assert bench.heard[1:] == [("granted", 1, "r0/m1", 2)]
+    assert bench.received[1:] == [("granted", 1, "r0/m1", 2)]
     assert bench.link.wanted(1) == 3
     # One that skips a number makes it tell everything.
     assert bench.grant(3, (1, "r0/m0", 1)) == Heard(1, resync=True)
     register = bench.said[-1]
     assert isinstance(register, Register)
-    assert (register.epoch, register.heard, register.seq) == (1, 1, 1)
+    assert (register.epoch, register.received, register.seq) == (1, 1, 1)
     assert register.demands[0].wanted == 3
     assert register.holdings == (Holding(1, "r0/m1", 2),)
 
@@ -190,7 +190,7 @@ def test_what_is_taken_back_and_lost_is_reported(bench: Bench):
     bench.run()
     bench.grant(1, (1, "r0/m1", 2), (1, "r0/m0", 2))
     bench.grant(2, (1, "r0/m1", -1), lost=("r0/m0",), disabled=("r1/m0",))
-    assert bench.heard[3:] == [("lost", "r0/m0"), ("disabled", "r1/m0"), ("taken_back", 1, "r0/m1", 1)]
+    assert bench.received[3:] == [("lost", "r0/m0"), ("disabled", "r1/m0"), ("taken_back", 1, "r0/m1", 1)]
     assert bench.link.holdings == {(1, "r0/m1"): 1}
 
 
@@ -200,7 +200,7 @@ def test_a_machine_that_may_be_used_again_is_reported_once(bench: Bench):
     bench.grant(1, disabled=("r1/m0",))
     bench.grant(2, (1, "r1/m0", 1), enabled=("r1/m0", "r0/m0"))
     bench.grant(3, enabled=("r1/m0",))
-    reported = [one for one in bench.heard if one[0] in ("disabled", "enabled", "granted")]
+    reported = [one for one in bench.received if one[0] in ("disabled", "enabled", "granted")]
     # Before what is granted there; and nothing of one that it was never told of.
     assert reported == [("disabled", "r1/m0"), ("enabled", "r1/m0"), ("granted", 1, "r1/m0", 1)]
 
@@ -214,7 +214,7 @@ def test_a_new_fuxi_master_is_reported_everything_and_an_old_one_is_rejected(ben
     bench.directory.move(bench.master.address)
     bench.run()
     register = bench.said[-1]
-    assert (register.epoch, register.heard, register.demands[0].wanted) == (1, 1, 1)
+    assert (register.epoch, register.received, register.demands[0].wanted) == (1, 1, 1)
     assert bench.link.epoch == 2
     answers: list[Any] = []
     old.call(

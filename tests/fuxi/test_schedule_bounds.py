@@ -35,7 +35,7 @@ class _Story:
     def plan(
         self, now_ns: int, number: int, task: str, times: list[int], after: str = "", along: str = "", **what: Any
     ) -> None:
-        app, incarnation, vector = what.get("app", "j"), what.get("life", 1), what.get("vector", "1,0")
+        app, incarnation, vector = what.get("app", "j"), what.get("incarnation", 1), what.get("vector", "1,0")
         self.notify(now_ns, TaskPlanned(app, incarnation, number, task, len(times), after, bool(along), along, vector))
         for instance, compute_ns in enumerate(times):
             self.notify(now_ns, InstanceDrawn(app, incarnation, number, instance, compute_ns))
@@ -92,10 +92,10 @@ def test_who_reads_a_stream_starts_with_it_and_is_over_after_it():
 
 def test_a_later_life_of_a_master_starts_no_second_time_and_sees_the_same_times():
     story = _diamond()
-    story.plan(170, 0, "a", [10, 30], life=2)
+    story.plan(170, 0, "a", [10, 30], incarnation=2)
     story.over(187)
     with pytest.raises(InvariantViolated, match="FX13"):
-        story.plan(190, 0, "a", [10, 31], life=3)
+        story.plan(190, 0, "a", [10, 31], incarnation=3)
 
 
 def test_a_set_of_jobs_may_take_exactly_what_the_machines_can():
@@ -133,7 +133,7 @@ def test_a_job_that_is_said_to_be_over_twice_counts_once():
     story.over(10, "x")
     story.over(11, "x")
     # Its master died before that was noted: the next one finds everything done, and says so.
-    story.plan(12, 0, "t", [10] * 4, app="x", life=2)
+    story.plan(12, 0, "t", [10] * 4, app="x", incarnation=2)
     story.over(13, "x")
     assert story.machines.evaluated == 1
 

@@ -36,7 +36,7 @@ class Machine:
         self.killing: list[Process] = []
         #: What the FuxiMaster counts: allowed, less what it heard to be free.
         self.counted: dict[tuple[str, int], int] = {}
-        self.news: list[Freed] = []
+        self.updates: list[Freed] = []
 
     def do(self, effects: list[Effect]) -> None:
         for effect in effects:
@@ -45,10 +45,10 @@ class Machine:
                 self.starting.append(effect.process)
             elif isinstance(effect, Kill):
                 self.killing.append(effect.process)
-        updates = self.tubo.news.next()
+        updates = self.tubo.updates.next()
         if updates is not None:
-            self.tubo.news.record_contact(updates)
-            self.news += updates.freed
+            self.tubo.updates.record_contact(updates)
+            self.updates += updates.freed
             for one in updates.freed:
                 self.counted[one.app, one.unit] -= one.count
 
@@ -143,9 +143,9 @@ def test_resources_are_free_when_the_process_is_gone_and_not_before(machine: Mac
     machine.start(1)
     machine.come_up()
     machine.stop(1)
-    assert machine.news == []
+    assert machine.updates == []
     machine.go()
-    assert machine.news == [Freed("a", 1, 1, "stopped")]
+    assert machine.updates == [Freed("a", 1, 1, "stopped")]
     machine.check()
 
 
@@ -154,13 +154,13 @@ def test_what_is_taken_back_and_unused_is_free_at_once_the_rest_after_the_grace(
     machine.start(1, 2, 3)
     machine.come_up()
     machine.allow(-2)
-    assert machine.news == [Freed("a", 1, 1, "not-started")]
+    assert machine.updates == [Freed("a", 1, 1, "not-started")]
     machine.wait(9.9)
     assert machine.killing == []
     machine.wait(0.1)
     # The one that began last.
     assert machine.go() == [3]
-    assert machine.news[1:] == [Freed("a", 1, 1, "killed")]
+    assert machine.updates[1:] == [Freed("a", 1, 1, "killed")]
     assert machine.table.apps["a"].gone == [(1, 3, "revoked", 0)]
     machine.check()
 
@@ -198,9 +198,9 @@ def test_allowances_that_nobody_uses_are_given_up(machine: Machine):
     machine.start(1)
     machine.come_up()
     machine.wait(29)
-    assert machine.news == []
+    assert machine.updates == []
     machine.wait(1)
-    assert machine.news == [Freed("a", 1, 2, "not-started")]
+    assert machine.updates == [Freed("a", 1, 2, "not-started")]
     assert machine.table.apps["a"].gone == [(1, -1, "not-allowed", 2)]
     machine.check()
 
@@ -217,14 +217,14 @@ def test_a_worker_that_was_stopped_before_it_was_allowed_gives_its_allowance_bac
     machine.start(1)
     machine.stop(1)
     machine.allow(1)
-    assert machine.news == [Freed("a", 1, 1, "not-started")]
+    assert machine.updates == [Freed("a", 1, 1, "not-started")]
     machine.check()
 
 
 def test_unused_allowances_are_given_back_when_the_application_says_so(machine: Machine):
     machine.allow(3)
     machine.stop(unused=2)
-    assert machine.news == [Freed("a", 1, 2, "not-started")]
+    assert machine.updates == [Freed("a", 1, 2, "not-started")]
     machine.check()
 
 
@@ -307,7 +307,7 @@ def test_an_application_that_ended_leaves_nothing(machine: Machine):
     machine.do(machine.tubo.end_app(EndApp(1, "a"), 0)[1])
     machine.go()
     assert machine.table.apps == {}
-    assert sum(one.count for one in machine.news) == 3
+    assert sum(one.count for one in machine.updates) == 3
     # An allowance that was on its way goes back at once, or when nobody uses it.
     machine.allow(1)
     machine.wait(30)

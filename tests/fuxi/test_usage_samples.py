@@ -41,11 +41,11 @@ def recount(cell: FuxiCell) -> tuple[int | None, int, int, int]:
         known -= sum(app.units[unit].vector[0] * count for unit, count in app.grants.coming().items())
     queued = [call.message for call, _ in term._calls.values() if isinstance(call.message, News)]
     for host, machine in zip(cell.machines, context.machines, strict=True):
-        updates = host.tubo.news
+        updates = host.tubo.updates
         if updates is None or machine.standing != "up":
             continue
         freed = [(*part, False) for part in updates.unreported()]
-        if updates.in_flight is not None and updates.in_flight.seq > machine.heard:
+        if updates.in_flight is not None and updates.in_flight.seq > machine.received:
             freed += [(part.app, part.unit, part.count, updates.in_flight in queued) for part in updates.in_flight.freed]
         for name, unit, count, is_queued in freed:
             amount = count * (scheduler.vector_on(machine.index, name, unit) or (0,))[0]

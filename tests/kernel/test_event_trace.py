@@ -102,7 +102,7 @@ def test_partials_carriers_and_decorated_functions_are_opened() -> None:
 class Ask:
     path: str
     number: int
-    heard: list[str]
+    received: list[str]
 
 
 class Envelope:

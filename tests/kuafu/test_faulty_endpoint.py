@@ -32,7 +32,7 @@ class Process:
         machine = bench.datacenter.machines[number]
         self.address = f"tcp://{machine.name}:7001"
         self.served = 0
-        self.heard: list[str] = []
+        self.received: list[str] = []
         self.daemon = Daemon(machine, f"test-{number}", "test.server", self._boot)
 
     def start(self, release: Release) -> Endpoint:
@@ -53,7 +53,7 @@ class Process:
         call.reply(self.served)
 
     def subscribe(self, sender: str, note: str) -> None:
-        self.heard.append(note)
+        self.received.append(note)
 
 
 class Bench:
@@ -146,7 +146,7 @@ def test_a_server_reads_only_the_older_versions_that_it_names() -> None:
         understood[f"{module} {version}"] = end
     assert understood.pop("test 1.9") == ("remote", "messages of version 1.9 are not understood")
     assert list(understood.values()) == [1, 2, 3, 4]
-    assert server.heard == list(understood)
+    assert server.received == list(understood)
 
 
 def test_faulty_endpoints_are_traced_as_others() -> None:

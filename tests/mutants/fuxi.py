@@ -117,13 +117,13 @@ def _wishes_not_said_again(patch: Patch, hit: Hit) -> None:
 
 
 def _freed_below_nothing(patch: Patch, hit: Hit) -> None:
-    updates, gone = Machines.news, Accounting.gone
+    updates, gone = Machines.updates, Accounting.gone
 
     def reported(self: Machines, ticket: int, message: Any, now_ns: int) -> None:
         machine = self._context.machines[self._context.index[message.machine]]
-        if message.freed and machine.heard == message.seq and message.epoch == self._context.epoch:
+        if message.freed and machine.received == message.seq and message.epoch == self._context.epoch:
             # Its answer got lost: it is taken for news once more.
-            machine.heard -= 1
+            machine.received -= 1
         updates(self, ticket, message, now_ns)
 
     def counted(self: Accounting, unit: Any, machine: Any, count: int) -> int:
@@ -133,7 +133,7 @@ def _freed_below_nothing(patch: Patch, hit: Hit) -> None:
             self.take(unit, machine, went - count)
         return count
 
-    patch.setattr(Machines, "news", reported)
+    patch.setattr(Machines, "updates", reported)
     patch.setattr(Accounting, "gone", counted)
 
 
@@ -166,7 +166,7 @@ def _free_when_evicted(patch: Patch, hit: Hit) -> None:
         end(self, process, reason)
         if goes:
             hit()
-            self.news.freed(process.unit, 1, "stopped")
+            self.updates.freed(process.unit, 1, "stopped")
             process.ready_ns = -1
 
     def released(self: Tubo, process: Process, reason: str) -> None:
@@ -174,7 +174,7 @@ def _free_when_evicted(patch: Patch, hit: Hit) -> None:
             release(self, process, reason)
             return
         with Patch.context() as silent:
-            silent.setattr(self.news, "freed", _nothing)
+            silent.setattr(self.updates, "freed", _nothing)
             release(self, process, reason)
 
     patch.setattr(Tubo, "_end_process", ended)

@@ -33,20 +33,20 @@ def test_an_elided_server_is_never_silent():
 
 
 @given(st.lists(st.integers(1, 40), min_size=1, max_size=8), st.integers(1, 12), st.integers(5, 60))
-def test_looking_when_told_finds_everybody_at_the_first_tick_past_the_timeout(heard, scan, timeout):
-    detector = FailureDetector(len(heard), timeout, scan, 0)
-    for server, at in enumerate(heard):
+def test_looking_when_told_finds_everybody_at_the_first_tick_past_the_timeout(received, scan, timeout):
+    detector = FailureDetector(len(received), timeout, scan, 0)
+    for server, at in enumerate(received):
         detector.record_contact(server, at)
-    now, found = max(heard), {}
+    now, found = max(received), {}
     while (check := detector.next_check_ns(now)) is not None:
         assert check > now
         assert check % scan == 0
         now = check
         found |= dict.fromkeys(detector.silent(now), now)
-    for server, at in enumerate(heard):
+    for server, at in enumerate(received):
         tick = -(-(at + timeout) // scan) * scan
         # Looking does not go back to before the last that was heard.
-        first = max(tick, -(-(max(heard) + 1) // scan) * scan)
+        first = max(tick, -(-(max(received) + 1) // scan) * scan)
         assert found[server] == first
 
 

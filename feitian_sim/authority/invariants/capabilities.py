@@ -83,7 +83,7 @@ class RightsModel:
         #: The key that has signed each capability.
         self.signers: dict[str, str] = {}
         #: The latest update version that each machine has received.
-        self.heard: dict[str, int] = {}
+        self.received: dict[str, int] = {}
         # Facts ``zhongkui.change`` by what they name: all that were proposed, and those that are certainly in force.
         self._proposed: dict[str, None] = {}
         self._kept: dict[str, list[facts.ChangeProposed]] = {}
@@ -147,7 +147,7 @@ class RightsModel:
 
     def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestJudged) -> str:
         """Whether the machine has received the revocation of a link, or the expiry of the key."""
-        kept, received = self._kept, self.heard.get(fact.machine, 0)
+        kept, received = self._kept, self.received.get(fact.machine, 0)
         for link in links:
             if link.serial in kept and kept[link.serial][0].version <= received:
                 return f"the machine has heard that {link.serial} is revoked"
@@ -157,9 +157,9 @@ class RightsModel:
         for change in kept.get(links[0].key, ()):
             if (
                 change.version <= received
-                and fact.clock_ns > change.asked_ns + self.rules.overlap_ns + self.rules.skew_ns
+                and fact.clock_ns > change.requested_ns + self.rules.overlap_ns + self.rules.skew_ns
             ):
-                return f"the key {change.key} was replaced at {change.asked_ns} ns, and the overlap is over"
+                return f"the key {change.key} was replaced at {change.requested_ns} ns, and the overlap is over"
         return ""
 
 
@@ -224,7 +224,7 @@ class PermissionsAreJustified(Invariant):
 
     @on("zhongkui.news_heard")
     def _on_received(self, now_ns: int, fact: facts.NewsHeard) -> None:
-        self.model.heard[fact.machine] = max(fact.version, self.model.heard.get(fact.machine, 0))
+        self.model.received[fact.machine] = max(fact.version, self.model.received.get(fact.machine, 0))
 
     @on("zhongkui.issued")
     def _renewed(self, now_ns: int, fact: facts.Issued) -> None:

@@ -381,7 +381,7 @@ class Assessment:
                 if source.effect == "loss" or source.down_s is None
                 else float(np.diff(TAILED)[source.down_s > known_s].sum())
             )
-            injections = float(source.strikes.sum()) * len(source.sizes) * repaired
+            injections = float(source.injections.sum()) * len(source.sizes) * repaired
             # The last piece of a repair waits about twice as long as the mean one.
             busy_s += injections * 2 * max(0.0, float(quantiles[0][np.isfinite(quantiles[0])].mean()) - known_s)
         return busy_s / self.horizon_s
@@ -413,9 +413,9 @@ class Assessment:
         if self._blocked_share:
             # The chain assumes that every repair finds a target.
             return None
-        injections = sum(float(source.strikes.sum()) for source in sources)
+        injections = sum(float(source.injections.sum()) for source in sources)
         for source in sources:
-            is_steady = np.ptp(source.strikes) <= 1e-9 * source.strikes[0] and (source.member >= 0).all()
+            is_steady = np.ptp(source.injections) <= 1e-9 * source.injections[0] and (source.member >= 0).all()
             if (
                 source.effect != "loss"
                 or source.unit == "rack"

@@ -33,7 +33,7 @@ def detection_note(sources: Sequence[Source], waits_s: Sequence[float], timeout_
             continue
         taken = source.chance if source.taken is None else float(source.taken.sum() / source.sizes.sum())
         # The expected number of times that a piece is lost to this source.
-        losses = float(source.strikes.sum()) * taken * float(np.mean(source.member >= 0))
+        losses = float(source.injections.sum()) * taken * float(np.mean(source.member >= 0))
         at_risk_s += losses * wait_s
         detection_s += losses * min(wait_s, timeout_s) * (source.unit != "disk")
     if 2 * detection_s <= at_risk_s:

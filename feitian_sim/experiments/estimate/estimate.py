@@ -74,7 +74,7 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
         runs=scenario.runs,
         cpu_seconds=_OVERHEAD_S + runs * (build_s + run_s),
         memory_bytes=memory_bytes + _FIGURES_BYTES,
-        pilot_ratio=1.0 if pilot.is_whole else pilot.looks[-1][0] * SECOND / scenario.duration,
+        pilot_ratio=1.0 if pilot.is_whole else pilot.samples[-1][0] * SECOND / scenario.duration,
     )
 
 
@@ -84,7 +84,7 @@ def _repairs(loaded: Loaded) -> list[Repairs]:
 
 def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tuple[float, float]:
     """Return the CPU seconds of a whole run at the pilot run's rate, and the number of repairs that they include."""
-    reached_s, spent_s = pilot.looks[-1]
+    reached_s, spent_s = pilot.samples[-1]
     if pilot.is_whole:
         return spent_s, sum(burst.replicas for burst in repairs)
     duration_s = scenario.duration / SECOND
@@ -92,9 +92,9 @@ def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tu
     bursts = [burst for burst in repairs if burst.start_s > 0 or burst.end_s < duration_s]
     covered = sum(burst.until(reached_s) if burst in bursts else burst.replicas for burst in repairs)
     until_s = min((burst.start_s for burst in bursts), default=reached_s)
-    samples = [sample for sample in pilot.looks if sample[0] <= until_s]
+    samples = [sample for sample in pilot.samples if sample[0] <= until_s]
     if len(samples) < 2:
-        samples = list(pilot.looks)
+        samples = list(pilot.samples)
     last = samples[-1]
     first = max(sample for sample in samples[:-1] if sample[1] <= (1 - OF_LATE) * last[1])
     rate = (last[1] - first[1]) / (last[0] - first[0])
@@ -118,5 +118,5 @@ def _with_less_data(loaded: Loaded, ratio: float) -> Loaded:
 
 def _kept_bytes(pilot: Pilot, run_s: float) -> int:
     """The facts that a run keeps: they grow with the time that it takes."""
-    later_s = max(0.0, run_s - pilot.looks[-1][1])
+    later_s = max(0.0, run_s - pilot.samples[-1][1])
     return round(max(0, pilot.end_bytes - pilot.built_bytes) + later_s * min(pilot.grown_bytes_per_s, _PER_SECOND_BYTES))

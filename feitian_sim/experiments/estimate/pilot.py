@@ -31,7 +31,7 @@ class Pilot:
 
     build_s: float
     #: Simulated time and processor time since the beginning of the simulation, in order; without loading code.
-    looks: tuple[tuple[float, float], ...]
+    samples: tuple[tuple[float, float], ...]
     #: Whether it came to the end of the run, which may be before the scenario's duration.
     is_whole: bool
     #: Memory of the process when the platform was built, and in the end.
@@ -54,7 +54,7 @@ class _Watch:
         self._longest_ns = max(1, duration_ns // _CHECKS)
         self._step_ns = min(self._longest_ns, SECOND // 1000)
         self._clock_s, self._modules, self._bytes = process_time(), len(sys.modules), resident_bytes()
-        self.looks = [(0.0, 0.0)]
+        self.samples = [(0.0, 0.0)]
         #: Growth of memory in the late part.
         self.late_bytes = 0
         sim.call_later(self._step_ns, self._recheck)
@@ -62,13 +62,13 @@ class _Watch:
     def check(self) -> float:
         """Read the clock; returns the processor seconds since the last look."""
         clock_s, modules, resident = process_time(), len(sys.modules), resident_bytes()
-        took_s, spent_s = clock_s - self._clock_s, self.looks[-1][1]
+        took_s, spent_s = clock_s - self._clock_s, self.samples[-1][1]
         if modules > self._modules and took_s > _CHECK_EVERY_S:
             # Importing and compiling code happens once, so it is left out of the rate.
             took_s = _CHECK_EVERY_S
         elif spent_s > (1 - OF_LATE) * self._limit_s:
             self.late_bytes += resident - self._bytes
-        self.looks.append((self._sim.now / SECOND, spent_s + took_s))
+        self.samples.append((self._sim.now / SECOND, spent_s + took_s))
         self._clock_s, self._modules, self._bytes = process_time(), modules, resident
         return took_s
 
@@ -104,7 +104,7 @@ def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> P
         watch.check()
     end_bytes, grown = resident_bytes(), max(0.0, watch.late_bytes / (OF_LATE * limit_s))
     platform.dissolve()
-    return Pilot(build_s, tuple(watch.looks), is_whole, built_bytes, end_bytes, grown)
+    return Pilot(build_s, tuple(watch.samples), is_whole, built_bytes, end_bytes, grown)
 
 
 def resident_bytes() -> int:

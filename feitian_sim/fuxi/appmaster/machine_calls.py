@@ -34,10 +34,10 @@ class MachineCalls:
         """Have the Tubo stop workers."""
         self._call(machine, tubo_at(machine), StopWorkers(self._app, self._attempt, tuple(workers)))
 
-    def query(self, machine: str, heard: Callable[[WorkersAre], object]) -> None:
+    def query(self, machine: str, received: Callable[[WorkersAre], object]) -> None:
         """Query the worker runtime for the workers that run on a machine."""
         message = AskWorkers(self._app, self._attempt, self._host.endpoint.address)
-        self._call(machine, workers_at(machine), message, heard)
+        self._call(machine, workers_at(machine), message, received)
 
     def _call(self, machine: str, address: str, message: object, received: Callable[[Any], object] | None = None) -> None:
         losses = self._lost.get(machine, 0)

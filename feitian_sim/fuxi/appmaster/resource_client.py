@@ -290,7 +290,7 @@ class ResourceClient:
             demands,
             holdings,
             epoch=self.epoch,
-            heard=self._received,
+            received=self._received,
             seq=self._sent,
         )
         self._finder.call(message, self._call_ns, self._now_registered, self._not_registered)

@@ -29,7 +29,7 @@ class JobSeen:
 
     def __init__(self) -> None:
         #: The number of its latest JobMaster.
-        self.life = 0
+        self.incarnation = 0
         self.numbers: dict[str, int] = {}
         self.instances: dict[int, int] = {}
         #: By task: tasks that must be complete before it may start.
@@ -68,8 +68,8 @@ class CommittedOnce(Invariant):
     @on("fuxi.task_planned")
     def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         job = self.jobs.setdefault(fact.app, JobSeen())
-        if fact.life > job.life:
-            job.life = fact.life
+        if fact.incarnation > job.incarnation:
+            job.incarnation = fact.incarnation
             job.missing = {(task, instance): None for task, done in job.committed.items() for instance in done}
         job.numbers[fact.task] = fact.number
         job.instances[fact.number] = fact.instances
@@ -78,7 +78,7 @@ class CommittedOnce(Invariant):
     @on("fuxi.instance_restored")
     def _restored(self, now_ns: int, fact: job_facts.InstanceRestored) -> None:
         job = self.jobs[fact.app]
-        if fact.life == job.life:
+        if fact.incarnation == job.incarnation:
             job.missing.pop((fact.task, fact.instance), None)
             job.committed.setdefault(fact.task, {})[fact.instance] = None
 
@@ -89,10 +89,10 @@ class CommittedOnce(Invariant):
         task = job.numbers[fact.task]
         was = job.is_committed(task, fact.instance)
         text = f"instance {fact.instance} of {fact.app}/{fact.task} was committed as attempt {fact.attempt}"
-        if fact.life < job.life:
+        if fact.incarnation < job.incarnation:
             # The successor has restored what was durable before; the fact of the commit may come late.
             if not was:
-                self.violate(now_ns, f"{text} by attempt {fact.life} of its master, after attempt {job.life} took over")
+                self.violate(now_ns, f"{text} by attempt {fact.incarnation} of its master, after attempt {job.incarnation} took over")
             return
         if was:
             self.violate(now_ns, f"{text}, and it had been committed before")
@@ -101,7 +101,7 @@ class CommittedOnce(Invariant):
     @on("fuxi.output_lost")
     def _lost(self, now_ns: int, fact: job_facts.OutputLost) -> None:
         job = self.jobs[fact.app]
-        if fact.life == job.life:
+        if fact.incarnation == job.incarnation:
             task = job.numbers[fact.task]
             job.committed.get(task, {}).pop(fact.instance, None)
             job.missing.pop((task, fact.instance), None)
@@ -110,7 +110,7 @@ class CommittedOnce(Invariant):
     def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         self.evaluated += 1
         job = self.jobs.get(fact.job)
-        if not fact.ok or job is None or fact.attempt < job.life:
+        if not fact.ok or job is None or fact.attempt < job.incarnation:
             return
         for task, count in job.instances.items():
             done = len(job.committed.get(task, ()))
@@ -134,7 +134,7 @@ class InputsFirst(Invariant):
     @on("fuxi.instance_ordered")
     def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
         job = self._seen.jobs[fact.app]
-        if fact.life < job.life or not job.after[fact.task]:
+        if fact.incarnation < job.incarnation or not job.after[fact.task]:
             return
         self.evaluated += 1
         before = job.first_open(fact.task)
@@ -165,7 +165,7 @@ class DoneStaysDone(Invariant):
         self.evaluated += 1
         job = self._seen.jobs[fact.app]
         text = f"instance {fact.instance} of {fact.app}, task {fact.task}, attempt {fact.attempt}"
-        if fact.life == job.life and job.is_committed(fact.task, fact.instance):
+        if fact.incarnation == job.incarnation and job.is_committed(fact.task, fact.instance):
             self.violate(now_ns, f"{text}, is committed, and was given to a worker on {fact.machine}")
         key = (fact.app, fact.task, fact.instance, fact.attempt)
         if key in self._given:
@@ -182,11 +182,11 @@ class DoneStaysDone(Invariant):
     @on("fuxi.job_started")
     def _started(self, now_ns: int, fact: job_facts.JobStarted) -> None:
         job = self._seen.jobs.get(fact.job)
-        if job is None or fact.attempt != job.life or fact.attempt == 1 or fact.job in self._ended:
+        if job is None or fact.attempt != job.incarnation or fact.attempt == 1 or fact.job in self._ended:
             return
         self.evaluated += 1
         for task, instance in job.missing:
-            self.violate(now_ns, f"master {job.life} of {fact.job} has forgotten instance {instance} of task {task}")
+            self.violate(now_ns, f"master {job.incarnation} of {fact.job} has forgotten instance {instance} of task {task}")
 
     @on("fuxi.app_ended")
     def _over(self, now_ns: int, fact: facts.AppEnded) -> None:
@@ -215,11 +215,11 @@ class BadMachinesAreAvoided(Invariant):
 
     @on("fuxi.machine_avoided")
     def _bad(self, now_ns: int, fact: job_facts.MachineAvoided) -> None:
-        self._avoids.setdefault((fact.app, fact.life), {})[fact.machine] = None
+        self._avoids.setdefault((fact.app, fact.incarnation), {})[fact.machine] = None
 
     @on("fuxi.instance_ordered")
     def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
-        avoided = self._avoids.get((fact.app, fact.life))
+        avoided = self._avoids.get((fact.app, fact.incarnation))
         if avoided:
             self.evaluated += 1
             if fact.machine in avoided:

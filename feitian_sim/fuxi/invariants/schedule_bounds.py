@@ -96,7 +96,7 @@ class NoFasterThanItsChain(Invariant):
         if before_ns != fact.compute_ns:
             text = f"instance {fact.instance} of {fact.app}, task {fact.task}, takes {fact.compute_ns} ns"
             self.violate(
-                now_ns, f"{text} for attempt {fact.life} of its master, and took {before_ns} ns for an earlier one"
+                now_ns, f"{text} for attempt {fact.incarnation} of its master, and took {before_ns} ns for an earlier one"
             )
 
     @on("fuxi.instance_committed")

@@ -170,13 +170,13 @@ class TaskPhases(Fact):
 
 @fact("fuxi.instance_committed", canonical=False, detail=True)
 class InstanceCommitted(Fact):
-    """This attempt of an instance is committed to the job's snapshot. ``life``: the attempt of the JobMaster."""
+    """This attempt of an instance is committed to the job's snapshot. ``incarnation``: the attempt of the JobMaster."""
 
     app: str
     task: str
     instance: int
     attempt: int
-    life: int
+    incarnation: int
 
 
 @fact("fuxi.output_lost", canonical=False, detail=True)
@@ -187,7 +187,7 @@ class OutputLost(Fact):
     task: str
     instance: int
     attempt: int
-    life: int
+    incarnation: int
 
 
 @fact("fuxi.task_planned", canonical=False, detail=True)
@@ -196,7 +196,7 @@ class TaskPlanned(Fact):
     be done before, and of those whose output it reads while they run. ``vector``: the resources of a worker."""
 
     app: str
-    life: int
+    incarnation: int
     number: int
     task: str
     instances: int
@@ -212,7 +212,7 @@ class InstanceDrawn(Fact):
     task's plan."""
 
     app: str
-    life: int
+    incarnation: int
     task: int
     instance: int
     compute_ns: int
@@ -224,7 +224,7 @@ class InstanceRestored(Fact):
     ``fuxi.job_started``."""
 
     app: str
-    life: int
+    incarnation: int
     task: int
     instance: int
 
@@ -234,7 +234,7 @@ class InstanceOrdered(Fact):
     """A JobMaster has decided that a worker runs an instance."""
 
     app: str
-    life: int
+    incarnation: int
     task: int
     instance: int
     attempt: int
@@ -248,7 +248,7 @@ class MachineAvoided(Fact):
     """An attempt of a JobMaster has put a machine on its job's blacklist."""
 
     app: str
-    life: int
+    incarnation: int
     machine: str
 
 

@@ -73,7 +73,7 @@ class LocalOutputs:
 
     def is_affected(self, machine: int) -> bool:
         """Whether the machine has ever lost outputs; if not, they need not be checked."""
-        return machine in self._affected or any(disk.life for disk in self._machines[machine].disks)
+        return machine in self._affected or any(disk.incarnation for disk in self._machines[machine].disks)
 
     def has_all(self, app: str, machine: int, task: int, instances: Iterable[int]) -> bool:
         """Whether the outputs of these instances of a task are on a machine."""

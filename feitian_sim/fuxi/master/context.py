@@ -52,7 +52,7 @@ class AppState:
         "claims",
         "failures",
         "grants",
-        "heard",
+        "received",
         "machine",
         "ordered",
         "record",
@@ -93,7 +93,7 @@ class AppState:
         self.claims: dict[int, None] = {}
         self.grants = GrantBox()
         #: Sequence number of the last :class:`Demand` that was applied.
-        self.heard = 0
+        self.received = 0
 
     @property
     def name(self) -> str:
@@ -105,7 +105,7 @@ class MachineState:
     """A machine, as its Tubo reports it."""
 
     __slots__ = (
-        "allow", "boot", "capacity", "disabled_ns", "ends", "health", "heard", "incarnation", "index", "marks", "name",
+        "allow", "boot", "capacity", "disabled_ns", "ends", "health", "received", "incarnation", "index", "marks", "name",
         "standing", "surprised", "reason",
     )  # fmt: skip
 
@@ -118,7 +118,7 @@ class MachineState:
         self.incarnation = 0
         self.boot = 0
         #: Sequence number of the last :class:`News` that was applied.
-        self.heard = 0
+        self.received = 0
         self.health = 100
         #: Since when it is disabled, and why; -1 while it is not.
         self.disabled_ns = -1

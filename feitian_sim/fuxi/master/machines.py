@@ -58,7 +58,7 @@ class Machines:
         rebooted = machine.standing == "up" and message.boot != machine.boot
         machine.incarnation, machine.boot = message.incarnation, message.boot
         machine.health = message.health
-        machine.heard = message.seq if message.epoch == context.epoch else 0
+        machine.received = message.seq if message.epoch == context.epoch else 0
         context.changed_machines[machine.index] = None
         if rebooted:
             self.lose(machine, now_ns)
@@ -84,7 +84,7 @@ class Machines:
             message.incarnation == machine.incarnation
             and message.epoch == self._context.epoch
             and message.boot == machine.boot
-            and message.seq < machine.heard
+            and message.seq < machine.received
         )
 
     def _known(self, message: Hello) -> tuple[str, ...]:
@@ -119,7 +119,7 @@ class Machines:
         """Reconcile the scheduler's counts with a Tubo's report and the allowances in flight to it."""
         context = self._context
         if message.epoch == context.epoch:
-            machine.allow.acknowledge_up_to(message.heard)
+            machine.allow.acknowledge_up_to(message.received)
         coming = machine.allow.coming()
         reported = {(running.app, running.unit): running for running in message.running}
         counted = {
@@ -161,19 +161,19 @@ class Machines:
             machine.health = message.health
         context.do(Reply(ticket, Heard(context.epoch, resync=not known)))
 
-    def news(self, ticket: int, message: News, now_ns: int) -> None:
+    def updates(self, ticket: int, message: News, now_ns: int) -> None:
         """A Tubo reports what has changed on its machine."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
         known = self._is_known(machine, message.incarnation) and message.epoch == context.epoch
-        if not known or message.seq > machine.heard + 1:
+        if not known or message.seq > machine.received + 1:
             context.do(Reply(ticket, Heard(context.epoch, resync=True)))
             return
         context.do(Reply(ticket, Heard(context.epoch)))
         self.subscribe(machine.index, now_ns)
-        if message.seq <= machine.heard:
+        if message.seq <= machine.received:
             return
-        machine.heard = message.seq
+        machine.received = message.seq
         for freed in message.freed:
             if freed.reason != "stopped":
                 machine.surprised[freed.app] = None

@@ -91,7 +91,7 @@ class Master:
         """Handle a request. Its answer is among the effects, or among those of a later input."""
         match message:
             case News():
-                self.machines.news(ticket, message, now_ns)
+                self.machines.updates(ticket, message, now_ns)
                 self.drains.check_one(self.context.machines[self.context.index[message.machine]], now_ns)
             case Demand():
                 self.requests.demand(ticket, message, now_ns)

@@ -29,10 +29,10 @@ class ResourceRequests:
             return
         again = message.attempt == app.attempt and message.epoch == context.epoch
         if message.attempt > app.attempt or not again:
-            app.heard = 0
+            app.received = 0
         if again:
-            app.heard = message.seq
-            app.grants.acknowledge_up_to(message.heard)
+            app.received = message.seq
+            app.grants.acknowledge_up_to(message.received)
         elif message.epoch == 0:
             # A master that has just started gets the full state with the answer.
             app.grants.reset()
@@ -97,13 +97,13 @@ class ResourceRequests:
         app = self._applications.check_attempt(ticket, message.app, message.attempt)
         if app is None:
             return
-        if not app.registered or message.epoch != context.epoch or message.seq > app.heard + 1:
+        if not app.registered or message.epoch != context.epoch or message.seq > app.received + 1:
             context.do(Reply(ticket, Heard(context.epoch, resync=True)))
             return
         context.do(Reply(ticket, Heard(context.epoch)))
-        if message.seq <= app.heard:
+        if message.seq <= app.received:
             return
-        app.heard = message.seq
+        app.received = message.seq
         wrong = self._define(app, message.changes)
         if wrong:
             self._applications.end(app, False, wrong)

@@ -148,7 +148,7 @@ class Sampling:
 
     def _count_machine(self, position: int) -> None:
         host, term = self._hosts[position], self._term
-        updates = host.tubo.news
+        updates = host.tubo.updates
         if host.table.is_empty and (updates is None or (updates.in_flight is None and not updates.pending)):
             self._in_use.pop(position, None)
         if term is None:
@@ -161,7 +161,7 @@ class Sampling:
         if updates is not None and machine.standing == "up":
             freed = [(vector_on(position, app, unit), count) for app, unit, count in updates.unreported()]
             report = updates.in_flight
-            if report is not None and report.seq > machine.heard:
+            if report is not None and report.seq > machine.received:
                 sent = [(vector_on(position, part.app, part.unit), part.count) for part in report.freed]
                 freed += sent
                 if (report.machine, report.seq) in term.pending_updates:

@@ -160,7 +160,7 @@ class Machine:
     """
 
     __slots__ = (
-        "_gpu", "capacity", "cards", "claims", "closed", "free", "index", "overcommitted", "rack", "units", "up",
+        "_gpu", "capacity", "gpu_devices", "claims", "closed", "free", "index", "overcommitted", "rack", "units", "up",
     )  # fmt: skip
 
     def __init__(self, index: int, rack: int, dimensions: int, gpu: int = -1) -> None:
@@ -180,11 +180,11 @@ class Machine:
         #: changed.
         self.overcommitted = False
         self._gpu = gpu
-        self.cards = GpuDevices() if gpu >= 0 else None
+        self.gpu_devices = GpuDevices() if gpu >= 0 else None
 
     def open_free(self) -> Vector:
         """The grantable resources: free and not reserved; for GPUs, the maximum that one process can get."""
-        return self.free_after({}) if self.claims or self.cards is not None else tuple(self.free)
+        return self.free_after({}) if self.claims or self.gpu_devices is not None else tuple(self.free)
 
     def free_after(self, ending: Mapping[Unit, int]) -> Vector:
         """The grantable resources after the processes counted in ``ending`` have ended."""
@@ -195,8 +195,8 @@ class Machine:
         for unit, count in self.claims.items():
             for dimension, amount in unit.shape.needs:
                 kept[dimension] -= amount * count
-        if self.cards is not None:
-            gpus = self.gpus_without(ending) if self.claims or ending else self.cards
+        if self.gpu_devices is not None:
+            gpus = self.gpus_without(ending) if self.claims or ending else self.gpu_devices
             # The sum is smaller where adopted processes share a GPU in this accounting.
             kept[self._gpu] = min(kept[self._gpu], gpus.available)
         return tuple(kept)
@@ -214,18 +214,18 @@ class Machine:
         ``claimed``: for a unit with a reservation here; others get no reserved GPUs.
         """
         count = shape.fit(free)
-        if not count or self.cards is None or not shape.vector[self._gpu]:
+        if not count or self.gpu_devices is None or not shape.vector[self._gpu]:
             return count
         # The GPU amount in ``free`` is for one more process; the total and the individual GPUs limit the count.
         count = min(free[place] // amount if place != self._gpu else self.free[place] // amount
                     for place, amount in shape.needs)  # fmt: skip
-        gpus = self.cards if claimed or not self.claims else self.gpus_without({})
+        gpus = self.gpu_devices if claimed or not self.claims else self.gpus_without({})
         return min(count, gpus.fit(shape.vector[self._gpu]))
 
     def resize_gpus(self) -> None:
         """Adjust the number of GPUs after a change of capacity."""
-        if self.cards is not None and len(self.cards.free) != self.capacity[self._gpu] // ONE_GPU:
-            self.cards.resize(self.capacity[self._gpu] // ONE_GPU)
+        if self.gpu_devices is not None and len(self.gpu_devices.free) != self.capacity[self._gpu] // ONE_GPU:
+            self.gpu_devices.resize(self.capacity[self._gpu] // ONE_GPU)
 
     def gpu_of(self, unit: Unit) -> int:
         """The GPUs that a process of a unit needs (thousandths)."""
@@ -233,10 +233,10 @@ class Machine:
 
     def gpus_without(self, ending: Mapping[Unit, int]) -> GpuDevices:
         """The state of the GPUs after these processes have ended and the reserved ones have started."""
-        assert self.cards is not None, "only machines of a cell with GPUs have cards"
+        assert self.gpu_devices is not None, "only machines of a cell with GPUs have cards"
         going = {unit: count for unit, count in ending.items() if count and self.gpu_of(unit)}
         coming = {unit: (self.gpu_of(unit), count) for unit, count in self.claims.items() if self.gpu_of(unit)}
-        return self.cards.foreseen(going, coming)
+        return self.gpu_devices.foreseen(going, coming)
 
     def ending(self) -> dict[Unit, int]:
         """The processes here that are returning or being reclaimed."""
@@ -303,8 +303,8 @@ class Accounting:
         for dimension, amount in unit.shape.needs:
             free[dimension] -= amount * count
             used[dimension] += amount * count
-        if machine.cards is not None and (needed := machine.gpu_of(unit)):
-            machine.cards.take(unit, needed, count)
+        if machine.gpu_devices is not None and (needed := machine.gpu_of(unit)):
+            machine.gpu_devices.take(unit, needed, count)
         added(unit.held, machine.index, count)
         machine.units[unit] = None
         if unit.party.used is not group.used:
@@ -360,8 +360,8 @@ class Accounting:
         for dimension, amount in unit.shape.needs:
             free[dimension] += amount * went
             used[dimension] -= amount * went
-        if machine.cards is not None and machine.gpu_of(unit):
-            machine.cards.release(unit, went)
+        if machine.gpu_devices is not None and machine.gpu_of(unit):
+            machine.gpu_devices.release(unit, went)
         if unit.party.used is not used:
             add(unit.party.used, unit.shape, -went)
             unit.party.known = None
@@ -400,7 +400,7 @@ class Accounting:
 
     def show(self, machine: Machine) -> None:
         """Update the index of free resources for a machine."""
-        self.index.show(machine.index, machine.open_free(), machine.free if machine.cards is not None else None)
+        self.index.show(machine.index, machine.open_free(), machine.free if machine.gpu_devices is not None else None)
         bit = self.index.bits[machine.index]
         if machine.up and not machine.closed:
             self.index.open |= bit

@@ -45,7 +45,7 @@ class ServedPartitions:
         self._lows: list[bytes] = []
         self._served: list[ServedPartition] = []
         # The partitions to include in the next load report.
-        self._news: dict[ServedPartition, None] = {}
+        self._updates: dict[ServedPartition, None] = {}
         # Partitions that it had to drop, with their tokens, until the master changes their assignment.
         self._lost: dict[tuple[int, int], None] = {}
         self._report: Holds | None = None
@@ -59,7 +59,7 @@ class ServedPartitions:
             return False
         if attempt != self.attempt:
             # This master does not know the sizes.
-            self._news = dict.fromkeys(self._served)
+            self._updates = dict.fromkeys(self._served)
         self.attempt, self.number = attempt, number
         self._report = None
         return True
@@ -84,7 +84,7 @@ class ServedPartitions:
     def query(self, held: ServedPartition) -> None:
         """Count a request."""
         held.asked += 1
-        self._news[held] = None
+        self._updates[held] = None
 
     def missing(self, rows: Iterable[Row]) -> list[Row]:
         """Those of the wanted partitions that it does not have, and may load."""
@@ -109,7 +109,7 @@ class ServedPartitions:
         place = bisect_right(self._lows, held.row.low)
         self._lows.insert(place, held.row.low)
         self._served.insert(place, held)
-        self._news[held] = None
+        self._updates[held] = None
         self._report = None
 
     def close(self, held: ServedPartition) -> None:
@@ -134,7 +134,7 @@ class ServedPartitions:
         if held.state == SERVING:
             place = self._served.index(held)
             del self._lows[place], self._served[place]
-            self._news.pop(held, None)
+            self._updates.pop(held, None)
 
     def report(self) -> Holds:
         """The partitions, as a message for the ServiceMaster."""
@@ -146,7 +146,7 @@ class ServedPartitions:
 
     def take_loads(self) -> tuple[PartitionLoad, ...]:
         """The request counts since the last call, and the sizes of the partitions that received requests."""
-        updates, self._news = self._news, {}
+        updates, self._updates = self._updates, {}
         loads = []
         for held in updates:
             assert held.loaded is not None, "it is served"
@@ -154,5 +154,5 @@ class ServedPartitions:
             if held.asked:
                 # Its latest requests may still change its size.
                 held.asked = 0
-                self._news[held] = None
+                self._updates[held] = None
         return tuple(loads)

@@ -57,7 +57,7 @@ class Deadlines:
                 self.at(due_ns)
                 break
         if unit.waiting:
-            self.at(unit.waiting[0].asked_ns + timeout_ns)
+            self.at(unit.waiting[0].requested_ns + timeout_ns)
         if unit.unused_ns >= 0:
             self.at(unit.unused_ns + timeout_ns)
 

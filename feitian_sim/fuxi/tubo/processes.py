@@ -43,7 +43,7 @@ class Processes:
         self._config = config
         self._effects: list[Effect] = []
         #: Reports to the FuxiMaster.
-        self.news = Outgoing(machine, incarnation, table.epoch)
+        self.updates = Outgoing(machine, incarnation, table.epoch)
         self._launches = Launches()
         self.due = Deadlines(config)
 
@@ -78,7 +78,7 @@ class Processes:
         process.ready_ns = now_ns
         self._launches.ended(True)
         if isinstance(process, MasterHere):
-            self.news.master_started(process)
+            self.updates.master_started(process)
         else:
             assert isinstance(process, WorkerProcess), process
             self.due.watch(process, now_ns)
@@ -108,7 +108,7 @@ class Processes:
             process.unit.waiting.remove(process)
             self._drop(process)
             if process.unit.number == 0:
-                self.news.master_ended(process, reason)
+                self.updates.master_ended(process, reason)
         elif process.state in (STARTING, RUNNING):
             process.state = ENDING
             process.unit.add_ending(1)
@@ -121,7 +121,7 @@ class Processes:
         """The allowance for a process does not come: report that to the master that requested it."""
         self._drop(process)
         if process.unit.number == 0:
-            self.news.master_ended(process, "not-allowed")
+            self.updates.master_ended(process, "not-allowed")
         else:
             self._emit(process, "not-allowed")
 
@@ -142,9 +142,9 @@ class Processes:
         unit = process.unit
         self._drop(process)
         unit.release()
-        self.news.freed(unit, 1, _FREED.get(reason, "stopped"))
+        self.updates.freed(unit, 1, _FREED.get(reason, "stopped"))
         if unit.number == 0:
-            self.news.master_ended(process, reason)
+            self.updates.master_ended(process, reason)
         elif reason in _FREED:
             self._emit(process, reason)
         self.table.forget_if_done(process.app)
@@ -154,7 +154,7 @@ class Processes:
         """Return unused allowances to the FuxiMaster."""
         if count:
             unit.allowed -= count
-            self.news.freed(unit, count, "not-started")
+            self.updates.freed(unit, count, "not-started")
             if not unit.unused:
                 unit.unused_ns = -1
 
@@ -200,7 +200,7 @@ class Processes:
 
     def _time_out(self, unit: UnitHere, now_ns: int) -> None:
         before_ns = now_ns - self._config.allocation_timeout
-        while unit.waiting and unit.waiting[0].asked_ns <= before_ns:
+        while unit.waiting and unit.waiting[0].requested_ns <= before_ns:
             self._not_allowed(unit.waiting.popleft())
         if 0 <= unit.unused_ns <= before_ns:
             count = unit.unused

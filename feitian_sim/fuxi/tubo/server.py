@@ -83,7 +83,7 @@ class TuboServer:
         self._wakes_ns = 0
         self._pangu: PanguClient | None = None
         # Applications whose masters are to be notified of ended workers.
-        self._telling: dict[str, AppHere] = {}
+        self._notifying: dict[str, AppHere] = {}
         self._health = 100
         self.core = Tubo(machine.name, self._incarnation, parts.capacity_of(machine), self.table, config.tubo)
         self._packages.serve(process.endpoint, self._source() if parts.pangu is not None else None)
@@ -135,7 +135,7 @@ class TuboServer:
             self._died(process)
         for app in self.table.apps.values():
             if app.gone:
-                self._telling[app.name] = app
+                self._notifying[app.name] = app
         self._run(self.core.wake(now_ns))
         if there:
             masters = sum(isinstance(process, MasterHere) for process in there)
@@ -202,21 +202,21 @@ class TuboServer:
                 case Kill():
                     self._launcher.kill(effect.process)
                 case TellApp():
-                    self._telling[effect.app.name] = effect.app
+                    self._notifying[effect.app.name] = effect.app
                 case TakenIn():
                     if self._sim.facts.wants(Allowed):
                         self._sim.emit(Allowed(self.machine.name, effect.app, effect.unit, effect.delta))
         due_ns = self.core.due.time_ns
         late = due_ns is not None and (self._wake is None or due_ns < self._wakes_ns)
-        if not self._flushing and (late or self._telling or (self.core.news.pending and not self._reporting)):
+        if not self._flushing and (late or self._notifying or (self.core.updates.pending and not self._reporting)):
             self._flushing = True
             self.process.owner.call_later(0, self._flush)
 
     def _flush(self) -> None:
         self._flushing = False
         self._report()
-        if self._telling:
-            reporting, self._telling = self._telling, {}
+        if self._notifying:
+            reporting, self._notifying = self._notifying, {}
             for app in reporting.values():
                 self._exit_notifier.notify(app)
         due_ns = self.core.due.time_ns
@@ -254,8 +254,8 @@ class TuboServer:
                 process.app.name,
                 process.unit.number,
                 process.number,
-                start_ns=process.ready_ns - process.asked_ns,
-                waiting_ns=process.allowed_ns - process.asked_ns,
+                start_ns=process.ready_ns - process.requested_ns,
+                waiting_ns=process.allowed_ns - process.requested_ns,
                 package_ns=process.fetched_ns - process.allowed_ns,
             )
         )
@@ -307,7 +307,7 @@ class TuboServer:
         """Report what has changed to the FuxiMaster."""
         if not self._registration.known_to or self._reporting:
             return
-        updates = self.core.news.next()
+        updates = self.core.updates.next()
         if updates is not None:
             self._reporting = True
             answered = partial(self._reported, updates)
@@ -318,7 +318,7 @@ class TuboServer:
         if reply.resync or reply.epoch != self._registration.known_to:
             self._registration.register()
             return
-        self.core.news.record_contact(updates)
+        self.core.updates.record_contact(updates)
         self._report()
 
     def _not_reported(self, _: CallError) -> None:
@@ -343,9 +343,9 @@ class TuboServer:
         self._check_health()
 
     @property
-    def news(self) -> Outgoing | None:
+    def updates(self) -> Outgoing | None:
         """The updates that it still has to report to the FuxiMaster; None while it is dead."""
-        return self.core.news if self.process.alive else None
+        return self.core.updates if self.process.alive else None
 
     @property
     def incarnation_and_boot(self) -> tuple[int, int]:

@@ -32,7 +32,7 @@ class Tubo(Processes):
     def hello(self, working_disks: int, disks: int) -> Hello:
         """The Hello of this machine: everything about it, including what was not reported yet."""
         table = self.table
-        self.news.included()
+        self.updates.included()
         self._reported = tuple(table.apps)
         running, masters = table.running(), table.masters()
         reported = dict.fromkeys([running_unit.app for running_unit in running] + [master.app for master in masters])
@@ -44,8 +44,8 @@ class Tubo(Processes):
             masters,
             self.health(working_disks, disks),
             epoch=table.epoch,
-            heard=table.heard,
-            seq=self.news.seq,
+            received=table.received,
+            seq=self.updates.seq,
             boot=table.boot,
             others=tuple(name for name in self._reported if name not in reported),
         )
@@ -64,15 +64,15 @@ class Tubo(Processes):
         if message.epoch < table.epoch:
             return []
         if message.epoch > table.epoch:
-            table.epoch, table.heard = message.epoch, 0
-            self.news.start(message.epoch)
+            table.epoch, table.received = message.epoch, 0
+            self.updates.start(message.epoch)
             # Allowances of the FuxiMaster before that have not arrived will never come.
             for app in list(table.apps.values()):
                 for unit in app.units.values():
                     while unit.waiting:
                         self._not_allowed(unit.waiting.popleft())
         # An allowance that was sent before this machine was lost may still be in flight.
-        table.heard = max(table.heard, message.settled)
+        table.received = max(table.received, message.settled)
         known = dict.fromkeys(message.known)
         for name in self._reported:
             here = table.apps.get(name)
@@ -83,11 +83,11 @@ class Tubo(Processes):
     def allow(self, message: Allow, now_ns: int) -> tuple[Heard, list[Effect]]:
         """Apply changed allowances. ``resync`` in the answer: the FuxiMaster is unknown here, or a message is missing."""
         table = self.table
-        if message.epoch < table.epoch or (message.epoch == table.epoch and message.seq <= table.heard):
+        if message.epoch < table.epoch or (message.epoch == table.epoch and message.seq <= table.received):
             return Heard(table.epoch), []
-        if message.epoch > table.epoch or message.seq > table.heard + 1:
+        if message.epoch > table.epoch or message.seq > table.received + 1:
             return Heard(table.epoch, resync=True), []
-        table.heard = message.seq
+        table.received = message.seq
         for change in message.changes:
             self._changed(change, now_ns, message.grace_ns)
         return Heard(table.epoch), self._take()

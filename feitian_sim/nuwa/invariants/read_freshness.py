@@ -80,7 +80,7 @@ class ReadsQueryTheNewestLeader(Invariant):
     @on("replog.read_allowed")
     def _allowed(self, now_ns: int, fact: replog_facts.ReadAllowed) -> None:
         self.evaluated += 1
-        known = bisect_left(self._times_ns.get(fact.group, []), fact.asked_ns)
+        known = bisect_left(self._times_ns.get(fact.group, []), fact.requested_ns)
         if not known:
             return
         newest, own = self._ballots[fact.group][known - 1], self._of.get((fact.group, fact.member), -1)

@@ -109,7 +109,7 @@ class BlockedRepair:
         numbers = [number for number, source in enumerate(self._sources) if not source.times_s]
         sources = [self._sources[number] for number in numbers]
         injections = sum(
-            float(random_source.strikes.sum()) * len(random_source.sizes)
+            float(random_source.injections.sum()) * len(random_source.sizes)
             for random_source in sources
             if random_source.effect != "outage"
         )
@@ -157,7 +157,7 @@ class BlockedRepair:
         for absence in self._absences(for_any_group=True):
             source = absence.source
             if source.effect == "loss" and spares.takes_servers(source):
-                injections = float(source.strikes.sum()) * len(source.sizes)
+                injections = float(source.injections.sum()) * len(source.sizes)
                 rate += injections
                 out_s += injections * float((absence.seconds * absence.shares).sum())
         if not rate:
@@ -205,7 +205,7 @@ class BlockedRepair:
         by_disk = np.zeros(self._table.disk_count)
         for source in self._sources:
             if source.effect == "loss" and self._spares.takes_servers(source):
-                by_disk += (source.member >= 0) * float(source.strikes.sum())
+                by_disk += (source.member >= 0) * float(source.injections.sum())
         return np.bincount(self._spares.server_of, weights=by_disk) / np.maximum(self._spares.disks, 1)
 
     def _likeliest_first(self, servers: Ints, stream: Stream) -> Ints:
@@ -277,10 +277,10 @@ class BlockedRepair:
             counts: Floats
             if source.times_s:
                 before = np.searchsorted(source.times_s, limits_s).astype(np.float64)
-                counts = before * (float(source.strikes.sum()) / len(source.times_s))
+                counts = before * (float(source.injections.sum()) / len(source.times_s))
             else:
                 edges_s = np.linspace(0.0, self._horizon_s, BINS + 1)
-                counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.strikes)])
+                counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.injections)])
             return counts
 
         ended = injections_before(times_s[:, np.newaxis] - absence.seconds)

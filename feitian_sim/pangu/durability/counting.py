@@ -48,7 +48,7 @@ def counted_losses(
     bursts = [source for source in destroying if source not in single]
     total, left_out = Losses(), []
     for source in bursts:
-        injections = float(span.strikes(source).sum()) * len(source.sizes)
+        injections = float(span.injections(source).sum()) * len(source.sizes)
         each = burst_losses(table, source, precision, stream.child(source.name))
         if each is None:
             left_out.append(f"the bursts of {source.name}")
@@ -163,7 +163,7 @@ def _overlaps(
     per_piece = np.bincount(kind.ravel()) / pieces
     exposure = kinds * np.where([source.effect == "damage" for source in own], per_piece[:, np.newaxis], 1.0)
     integral = _OverlapIntegral(waits, numbers, span.horizon_s, scheme.width - scheme.data_count)
-    rates, repeats = np.unique(np.stack([span.strikes(source) for source in own], axis=1), axis=0, return_counts=True)
+    rates, repeats = np.unique(np.stack([span.injections(source) for source in own], axis=1), axis=0, return_counts=True)
     groups, chunks, missing = np.zeros(3), np.zeros(3), 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
         # Orderings of ``count`` pieces in which the last one makes the set fatal.

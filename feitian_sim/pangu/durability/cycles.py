@@ -81,7 +81,7 @@ def biased_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, config: DurabilityConfig, stream: Stream
 ) -> Losses:
     """Losses of the cycles that start in a span. Raises :class:`Degenerate`."""
-    if not any(span.strikes(source).any() for source in sources):
+    if not any(span.injections(source).any() for source in sources):
         return Losses()
     sampler = _Sampler(table, sources, waits, span, stream)
     batch = min(_BATCH, config.cycles)
@@ -117,7 +117,7 @@ def biased_losses(
         sizes = table.lengths[part.group] * table.scheme.lost_counts(masks_of(part.lost)).astype(np.int64)
         incidents = groups * _incidents_per_group(table, sources, waits, part, config.precision, stream)
         injections = (
-            float(span.strikes(sources[scheduled]).sum()) * len(sources[scheduled].sizes) if scheduled >= 0 else 0
+            float(span.injections(sources[scheduled]).sum()) * len(sources[scheduled].sizes) if scheduled >= 0 else 0
         )
         hazard = hazard_of(incidents * (1 / injections), injections) if injections else incidents
         total += Losses(incidents, hazard, groups, Amount.mean_of(part.weight * sizes, count))
@@ -131,7 +131,7 @@ class _Sampler:
         self._table, self._sources, self._waits, self._span, self._stream = table, sources, waits, span, stream
         self._classes = 2 * table.scheme.width
         self._leaning = np.ones((self._classes, len(sources)))
-        self._cumulative = [np.r_[0.0, np.cumsum(source.strikes)] for source in sources]
+        self._cumulative = [np.r_[0.0, np.cumsum(source.injections)] for source in sources]
         self._is_scheduled = np.array([bool(source.times_s) for source in sources])
         self._is_damage = np.array([source.effect == "damage" for source in sources])
         #: Cycles drawn, and sums of their weights: of all, weighted by length, and of the abandoned ones.
@@ -178,7 +178,7 @@ class _Sampler:
             *(np.full(disks.shape, math.inf) for _ in range(4)),
         )  # fmt: skip
         rows = np.arange(count)
-        injections = np.array([self._span.strikes(source) for source in self._sources])
+        injections = np.array([self._span.injections(source) for source in self._sources])
         chosen = self._choose(cycles, rows, exposure.sum(axis=2) * injections.sum(axis=1))
         # Cycles start more often in bins in which any source has a higher failure rate.
         shares = injections / np.maximum(injections.sum(axis=1, keepdims=True), 1e-300)
@@ -246,7 +246,7 @@ class _Sampler:
         first, last = (np.minimum((time / self._span.bin_s).astype(np.int64), BINS - 1) for time in (start, end))
         columns = []
         for source, cumulative in zip(self._sources, self._cumulative, strict=True):
-            rate = source.strikes / self._span.bin_s
+            rate = source.injections / self._span.bin_s
             head, tail = (
                 rate[first] * ((first + 1) * self._span.bin_s - start),
                 rate[last] * (end - last * self._span.bin_s),

@@ -51,7 +51,7 @@ class Source:
     effect: Literal["loss", "damage", "outage"]
     unit: Literal["disk", "machine", "rack"]
     #: Expected failure events per domain in each bin of the horizon: float64[BINS].
-    strikes: Floats
+    injections: Floats
     #: The member of each disk, int64[disks], or -1; and the domain of each member, int64[members].
     member: Ints
     domain: Ints
@@ -121,6 +121,6 @@ class Span:
         """The length of a bin."""
         return self.horizon_s / BINS
 
-    def strikes(self, source: Source) -> Floats:
+    def injections(self, source: Source) -> Floats:
         """Expected failure events per domain of a source in each bin of the span."""
-        return source.strikes[self.first : self.after]
+        return source.injections[self.first : self.after]

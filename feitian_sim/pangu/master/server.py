@@ -129,7 +129,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         self.records: MasterLog | None = None
         # For the ground truth: the longest log of an earlier incarnation, and the disk's incarnation at the last start.
         self._earlier_records: MasterLog | None = None
-        self._disk_life = self.disk.life
+        self._disk_incarnation = self.disk.incarnation
         name = f"{MASTER_ROLE}-{member}"
         process = ServerProcess(kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT, name=name, disk=self.disk)
         # Before the server becomes a candidate.
@@ -144,12 +144,12 @@ class MasterServer(ElectedServer[LeaderTerm]):
     @property
     def earlier_records(self) -> MasterLog | None:
         """The longest log that an earlier incarnation has applied; None if there was none, or the disk was lost since."""
-        return self._earlier_records if self._disk_life == self.disk.life else None
+        return self._earlier_records if self._disk_incarnation == self.disk.incarnation else None
 
     def _open_log(self) -> None:
-        kept = (self._earlier_records, self.records) if self._disk_life == self.disk.life else ()
+        kept = (self._earlier_records, self.records) if self._disk_incarnation == self.disk.incarnation else ()
         logs = [log for log in kept if log is not None]
-        self._earlier_records, self._disk_life = max(logs, key=lambda log: log.count, default=None), self.disk.life
+        self._earlier_records, self._disk_incarnation = max(logs, key=lambda log: log.count, default=None), self.disk.incarnation
         parts, config, process = self._parts, self._parts.config, self.process
         self._campaign: Timer | None = None
         reported = self._emit_record if self._sim.facts.wants(RecordChosen) else None

@@ -67,7 +67,7 @@ class Peer:
     def _forget(self, now_ns: int) -> None:
         """Forget packages that no machine has requested for long."""
         before_ns = now_ns - self._settings.spread.tracker_ttl
-        for key in [stale for stale, tracker in self._trackers.items() if tracker.asked_ns < before_ns]:
+        for key in [stale for stale, tracker in self._trackers.items() if tracker.requested_ns < before_ns]:
             del self._trackers[key]
 
     # As a source

@@ -75,11 +75,11 @@ class Tracker:
         self._wanted = 0
         # All downloads, in order of time.
         self._in_flight: dict[tuple[str, int], int] = {}
-        self.asked_ns = 0
+        self.requested_ns = 0
 
     def seek(self, ticket: int, request: SeekPiece, now_ns: int) -> list[Answer]:
         """Handle a machine's request. Returns answers to it and to others that waited, by their tickets."""
-        self.asked_ns = now_ns
+        self.requested_ns = now_ns
         self._give_up(now_ns)
         if request.failed:
             self._has_not(request.failed)

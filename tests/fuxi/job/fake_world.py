@@ -85,7 +85,7 @@ class FakeWorld:
         self.ended: tuple[bool, str] | None = None
         #: Whether what workers need is where they look for it.
         self.finds_packages = True
-        self.life = 0
+        self.incarnation = 0
         self.core: JobMaster | None = None
         self.on_commit: Callable[[int], None] = lambda number: None
 
@@ -109,11 +109,11 @@ class FakeWorld:
 
     def start(self) -> None:
         """A JobMaster comes up: from nothing, or from what one before it left."""
-        self.life += 1
+        self.incarnation += 1
         sizes = sizes_of(self.plan, self.splits, Stream(7))
-        core = self.core = JobMaster(self.plan, sizes, self.config, self.racks, self.life)
+        core = self.core = JobMaster(self.plan, sizes, self.config, self.racks, self.incarnation)
         self._saving = False
-        if self.life == 1:
+        if self.incarnation == 1:
             core.start(self.now_ns)
         else:
             self.wanted.clear()
@@ -139,7 +139,7 @@ class FakeWorld:
 
     def notify(self, incarnation: int, method: str, *args: Any) -> None:
         """Say something to the JobMaster, if that life of it still lives."""
-        if self.core is not None and self.life == incarnation:
+        if self.core is not None and self.incarnation == incarnation:
             getattr(self.core, method)(*args, self.now_ns)
             self.after()
 
@@ -166,7 +166,7 @@ class FakeWorld:
             self._start(order)
         for numbers in effects.recalls.values():
             for number in numbers:
-                self.later(0, self._end_batch, self.life, number)
+                self.later(0, self._end_batch, self.incarnation, number)
         for machine, pieces in effects.forget.items():
             for piece in pieces:
                 self.kept.pop(piece, None)
@@ -195,7 +195,7 @@ class FakeWorld:
         check_ns = core.next_check_ns(self.now_ns)
         if check_ns is not None and check_ns != self._checking:
             self._checking = check_ns
-            self.later(check_ns - self.now_ns, self.notify, self.life, "wake")
+            self.later(check_ns - self.now_ns, self.notify, self.incarnation, "wake")
 
     def _free(self, machine: int, task: int, number: int) -> None:
         self.held[task, machine] -= number
@@ -222,18 +222,18 @@ class FakeWorld:
                     self.free[machine] -= number
                     self.held[task, machine] = self.held.get((task, machine), 0) + number
                     preferred[machine] = max(0, preferred.get(machine, 0) - number)
-                    self.notify(self.life, "granted", task, machine, number)
+                    self.notify(self.incarnation, "granted", task, machine, number)
 
     def _save_soon(self) -> None:
         core = self.core
         if core is not None and core.commits.dirty and not self._saving:
             self._saving = True
             data = core.commits.start().encoded()
-            self.later(SAVE_NS, self._saved, self.life, data)
+            self.later(SAVE_NS, self._saved, self.incarnation, data)
 
     def _saved(self, incarnation: int, data: bytes) -> None:
         # The version that was read fences who has been replaced.
-        if incarnation == self.life and self.core is not None:
+        if incarnation == self.incarnation and self.core is not None:
             self.stored = data
             self.writes += 1
             self._saving = False
@@ -244,10 +244,10 @@ class FakeWorld:
     def _up(self, number: int) -> None:
         worker = self.workers.get(number)
         if worker is not None and self.finds_packages:
-            self.notify(self.life, "workers_ready", worker.machine, worker.task, [number])
+            self.notify(self.incarnation, "workers_ready", worker.machine, worker.task, [number])
         elif worker is not None:
             self._end([number])
-            self.notify(self.life, "workers_gone", worker.machine, [number], "no-package")
+            self.notify(self.incarnation, "workers_gone", worker.machine, [number], "no-package")
 
     def _start(self, order: Order) -> None:
         worker = self.workers[order.worker]
@@ -273,19 +273,19 @@ class FakeWorld:
         self.kept[order.piece] = (order.machine, result)
         worker.results.append(result)
         if reason or not worker.queue:
-            self._end_batch(self.life, order.worker)
+            self._end_batch(self.incarnation, order.worker)
         else:
             self._start(worker.queue.pop(0))
 
     def _end_batch(self, incarnation: int, number: int) -> None:
         worker = self.workers.get(number)
-        if worker is None or self.core is None or incarnation != self.life:
+        if worker is None or self.core is None or incarnation != self.incarnation:
             return
         queue, worker.queue = worker.queue, []
         results, worker.results = worker.results, []
         self.reports += 1
         self.core.handed_back([(number, order.piece) for order in queue], self.now_ns)
-        self.notify(self.life, "results", worker.machine, results)
+        self.notify(self.incarnation, "results", worker.machine, results)
 
     def lose(self, machine: int) -> None:
         """A machine dies."""
@@ -295,7 +295,7 @@ class FakeWorld:
         self.kept = {piece: kept for piece, kept in self.kept.items() if kept[0] != machine}
         for key in [key for key in self.held if key[1] == machine]:
             del self.held[key]
-        self.notify(self.life, "lost", machine)
+        self.notify(self.incarnation, "lost", machine)
 
 
 def task_plan(name: str, instances: int, *, after: tuple[EdgePlan, ...] = (), **options: object) -> TaskPlan:

@@ -140,7 +140,7 @@ def test_f10_after_a_restart_exactly_the_unfinished_run_again(m: int, rest: str)
     world = FakeWorld(plan, machines=4, slots=1)
 
     def stop(number: int) -> None:
-        if number >= m and world.life == 1:
+        if number >= m and world.incarnation == 1:
             world.kill()
 
     world.on_commit = stop

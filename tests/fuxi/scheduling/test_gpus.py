@@ -150,8 +150,8 @@ def test_no_unit_waits_beside_cards_that_it_could_use(seed: int) -> None:
                 scheduler.freed(app, unit, machine, chance.randint(1, held), number)
         scheduler.check()
         for index, machine in enumerate(scheduler._accounting.machines):
-            assert machine.cards is not None
-            free = machine.cards.free
+            assert machine.gpu_devices is not None
+            free = machine.gpu_devices.free
             assert min(free) >= 0
             assert sum(free) == machine.free[GPUS.gpu], "cards and sum differ"
             for app, _, _, _ in scheduler.waiting():

@@ -84,7 +84,7 @@ def test_the_vectorised_choice_is_that_of_a_loop_over_hosts(kind):
             for host in range(len(hosts))
             if hosts.free[0, host] >= need.millicores
             and hosts.free[1, host] >= need.memory_bytes
-            and (not need.gpu_thousandths or max(hosts.cards[:, host]) >= need.gpu_thousandths)
+            and (not need.gpu_thousandths or max(hosts.gpu_devices[:, host]) >= need.gpu_thousandths)
         ]
         scores = [_scores(kind, hosts, need, host) for host in with_room]
         placed = placer.place(need)
@@ -107,8 +107,8 @@ def test_random_fit_gives_each_host_its_share():
 def test_a_share_of_a_gpu_goes_to_the_fullest_card_that_has_room():
     hosts = _hosts(1)
     hosts.take(0, Need(1, 1, 600), gpu=1)
-    assert hosts.take(0, Need(1, 1, 400)).cards == (1,)
-    assert hosts.take(0, Need(1, 1, 400)).cards == (0,)
+    assert hosts.take(0, Need(1, 1, 400)).gpu_devices == (1,)
+    assert hosts.take(0, Need(1, 1, 400)).gpu_devices == (0,)
 
 
 def _fragmentation(hosts, host, cpu, memory, gpus, expected):
@@ -136,7 +136,7 @@ def test_fragmentation_gradient_descent_is_that_of_a_loop_over_hosts_cards_and_r
         points = {}
         for host in np.flatnonzero(allowed).tolist():
             cpu, memory = int(hosts.free[0, host]), int(hosts.free[1, host])
-            gpus = hosts.cards[:, host].tolist()
+            gpus = hosts.gpu_devices[:, host].tolist()
             before = _fragmentation(hosts, host, cpu, memory, gpus, expected)
             cases = []
             for gpu in range(4):

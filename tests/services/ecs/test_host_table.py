@@ -106,7 +106,7 @@ def test_a_placer_that_is_built_again_knows_what_was_placed():
     for placed in kept:
         second.restore(placed)
     assert (first.hosts.free == second.hosts.free).all()
-    assert (first.hosts.cards == second.hosts.cards).all()
+    assert (first.hosts.gpu_devices == second.hosts.gpu_devices).all()
     assert second.place(_SMALL, group).host == 2
     assert second.place(_SMALL, group) is None
 

@@ -110,7 +110,7 @@ class Pool:
         self._turn = 0
         self._retries = _MAX_RETRIES
         self._waiting: deque[Request] = deque()
-        self._news: tuple[str, ...] | None = None
+        self._updates: tuple[str, ...] | None = None
         #: Requests received, requests answered, and those answered with a server error.
         self.started = self.answered = self.failed = 0
         self._window_ns = config.scale.metric_window if config.scale is not None else 0
@@ -121,12 +121,12 @@ class Pool:
 
     def listed(self, addresses: tuple[str, ...]) -> None:
         """Set the list of instances; it takes effect when the router has reloaded its configuration."""
-        is_reloading, self._news = self._news is not None, addresses
+        is_reloading, self._updates = self._updates is not None, addresses
         if not is_reloading:
             self._owner.call_later(self._routing.reload, self._reload)
 
     def _reload(self) -> None:
-        addresses, self._news = dict.fromkeys(self._news or ()), None
+        addresses, self._updates = dict.fromkeys(self._updates or ()), None
         for address in [address for address in self._targets if address not in addresses]:
             self._targets.pop(address).is_known = False
         for address in addresses:

@@ -46,7 +46,7 @@ class FragmentationGradientDescent(HostPolicy):
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """The allowed host with the highest score. Without GPUs all hosts tie."""
-        if not len(hosts.cards):
+        if not len(hosts.gpu_devices):
             return lowest(hosts, np.zeros(len(hosts)), allowed)
 
         def score(some: Integers) -> Floats:
@@ -70,7 +70,7 @@ class FragmentationGradientDescent(HostPolicy):
 
 
 def _growth_of_few(hosts: HostTable, need: Need, some: Integers, usual: FrequentNeeds) -> Floats:
-    free, gpus = hosts.free[:, some], hosts.cards[:, some]
+    free, gpus = hosts.free[:, some], hosts.gpu_devices[:, some]
     if 0 < need.gpu_thousandths < WHOLE_GPU:
         has_room = gpus >= need.gpu_thousandths
         # Case n puts the share on GPU n.
@@ -117,5 +117,5 @@ def stranded(hosts: HostTable) -> tuple[int, int]:
     gpus = 0
     for at in range(0, len(hosts) if hosts.free[GPU].any() else 0, _AT_ONCE):
         some = np.arange(at, min(at + _AT_ONCE, len(hosts)))
-        gpus += int(_useless_gpus(hosts, some, hosts.free[:, None, some], hosts.cards[:, None, some], usual).sum())
+        gpus += int(_useless_gpus(hosts, some, hosts.free[:, None, some], hosts.gpu_devices[:, None, some], usual).sum())
     return cores // usual.requests, gpus // usual.requests

@@ -48,7 +48,7 @@ class Taken:
     """The allocation of an instance on a host, with the numbers of its GPUs."""
 
     need: Need
-    cards: tuple[int, ...] = ()
+    gpu_devices: tuple[int, ...] = ()
 
 
 class HostTable:
@@ -84,7 +84,7 @@ class HostTable:
         #: Position of the rack in ``racks``.
         self.rack: Integers = shown[_RACK]
         #: Free thousandths of each GPU; a row for each GPU number, 0 where a host has no such GPU.
-        self.cards: Integers = shown[_GPUS:]
+        self.gpu_devices: Integers = shown[_GPUS:]
         #: Free thousandths of the emptiest GPU, and number of GPUs that are wholly free.
         self.largest_share: Integers = shown[_LARGEST]
         self.whole_gpus: Integers = shown[_WHOLE]
@@ -117,7 +117,7 @@ class HostTable:
             capacity.gpus * WHOLE_GPU,
         )
         self.free[:, index] = self.capacity[:, index] = amounts
-        self.cards[: capacity.gpus, index] = WHOLE_GPU
+        self.gpu_devices[: capacity.gpus, index] = WHOLE_GPU
         self.rack[index] = self.racks.index(rack)
         self.rank[index] = index if self._ties is None else self._ties.child(identity or name).integer(_RANKS)
         self._model[index] = self._models.setdefault(capacity.gpu_model, len(self._models))
@@ -177,7 +177,7 @@ class HostTable:
 
     def fullest_gpu(self, index: int, thousandths: int) -> int:
         """The fullest GPU of a host that has ``thousandths`` free. Raises ValueError when none has."""
-        free = self.cards[:, index].tolist()
+        free = self.gpu_devices[:, index].tolist()
         return min((left, gpu) for gpu, left in enumerate(free) if left >= thousandths)[1]
 
     def take(self, index: int, need: Need, gpu: int | None = None) -> Taken:
@@ -189,7 +189,7 @@ class HostTable:
         if 0 < need.gpu_thousandths < WHOLE_GPU:
             gpus = (self.fullest_gpu(index, need.gpu_thousandths) if gpu is None else gpu,)
         elif need.gpu_thousandths:
-            free = np.flatnonzero(self.cards[:, index] == WHOLE_GPU)
+            free = np.flatnonzero(self.gpu_devices[:, index] == WHOLE_GPU)
             gpus = tuple(free[: need.gpu_thousandths // WHOLE_GPU].tolist())
         taken = Taken(need, gpus)
         self.take_again(index, taken)
@@ -210,14 +210,14 @@ class HostTable:
         free[MEMORY, index] += sign * need.memory_bytes
         if need.gpu_thousandths:
             free[GPU, index] += sign * need.gpu_thousandths
-            for gpu in taken.cards:
-                self.cards[gpu, index] += sign * min(need.gpu_thousandths, WHOLE_GPU)
+            for gpu in taken.gpu_devices:
+                self.gpu_devices[gpu, index] += sign * min(need.gpu_thousandths, WHOLE_GPU)
             self._count_gpus(index)
         self._changes += 1
         self._changed[index] = self._changes
 
     def _count_gpus(self, index: int) -> None:
-        free = self.cards[:, index].tolist()
+        free = self.gpu_devices[:, index].tolist()
         self.largest_share[index] = max(free, default=0)
         self.whole_gpus[index] = free.count(WHOLE_GPU)
 
@@ -251,7 +251,7 @@ class HostTable:
 
     def _alike(self, some: Integers) -> tuple[Integers, Integers]:
         """Group hosts with equal resources: the position of one host per group, and the group of each host."""
-        resources = (self.free[:, some], np.sort(self.cards[:, some], axis=0), self._model[None, some])
+        resources = (self.free[:, some], np.sort(self.gpu_devices[:, some], axis=0), self._model[None, some])
         rows = np.ascontiguousarray(np.concatenate(resources).T)
         whole_rows = rows.view((np.void, rows.itemsize * rows.shape[1]))
         _, first, same = np.unique(whole_rows, return_index=True, return_inverse=True)

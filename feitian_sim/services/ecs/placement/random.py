@@ -29,5 +29,5 @@ class RandomFit(HostPolicy):
 
     def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """Any GPU that has room. The draw chose the host by its leading digits; the next ones choose the GPU."""
-        candidates = np.flatnonzero(hosts.cards[:, host] >= need.gpu_thousandths)
+        candidates = np.flatnonzero(hosts.gpu_devices[:, host] >= need.gpu_thousandths)
         return int(candidates[int(uniform * _ENOUGH % 1 * len(candidates))])
