@@ -145,7 +145,7 @@ def warn_of(file: Path, options: SweepOptions) -> None:
 
 def sweep_figures(folder: Path) -> list[Path]:
     """Draw the figures of a sweep into its folder."""
-    from feitian_sim.report import render_study, no_figure_reason
+    from feitian_sim.report import no_figure_reason, render_study
 
     paths = render_study(folder)
     if not paths:

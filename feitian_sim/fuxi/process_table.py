@@ -26,7 +26,7 @@ WAITING, STARTING, RUNNING, ENDING, GONE = range(5)
 class Process:
     """One process of an application, from its request to its end."""
 
-    __slots__ = ("allowed_ns", "app", "requested_ns", "number", "owner", "ready_ns", "state", "unit", "reason")
+    __slots__ = ("allowed_ns", "app", "number", "owner", "ready_ns", "reason", "requested_ns", "state", "unit")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, requested_ns: int) -> None:
         self.app = app
@@ -46,7 +46,7 @@ class Process:
 class WorkerProcess(Process):
     """A worker. The worker runtime knows its work."""
 
-    __slots__ = ("batch", "started_ns", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec")
+    __slots__ = ("batch", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec", "started_ns")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, requested_ns: int) -> None:
         super().__init__(app, unit, number, requested_ns)

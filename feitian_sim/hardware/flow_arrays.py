@@ -45,8 +45,8 @@ class Net(NamedTuple):
 
     ``flow_ints`` int64[6, flows], ``flow_floats`` float64[6, flows], ``crossings`` int64[4, crossings], ``link_ints``
     int64[6, links], ``link_floats`` float64[4, links]: the rows are named above. ``capacity`` float64[links], bytes per
-    second; ``maximum`` float64[links], the sum of the highest possible rates of the flows on each link. ``heap_share`` and
-    ``heap_entry``: room for the heap of a region's links and caps.
+    second; ``maximum`` float64[links], the sum of the highest possible rates of the flows on each link. ``heap_share``
+    and ``heap_entry``: room for the heap of a region's links and caps.
     """
 
     flow_ints: Ints

@@ -37,8 +37,8 @@ _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
 class AtLeast(float):
     """A lower bound: something that it measures had not ended when the run did.
 
-    ``maximum`` is the upper bound; infinity when it is not known. Operations of a continuous load are assumed to end soon: a
-    value that only they could raise has itself as ``maximum``.
+    ``maximum`` is the upper bound; infinity when it is not known. Operations of a continuous load are assumed to end
+    soon: a value that only they could raise has itself as ``maximum``.
     """
 
     __slots__ = ("maximum",)

@@ -138,8 +138,8 @@ class RequestJudged(Fact):
     """The guard has checked a message ``checks`` times, once for each permission that it needs.
 
     ``needs``: a line for each permission, with its resource after a space. ``capability``: the text form of the presented
-    capability, empty for none. ``rejected``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock of
-    the machine.
+    capability, empty for none. ``rejected``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock
+    of the machine.
     """
 
     machine: str

@@ -98,8 +98,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.balance_moved_bytes",
         "B",
-        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with reason=balance: sum of size_bytes). A lower "
-        "bound while such a move is open.",
+        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with reason=balance: sum of size_bytes). "
+        "A lower bound while such a move is open.",
         lambda tables: tables.bounded(_moved_bytes(tables, reason="balance"), _MOVE, "balance"),
         label="data moved by rebalancing",
         category="total",
@@ -128,8 +128,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.balancing_s",
         "s",
-        "Time from the start of the first move for balance to the end of the last (pangu.move with reason=balance). While "
-        "such a move is open at the end of the run, the time until then is a lower bound.",
+        "Time from the start of the first move for balance to the end of the last (pangu.move with reason=balance). "
+        "While such a move is open at the end of the run, the time until then is a lower bound.",
         balancing_s,
         label="rebalancing time",
         category="duration",
@@ -245,7 +245,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.used_spread_max_ratio",
         "ratio",
-        f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: maximum - minimum).",
+        f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: maximum - "
+        "minimum).",
         _widest,
         label="peak disk use spread",
         category="share",

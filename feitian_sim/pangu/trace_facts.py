@@ -157,8 +157,8 @@ class MasterHeard(Fact):
 class ReplicaHeld(Fact):
     """The replica of a chunk, as a disk holds it.
 
-    ``reason``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or the
-    run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the
+    ``reason``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or
+    the run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the
     end, the active master names it to clients. ``content`` is empty for a random access file.
     """
 

@@ -12,6 +12,6 @@ time for a notebook.
 from feitian_sim.report.comparison import ComparisonPlots
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.plots import Plots
-from feitian_sim.report.render import render, render_study, report, no_figure_reason
+from feitian_sim.report.render import no_figure_reason, render, render_study, report
 
-__all__ = ["ComparisonPlots", "Drawing", "Omitted", "Plots", "render", "render_study", "report", "no_figure_reason"]
+__all__ = ["ComparisonPlots", "Drawing", "Omitted", "Plots", "no_figure_reason", "render", "render_study", "report"]

@@ -24,7 +24,7 @@ from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, BASELINE_GREY, SeriesStyle, paper_style
+from feitian_sim.report.style import BASELINE_GREY, CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, SeriesStyle, paper_style
 
 DOCUMENT = "durability.json"
 Part = Mapping[str, Any]

@@ -20,11 +20,11 @@ from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.series import Floats, Series
 from feitian_sim.report.style import (
+    BASELINE_GREY,
     COLUMN_IN,
     DOTTED,
     DRAWN,
     OPERATION_STYLES,
-    BASELINE_GREY,
     SeriesStyle,
     paper_style,
 )

@@ -170,7 +170,9 @@ def _check_steps(policy: HotspotPolicy, partitions: list[PartitionSight], limits
             case Split():
                 assert known[step.partition].can_split, f"{where}: partition {step.partition} cannot be split"
     splits = sum(isinstance(step, Split) for step in steps)
-    assert len(partitions) + splits <= limits.maximum, f"{where}: {splits} splits lead to more than {limits.maximum} partitions"
+    assert len(partitions) + splits <= limits.maximum, (
+        f"{where}: {splits} splits lead to more than {limits.maximum} partitions"
+    )
 
 
 def _touched(step: Step) -> tuple[int, ...]:

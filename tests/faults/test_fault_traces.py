@@ -45,7 +45,9 @@ def test_kept_and_dropped_add_up_to_the_published_count(
     assert read.rows == row_count
     assert len(read.injections) + sum(read.dropped.values()) == row_count
     assert read.injections
-    assert [injection.time_ns for injection in read.injections] == sorted(injection.time_ns for injection in read.injections)
+    assert [injection.time_ns for injection in read.injections] == sorted(
+        injection.time_ns for injection in read.injections
+    )
 
 
 @pytest.mark.data

@@ -21,7 +21,7 @@ from feitian_sim.scenario import build, load_text
 
 Rows = tuple[str, list[tuple[Any, ...]]]
 SUBMITTED: Rows = ("time_s app app_kind user", [(0.0, "l.a", "job", "u"), (50.0, "l.b", "job", "u")])
-ENDED: Rows = ("time_s app ok why ran_s", [(10.0, "l.a", True, "", 10.0)])
+ENDED: Rows = ("time_s app ok reason ran_s", [(10.0, "l.a", True, "", 10.0)])
 WAITED_FOR: Rows = ("time_s ends_as what load start_s count", [(100.0, "fuxi.app_ended", "l.b", "l", 50.0, 1)])
 COMPLETE: Rows = ("time_s load", [(100.0, "l")])
 
@@ -55,7 +55,7 @@ def test_of_a_load_that_continues_some_jobs_are_always_open() -> None:
 
 def test_a_job_that_no_fuxi_master_answers_is_open_since_it_was_requested() -> None:
     """There is no fuxi.app_submitted of it."""
-    account = ("time_s begun asking refused finished failed running lost", [(100.0, 1, 1, 0, 0, 0, 0, 0)])
+    account = ("time_s started asking rejected finished failed running lost", [(100.0, 1, 1, 0, 0, 0, 0, 0)])
     found = measured(unfinished=WAITED_FOR, load_account=account)
     assert found["fuxi.job_completion_s.max"] == 50
     assert (found["fuxi.jobs_submitted_count"], found["fuxi.jobs_unanswered_count"]) == (0, 1)
@@ -116,7 +116,7 @@ def test_workers_that_never_come_up_raise_the_mean_start() -> None:
 
 SERVICE: Rows = ("time_s app app_kind user", [(0.0, "kv", "service", "u")])
 LOADED = "time_s app partition token low high"
-UNLOADED = "time_s app partition token why closed_s"
+UNLOADED = "time_s app partition token reason closed_s"
 
 
 def test_keys_that_nobody_serves_at_the_end_are_counted_and_timed() -> None:
@@ -128,7 +128,7 @@ def test_keys_that_nobody_serves_at_the_end_are_counted_and_timed() -> None:
     found = measured(app_submitted=SERVICE, **tables)
     assert found["fuxi.partitions_unowned_count"] == 2
     assert (found["fuxi.partition_pause_s.max"], found["fuxi.partition_pause_s.open"]) == (99, 2)
-    stopped = ("time_s app ok why ran_s", [(50.0, "kv", False, "stopped", 50.0)])
+    stopped = ("time_s app ok reason ran_s", [(50.0, "kv", False, "stopped", 50.0)])
     assert "fuxi.partitions_unowned_count" not in measured(app_submitted=SERVICE, app_ended=stopped, **tables)
 
 

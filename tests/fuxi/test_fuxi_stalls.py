@@ -117,7 +117,7 @@ def test_a_service_whose_keys_nobody_serves_is_stalled() -> None:
     loaded = ("time_s app partition token low high", [(5.0, "kv", 1, 1, 0, 10)])
     tables = {"app_submitted": service, "master_ready": READY, "service_started": started, "partition_loaded": loaded}
     assert reported(**tables) == []
-    late, early = (("time_s app partition token why", [(at_s, "kv", 1, 1, "died")]) for at_s in (950.0, 400.0))
+    late, early = (("time_s app partition token reason", [(at_s, "kv", 1, 1, "died")]) for at_s in (950.0, 400.0))
     assert reported(**tables, partition_unloaded=late) == []
     assert reported(**tables, partition_unloaded=early) == [("service", 1, 400.0, "partitions that no worker serves: 1")]
     assert reported(app_submitted=service, master_ready=READY) == [

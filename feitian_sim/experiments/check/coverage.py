@@ -6,8 +6,8 @@ not happen counts as zero:
 - *faults*: the kinds that the profile can draw on this cluster. An injection without effect does not count.
 - *messages*: the classes of requests and notes that any port has served. A message counts when the guard has admitted it.
 - *refusals*: the errors of a call, the denial reasons of the guard, and the codes that the scenario's subsystems declare
-  (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that have
-  only a text count together, as ``kuafu.remote``.
+  (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that
+  have only a text count together, as ``kuafu.remote``.
 - *invariants*: those that apply to the scenario. Each evaluation counts.
 """
 

@@ -186,7 +186,9 @@ def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
     if not kept.rollouts:
         return ()
     last = kept.rollouts[-1]
-    before = [rollout for rollout in planned(scenario, scenario.dayu).rollouts if rollout.at_ns <= last.started_s * SECOND]
+    before = [
+        rollout for rollout in planned(scenario, scenario.dayu).rollouts if rollout.at_ns <= last.started_s * SECOND
+    ]
     alike = [rollout for rollout in before if not last.versions or dict(rollout.versions) == last.versions]
     return alike[-1].batches if alike else ()
 

@@ -18,7 +18,7 @@ from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.event_files import recorder_for
-from feitian_sim.experiments.results.manifest import StartInfo, RunRecord, document, file_hashes, total_digest
+from feitian_sim.experiments.results.manifest import RunRecord, StartInfo, document, file_hashes, total_digest
 from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs
@@ -204,7 +204,9 @@ def _deferred(errors: list[Exception]) -> Iterator[None]:
         errors.append(error)
 
 
-def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt) -> None:
+def _keep(
+    loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt
+) -> None:
     """Keep the finished runs of an interrupted experiment in a folder that cannot be taken for a complete result."""
     if folder.placed is not None:
         return

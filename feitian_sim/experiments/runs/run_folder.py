@@ -52,7 +52,9 @@ def write_run(folder: Path, number: int, done: Done) -> None:
             "warnings": record.warnings,
             "metrics": {name: plain(value) for name, value in record.metrics.items()},
             # For each value that is a lower bound, its upper bound; null when that is not known.
-            "at_most": {name: plain(value.maximum) for name, value in record.metrics.items() if isinstance(value, AtLeast)},
+            "at_most": {
+                name: plain(value.maximum) for name, value in record.metrics.items() if isinstance(value, AtLeast)
+            },
         },
     )
     cost = {"facts": record.facts, "cpu_seconds": record.cpu_seconds, "wall_seconds": record.wall_seconds}

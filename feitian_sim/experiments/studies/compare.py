@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.manifest import StartInfo, RunRecord
+from feitian_sim.experiments.results.manifest import RunRecord, StartInfo
 from feitian_sim.experiments.results.reader import BASE, Results
 from feitian_sim.experiments.results.store import Building
 from feitian_sim.experiments.runs.run_folder import read_record

@@ -21,7 +21,14 @@ from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, StartInfo, RunRecord, document, file_hashes, total_digest
+from feitian_sim.experiments.results.manifest import (
+    SCHEMA_VERSION,
+    RunRecord,
+    StartInfo,
+    document,
+    file_hashes,
+    total_digest,
+)
 from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import Engine, HereEngine

@@ -92,7 +92,10 @@ class CommittedOnce(Invariant):
         if fact.incarnation < job.incarnation:
             # The successor has restored what was durable before; the fact of the commit may come late.
             if not was:
-                self.violate(now_ns, f"{text} by attempt {fact.incarnation} of its master, after attempt {job.incarnation} took over")
+                self.violate(
+                    now_ns,
+                    f"{text} by attempt {fact.incarnation} of its master, after attempt {job.incarnation} took over",
+                )
             return
         if was:
             self.violate(now_ns, f"{text}, and it had been committed before")
@@ -186,7 +189,9 @@ class DoneStaysDone(Invariant):
             return
         self.evaluated += 1
         for task, instance in job.missing:
-            self.violate(now_ns, f"master {job.incarnation} of {fact.job} has forgotten instance {instance} of task {task}")
+            self.violate(
+                now_ns, f"master {job.incarnation} of {fact.job} has forgotten instance {instance} of task {task}"
+            )
 
     @on("fuxi.app_ended")
     def _over(self, now_ns: int, fact: facts.AppEnded) -> None:

@@ -117,7 +117,9 @@ class TheLeastGoesFirst(Invariant):
         for line in fact.spared.split():
             app, unit, group, priority = line.rsplit(":", 3)
             if int(unit) and group == fact.group and int(priority) < fact.priority:
-                text = f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.reason})"
+                text = (
+                    f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.reason})"
+                )
                 self.violate(now_ns, f"{text}, and {app}/{unit} of priority {priority} stays")
 
 
@@ -187,7 +189,9 @@ class DisabledGetNothing(Invariant):
         self.evaluated += 1
         self._disabled = dict.fromkeys(fact.machines.split())
         if len(self._disabled) > fact.maximum:
-            self.violate(now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.maximum}: {fact.machines}")
+            self.violate(
+                now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.maximum}: {fact.machines}"
+            )
 
     @on("fuxi.granted")
     def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:

@@ -52,9 +52,9 @@ class AppState:
         "claims",
         "failures",
         "grants",
-        "received",
         "machine",
         "ordered",
+        "received",
         "record",
         "registered",
         "requested",
@@ -105,8 +105,20 @@ class MachineState:
     """A machine, as its Tubo reports it."""
 
     __slots__ = (
-        "allow", "boot", "capacity", "disabled_ns", "ends", "health", "received", "incarnation", "index", "marks", "name",
-        "standing", "surprised", "reason",
+        "allow",
+        "boot",
+        "capacity",
+        "disabled_ns",
+        "ends",
+        "health",
+        "incarnation",
+        "index",
+        "marks",
+        "name",
+        "reason",
+        "received",
+        "standing",
+        "surprised",
     )  # fmt: skip
 
     def __init__(self, index: int, name: str, capacity: Vector) -> None:

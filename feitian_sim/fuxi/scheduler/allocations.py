@@ -160,7 +160,17 @@ class Machine:
     """
 
     __slots__ = (
-        "_gpu", "capacity", "gpu_devices", "claims", "closed", "free", "index", "overcommitted", "rack", "units", "up",
+        "_gpu",
+        "capacity",
+        "claims",
+        "closed",
+        "free",
+        "gpu_devices",
+        "index",
+        "overcommitted",
+        "rack",
+        "units",
+        "up",
     )  # fmt: skip
 
     def __init__(self, index: int, rack: int, dimensions: int, gpu: int = -1) -> None:

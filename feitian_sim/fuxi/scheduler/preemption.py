@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from heapq import heappop, heappush
 from itertools import islice
 
-from feitian_sim.fuxi.scheduler.allocations import Accounting, Machine, Moves, Unit, Reason, total
+from feitian_sim.fuxi.scheduler.allocations import Accounting, Machine, Moves, Reason, Unit, total
 from feitian_sim.fuxi.scheduler.free_index import Shape, machines_of
 from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
 from feitian_sim.fuxi.scheduler.quota import Group
@@ -126,7 +126,9 @@ class Preemption:
         for skipped in avoided:
             search.push(skipped)
 
-    def _places(self, unit: Unit, reason: Reason, known: dict[tuple[Reason, Group, int], dict[int, int]]) -> Iterator[Machine]:
+    def _places(
+        self, unit: Unit, reason: Reason, known: dict[tuple[Reason, Group, int], dict[int, int]]
+    ) -> Iterator[Machine]:
         """Machines with units that may be displaced, those with the lowest priorities first."""
         # With a right by quota, the priority of the unit does not matter.
         kind = (reason, unit.group, unit.priority if reason == "preempted" else 0)

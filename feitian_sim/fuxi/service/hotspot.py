@@ -48,9 +48,9 @@ class HotLimits:
     """The limits from the service's description.
 
     ``split_above``, ``move_above``: requests per second of a partition, of a worker. ``imbalance``: maximum multiple of
-    the mean load, for workers above a tenth of ``move_above``. ``maximum``: maximum number of partitions. ``split_bytes``: a
-    larger partition is split. ``merge_below``: two neighbours with fewer requests per second are merged, if more than
-    ``minimum`` partitions are left.
+    the mean load, for workers above a tenth of ``move_above``. ``maximum``: maximum number of partitions.
+    ``split_bytes``: a larger partition is split. ``merge_below``: two neighbours with fewer requests per second are
+    merged, if more than ``minimum`` partitions are left.
     """
 
     split_above: float

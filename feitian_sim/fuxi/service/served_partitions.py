@@ -17,7 +17,7 @@ LOADING, SERVING, UNLOADING, GONE = range(4)
 class ServedPartition:
     """One partition under one token."""
 
-    __slots__ = ("asked", "closed_ns", "in_flight", "loaded", "owner", "row", "since_ns", "state", "reason")
+    __slots__ = ("asked", "closed_ns", "in_flight", "loaded", "owner", "reason", "row", "since_ns", "state")
 
     def __init__(self, row: Row, since_ns: int) -> None:
         self.row = row

@@ -249,7 +249,9 @@ class WorkerRuntime:
             worker.ended.clear()
         running = [worker for worker in app.workers.values() if worker.state == RUNNING]
         states = tuple(
-            WorkerState(running_worker.number, running_worker.unit.number, running_worker.piece, running_worker.started_ns)
+            WorkerState(
+                running_worker.number, running_worker.unit.number, running_worker.piece, running_worker.started_ns
+            )
             for running_worker in running
         )
         kept = tuple(result for worker in running for result in worker.kept.values())

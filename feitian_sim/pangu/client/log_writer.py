@@ -44,7 +44,7 @@ _NEVER = 1 << 62
 class _Append:
     """An append that is not acknowledged yet. ``end_bytes``: where it ends in the chunk to which it was sent last."""
 
-    __slots__ = ("started_ns", "crc", "end_bytes", "ended", "extent")
+    __slots__ = ("crc", "end_bytes", "ended", "extent", "started_ns")
 
     def __init__(self, extent: Extent, ended: Ended, started_ns: int) -> None:
         self.extent = extent

@@ -334,7 +334,11 @@ class _Sampler:
         # The clock of a group that is lost has no part in its likelihood.
         cycles.weight[rows] *= np.where(self._table.scheme.fatal(masks_of(cycles.lost[rows])), 1.0, ratio)
         cycles.cause[rows, column], cycles.step[rows, column], cycles.level[rows, column] = source, step, level
-        cycles.started[rows, column], cycles.known[rows, column], cycles.due[rows, column] = started, known, started + wait
+        cycles.started[rows, column], cycles.known[rows, column], cycles.due[rows, column] = (
+            started,
+            known,
+            started + wait,
+        )
 
     def _repair(self, cycles: _Cycles, rows: Ints) -> None:
         """End the outages and the repairs that are due in these rows."""

@@ -19,7 +19,7 @@ from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send, WakeAt
 from feitian_sim.pangu.master.log_records import ServerModeSet
-from feitian_sim.pangu.master.moves import Limits, Moves, Running, Reason
+from feitian_sim.pangu.master.moves import Limits, Moves, Reason, Running
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages import CloneChunk, Cloned, CloneFailed, Done
 from feitian_sim.pangu.move_facts import DrainBlocked, MoveFailed, ReplicaMoved, ServerDrained

@@ -149,7 +149,10 @@ class MasterServer(ElectedServer[LeaderTerm]):
     def _open_log(self) -> None:
         kept = (self._earlier_records, self.records) if self._disk_incarnation == self.disk.incarnation else ()
         logs = [log for log in kept if log is not None]
-        self._earlier_records, self._disk_incarnation = max(logs, key=lambda log: log.count, default=None), self.disk.incarnation
+        self._earlier_records, self._disk_incarnation = (
+            max(logs, key=lambda log: log.count, default=None),
+            self.disk.incarnation,
+        )
         parts, config, process = self._parts, self._parts.config, self.process
         self._campaign: Timer | None = None
         reported = self._emit_record if self._sim.facts.wants(RecordChosen) else None

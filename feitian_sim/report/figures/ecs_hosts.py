@@ -15,13 +15,13 @@ from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, counts, held, over_runs, peaks
 from feitian_sim.report.style import (
+    BASELINE_GREY,
     BLUE,
     CYCLE,
     DASHED,
     GREEN,
     SKY,
     SOLID,
-    BASELINE_GREY,
     VERMILLION,
     SeriesStyle,
     paper_style,

@@ -13,7 +13,7 @@ from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, P
 from feitian_sim.report.figures.jobs import all_attempts_of, most_eventful_job, natural
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
-from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, BASELINE_GREY, VERMILLION, paper_style
+from feitian_sim.report.style import BASELINE_GREY, BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_span
 
 _COLOURS = (BLUE, ORANGE, GREEN, PURPLE, SKY)

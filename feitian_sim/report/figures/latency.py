@@ -15,7 +15,7 @@ from feitian_sim.report.figures.operations import longest_open_s, operation_name
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, edges, over_runs, window_percentiles
-from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, paper_style, baseline
+from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, baseline, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 #: Style of each percentile; p99 is heavier and dotted, so that it is visible in grey print, too.

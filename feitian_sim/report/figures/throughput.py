@@ -7,7 +7,7 @@ from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.operations import failures, operation_names, throughput, window_edges
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import CYCLE, SeriesStyle, operation_style, paper_style, baseline
+from feitian_sim.report.style import CYCLE, SeriesStyle, baseline, operation_style, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _FAILED = SeriesStyle(CYCLE[6].colour, width=0.9)

@@ -30,7 +30,7 @@ from feitian_sim.services.oss.space import Space
 class SharedFile:
     """Shared file: a log file to which this server appends small objects."""
 
-    __slots__ = ("started_ns", "path", "size_bytes", "unsettled", "unused_bytes", "waiting", "writer")
+    __slots__ = ("path", "size_bytes", "started_ns", "unsettled", "unused_bytes", "waiting", "writer")
 
     def __init__(self, path: str, writer: LogWriter, started_ns: int) -> None:
         self.path = path

@@ -122,7 +122,9 @@ class NuwaClients:
         lost = sum(1 for path in self._made if path not in nodes)
         lost += sum(1 for path, version in self._written.items() if path not in nodes or nodes[path].version < version)
         self._sim.emit(
-            NuwaAccount(self.name, self._driver.started, self._driver.succeeded, self._driver.failed, len(self._made), lost)
+            NuwaAccount(
+                self.name, self._driver.started, self._driver.succeeded, self._driver.failed, len(self._made), lost
+            )
         )
 
 

@@ -37,7 +37,7 @@ COMMITS = Table("_commits", 64)
 class Transaction:
     """One transaction. ``id``: its number among those of its connection."""
 
-    __slots__ = ("started_ns", "connection", "error", "id", "is_committing", "is_running", "number", "seen_ns", "writes")
+    __slots__ = ("connection", "error", "id", "is_committing", "is_running", "number", "seen_ns", "started_ns", "writes")
 
     def __init__(self, number: int, connection: str, id: int, now_ns: int) -> None:
         self.number = number
