@@ -256,8 +256,8 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     # A violation ends its run, so many invariants go unevaluated for that reason alone.
     is_cut_short = len(found.failed) * 2 > found.seeds
     for name, (claim, remedy) in remedies(generator, () if is_cut_short else found.unevaluated).items():
-        click.echo(f"never judged: {name}: {claim}")
-        click.echo(f"  to have it judged: {'' if _unevaluated(found) else 'run more seeds, or '}{remedy}")
+        click.echo(f"never evaluated: {name}: {claim}")
+        click.echo(f"  to have it evaluated: {'' if _unevaluated(found) else 'run more seeds, or '}{remedy}")
     if unreached := found.unreached:
         more = f"; {len(unreached) - _LINES} more with --json" if len(unreached) > _LINES else ""
         click.echo(f"never reached (situations that no seed met): {'; '.join(unreached[:_LINES])}{more}")
@@ -268,7 +268,7 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
         ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
     ]
     if unevaluated := _unevaluated(found):
-        rows.append(("never judged", str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
+        rows.append(("never evaluated", str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
     click.echo("")
     print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
 

@@ -344,7 +344,7 @@ def _outcome(rollout: RolloutHistory) -> str:
     elif rollout.paused_s is not None:
         how += f" since {quantity(rollout.paused_s, 's')}"
     reason = f": {rollout.reason}" if rollout.reason else ""
-    return f"{rollout.what}, begun at {quantity(rollout.started_s, 's')}: {how}{reason}"
+    return f"{rollout.what}, started at {quantity(rollout.started_s, 's')}: {how}{reason}"
 
 
 def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:

@@ -40,7 +40,7 @@ def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], d
             ("chunks", number(found.chunks)),
             ("repairs in a run", number(found.repairs)),
             ("runs", number(found.runs)),
-            ("processor time", quantity(found.cpu_seconds, "s")),
+            ("CPU time", quantity(found.cpu_seconds, "s")),
             *([("with all points of its sweep", all_points)] if points > 1 else []),
             ("memory", quantity(found.memory_bytes, "bytes")),
             ("pilot run", f"{100 * found.pilot_ratio:.3g}% of the simulated time"),

@@ -75,5 +75,5 @@ def _print_examples(directory: Path, run: int, as_json: bool) -> ExitCode:
     if as_json:
         print_json({"schema_version": 1, "examples": [{"option": option, "what": what} for option, what in found]})
     else:
-        print_table(("ask with", "to learn about"), found)
+        print_table(("option", "to learn about"), found)
     return ExitCode.DONE

@@ -122,7 +122,7 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
     yield Curves("Requests failed", "/s", edges[:-1], {label: y for label, y in errors.items() if y.any()})
     yield Curves("Slowest request", "s", edges[:-1], slowest, is_log=True)
     yield Curves("Median latency", "s", edges[:-1], medians, is_log=True)
-    yield Curves("Requests under way", "", edges[:-1], in_flight)
+    yield Curves("Requests in flight", "", edges[:-1], in_flight)
 
 
 def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, dict[str, Floats]]:

@@ -195,7 +195,7 @@ def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
         "batches": len(batches),
         "started": format_seconds(first.ordered_s),
         "took": format_seconds(max(got_s) - first.ordered_s) if got_s else "",
-        "gates": "way back" if first.is_back else "".join(against[-1:]) or (f"{passed} passed" if passed else "none"),
+        "gates": "rollback" if first.is_back else "".join(against[-1:]) or (f"{passed} passed" if passed else "none"),
     }
 
 

@@ -245,7 +245,7 @@ _VIEWS: tuple[tuple[str, str, str, Callable[[StoredRun, View], View]], ...] = (
     ("disk", "Disk use", "Bytes on the disks of each machine, as a share of their capacity.", _disk),
     (
         "processor",
-        "Processor",
+        "CPU",
         "Cores that are busy or held by workers at the last sample, as a share of all.",
         _cpu,
     ),

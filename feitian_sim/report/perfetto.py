@@ -184,7 +184,7 @@ def _counters(run: StoredRun) -> Iterator[tuple[str, str, Any, Any]]:
                 values = columns[name][rows].astype(np.float64)
                 changes = np.diff(values, prepend=-1) != 0
                 if values.any():
-                    label = "chunks that lack a replica" if name == "chunks" else name
+                    label = "under-replicated chunks" if name == "chunks" else name
                     yield machine, label, columns["time_s"][rows][changes], values[changes]
 
 

@@ -118,7 +118,7 @@ class LoadDriver:
         """Inconsistencies in the counts."""
         if self.in_flight >= 0:
             return []
-        return [f"load {self._name}: {self.started} begun, {self.succeeded} succeeded and {self.failed} failed"]
+        return [f"load {self._name}: {self.started} started, {self.succeeded} succeeded and {self.failed} failed"]
 
     def emit_account(self) -> None:
         """Emit the load's totals as a canonical fact, for loads whose single operations are not canonical."""

@@ -86,5 +86,5 @@ def test_a_folder_without_scenarios_is_rejected(tmp_path: Path, capsys: pytest.C
 def test_what_was_never_evaluated_names_its_remedy(capsys: pytest.CaptureFixture[str]):
     invoke(["check", str(_NUWA), "-n", "1", "--profile", "none", "--double", "0", "--no-shrink", "-q"])
     lines = capsys.readouterr().out.splitlines()
-    (place,) = (number for number, line in enumerate(lines) if line.startswith("never judged: NW9L: "))
+    (place,) = (number for number, line in enumerate(lines) if line.startswith("never evaluated: NW9L: "))
     assert "add a load of kind lock" in lines[place + 1]

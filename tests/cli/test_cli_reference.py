@@ -68,7 +68,7 @@ def test_an_estimate_says_that_it_is_rough(queue: Path, capsys: pytest.CaptureFi
     assert (found["machines"], found["pilot_ratio"]) == (4, 1.0)
     assert invoke(["estimate", str(queue)]) == ExitCode.DONE
     shown = capsys.readouterr().out
-    assert "processor time" in shown
+    assert "CPU time" in shown
     assert "rough estimate" in shown
 
 

@@ -90,7 +90,7 @@ def test_a_rollback_answers_the_open_gate(source: Source):
     found = roll_back(source, None, None)
     assert outcomes(found) == ["rolled-back"]
     assert [batch.version for batch in found.kept.rollouts[0].batches if batch.role == "kuafu.proxy"] == ["1.1", "1.0"]
-    with pytest.raises(EnvironmentFailure, match=r"rolled-back: .*; remove .*tiny\.rollout to begin anew"):
+    with pytest.raises(EnvironmentFailure, match=r"rolled-back: .*; remove .*tiny\.rollout to start over"):
         roll_back(source, None, None)
 
 
@@ -108,7 +108,7 @@ def test_a_version_without_a_rollback_is_not_rolled_back(source: Source):
     )
     source.file.write_text(text, encoding="utf-8")
     step(source)
-    with pytest.raises(EnvironmentFailure, match=r"kuafu 1\.1 has no way back: answer go, pause or stop"):
+    with pytest.raises(EnvironmentFailure, match=r"kuafu 1\.1 cannot be rolled back: answer go, pause or stop"):
         roll_back(source, None, None)
 
 
@@ -139,7 +139,7 @@ def test_a_damaged_folder_is_rejected(source: Source, text: str):
     folder = source.output / "tiny.rollout"
     folder.mkdir(parents=True)
     (folder / "rollout.json").write_text(text, encoding="utf-8")
-    with pytest.raises(EnvironmentFailure, match=r"rollout.json is damaged: .*remove .* to begin anew"):
+    with pytest.raises(EnvironmentFailure, match=r"rollout.json is damaged: .*remove .* to start over"):
         kept_at(source)
 
 

@@ -114,7 +114,7 @@ def test_each_run_of_a_sweep_can_be_asked(queue: Path, tmp_path: Path) -> None:
     [
         ("request", "9999", r"request 9999 did not happen; the run has requests 0 to \d+ of load ingest"),
         ("request", "ingst:1", "no load 'ingst' has requests; did you mean 'ingest'"),
-        ("chunk", "123456", "nothing happened to chunk 123456; the run tells of"),
+        ("chunk", "123456", "nothing happened to chunk 123456; the run has"),
         ("job", "sort", "nothing happened to job sort"),
         ("fact", "pangu.server_ded:0", "no fact of kind 'pangu.server_ded' happened; did you mean 'pangu.server_dead'"),
         ("fact", "faults.started:2", "faults.started:2 names no fact; there are faults.started:0 to faults.started:1"),

@@ -57,7 +57,7 @@ def test_hosts_and_outages_over_time(tmp_path: Path) -> None:
     """Shares are of all hosts, and the fault is shaded."""
     drawing = drawn("instances", results(tmp_path / "run", 0))
     assert series(drawing, "hosts", "with instances")[-1] == (1800, 3)
-    assert series(drawing, "share of hosts", "processors sold")[-1][1] == pytest.approx(6 / 5)
+    assert series(drawing, "share of hosts", "vCPUs sold")[-1][1] == pytest.approx(6 / 5)
     down = dict(series(drawing, "instances down", "instances down"))
     assert max(count for count in down.values() if count is not None) == 2
     assert down[FAULT_S + 60] == 0

@@ -180,7 +180,7 @@ def test_the_gantt_chart_marks_what_went_wrong(evidence: RunData, drawings: dict
     shown = rows(drawings["job-gantt"], "machines")
     counts = {label: len(values) for label, values in shown.items()}
     assert counts == {
-        "map": 34, "reduce": 8, "retry begins": 3, "backup begins": 1, "failed": 1, "killed": 3,
+        "map": 34, "reduce": 8, "retry starts": 3, "backup starts": 1, "failed": 1, "killed": 3,
     }  # fmt: skip
 
 

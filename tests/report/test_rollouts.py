@@ -101,7 +101,7 @@ def test_a_batch_says_how_many_got_the_version_and_when(evidence: RunData) -> No
 
 def test_the_page_has_a_table_of_each_rollout(evidence: RunData) -> None:
     text = page(evidence, Gallery((), {}))
-    assert "<b>pangu 1.1</b>, begun at 1 min: rolled-back after 42 s, because of errors at r0/m0" in text
+    assert "<b>pangu 1.1</b>, started at 1 min: rolled-back after 42 s, because of errors at r0/m0" in text
     assert "<td>2 passed</td>" in text
     assert "3 of 4, 1 away" in text
 

@@ -91,7 +91,7 @@ def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
 #: Those of Fuxi count only where Pangu noticed nothing: the repairs are Pangu's.
 _DETECTIONS = (("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found"), ("fuxi.machine_lost",))
 _MEANINGS = {
-    "fault": "a fault begins",
+    "fault": "a fault starts",
     "detected": "a master first knows: a replica is missing, a checksum is wrong, or a silent server counts as dead",
     "master back": "the restarted master serves again",
     "repairing": "the first clone after that starts",

@@ -105,7 +105,7 @@ def hunt(
             if max_failures is not None and len(found.failed) >= max_failures:
                 break
     except KeyboardInterrupt as error:
-        error.add_note(f"{found.seeds} of {seeds} seeds were judged, {len(found.failed)} failed")
+        error.add_note(f"{found.seeds} of {seeds} seeds were evaluated, {len(found.failed)} failed")
         error.found = found  # type: ignore[attr-defined]
         raise
     return found

@@ -123,7 +123,7 @@ class FactLookup:
                 one = float(columns["time_s"][row]), not names.isdisjoint(("ran_s", "start_s")), RecordedFact(kind, row)
                 latest = one if latest is None else max(latest, one)
         if latest is None:
-            there = f"; the run tells of {shortened([str(value) for value in sorted(known)], 8)}" if known else ""
+            there = f"; the run has {shortened([str(value) for value in sorted(known)], 8)}" if known else ""
             raise ScenarioError(f"nothing happened to {field} {name}{there}")
         return latest[2]
 

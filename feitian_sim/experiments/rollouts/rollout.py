@@ -151,7 +151,7 @@ def apply(
         else:
             _check_same(folder, kept, loaded)
             if kept.gate is not None and not request:
-                raise EnvironmentFailure(f"a gate is open: continue with --step, or remove {folder} to begin anew")
+                raise EnvironmentFailure(f"a gate is open: continue with --step, or remove {folder} to start over")
             if kept.gate is not None and not answers:
                 return Steered(folder, kept)
         return _run(source, folder, _with_answers(kept, answers), render, listener)
@@ -271,7 +271,7 @@ def _no_rollback(kept: Kept, rollout: RolloutHistory) -> str:
         for release in releases
         if not release.can_roll_back and rollout.versions.get(release.module) == release.version
     )
-    return next((f"{release.module} {release.version} has no way back" for release in lasting), "")
+    return next((f"{release.module} {release.version} cannot be rolled back" for release in lasting), "")
 
 
 def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
@@ -295,7 +295,7 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
         state = "there was no rollout" if last is None else f"the last rollout is {last.outcome}"
         raise EnvironmentFailure(
             f"no gate is open, and {state}: there is nothing to answer with {answer}; "
-            f"remove {_folder(source, loaded)} to begin anew"
+            f"remove {_folder(source, loaded)} to start over"
         )
     longest_ns = max([rollout.min_ns for rollout in planned(scenario, config).rollouts])
     took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.started_s) * SECOND)
@@ -335,7 +335,7 @@ def _read(folder: Path) -> Kept:
         raise EnvironmentFailure(f"{folder} has no rollout: start one with feitian dayu apply FILE") from None
     except (OSError, ValidationError) as error:
         reason = f"{error.errors()[0]['msg']}" if isinstance(error, ValidationError) else str(error)
-        raise EnvironmentFailure(f"{path} is damaged: {reason}; remove {folder} to begin anew") from None
+        raise EnvironmentFailure(f"{path} is damaged: {reason}; remove {folder} to start over") from None
 
 
 def _write(folder: Path, kept: Kept) -> None:

@@ -34,15 +34,15 @@ _COUNT, _PERCENT = Scale(1.0, ""), Scale(0.01, "%")
 #: Lines of the first two panels: a column of the samples, the column that it is divided by, and the style.
 _HOSTS = MappingProxyType(
     {
-        "there": ("hosts", "", SeriesStyle(BASELINE_GREY, SOLID, 1.4)),
+        "all": ("hosts", "", SeriesStyle(BASELINE_GREY, SOLID, 1.4)),
         "with instances": ("used_hosts", "", SeriesStyle(BLUE, SOLID)),
     }
 )
 _SHARES = MappingProxyType(
     {
-        "processors sold": ("sold_cores", "cores", SeriesStyle(BLUE, SOLID)),
+        "vCPUs sold": ("sold_cores", "cores", SeriesStyle(BLUE, SOLID)),
         "memory sold": ("sold_memory_bytes", "memory_bytes", SeriesStyle(GREEN, DASHED)),
-        "processors stranded": ("stranded_cores", "cores", SeriesStyle(VERMILLION, SOLID)),
+        "vCPUs stranded": ("stranded_cores", "cores", SeriesStyle(VERMILLION, SOLID)),
         "memory stranded": ("stranded_memory_bytes", "memory_bytes", SeriesStyle(SKY, DASHED)),
     }
 )
@@ -108,6 +108,6 @@ def _rejected(run: Tables, windows: Floats) -> Floats:
 
 _CAPTION = (
     "All hosts, and those that have instances; instances that have a host; shares of all hosts' virtual "
-    "processors and memory that instances have, and that are stranded: free on hosts where the next instance would find "
+    "vCPUs and memory that instances have, and that are stranded: free on hosts where the next instance would find "
     "no room; instances that were down although their users had not stopped them; rejected requests for an instance."
 )

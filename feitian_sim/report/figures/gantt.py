@@ -116,8 +116,8 @@ def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
     killed = ~good & np.isin(attempts["reason"].astype(str), KILLED)
     retry = ~backup & (_tries(attempts) > 0)
     marks = (
-        ("retry begins", retry, "started_s", "o", "white", BLACK),
-        ("backup begins", backup, "started_s", "D", "white", VERMILLION),
+        ("retry starts", retry, "started_s", "o", "white", BLACK),
+        ("backup starts", backup, "started_s", "D", "white", VERMILLION),
         ("failed", ~good & ~killed & ~still, "time_s", "x", BLACK, BLACK),
         ("killed", killed, "time_s", "s", VERMILLION, BLACK),
         ("had not ended", still, "time_s", ">", "white", BLACK),

@@ -91,7 +91,7 @@ def test_the_slider_moves_racks_plots_and_list(page: Any, day: Results):
     page.get_by_role("button", name="Alarms").click()
     slide(page, 145)
     assert machines(page, "yellow") == rack
-    for name in ("Disk use", "Processor", "Missing replicas"):
+    for name in ("Disk use", "CPU", "Missing replicas"):
         page.get_by_role("button", name=name).click()
         assert len(machines(page, "empty")) == 2, "only the machines of clients are not sampled"
 

@@ -133,7 +133,7 @@ def test_a_version_without_a_rollback_says_so(source: Source):
     source.file.write_text(text, encoding="utf-8")
     client = client_of(source)
     offers = client.get("/run", headers=TOKEN).json["rollout"]["offers"]
-    assert {"answer": "rollback", "refusal": "kuafu 1.1 has no way back"} in offers
+    assert {"answer": "rollback", "refusal": "kuafu 1.1 cannot be rolled back"} in offers
     assert answer(client, "rollback").status_code == 409
 
 

@@ -89,7 +89,7 @@ class WebVisitors:
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return [] if self.ended <= self.started else [f"load {self.name}: {self.started} begun, {self.ended} ended"]
+        return [] if self.ended <= self.started else [f"load {self.name}: {self.started} started, {self.ended} ended"]
 
     @property
     def finished(self) -> bool:
