@@ -43,7 +43,8 @@ def _m(number: int, what: str, expected: str, check: str, function: Any, old: st
 MUTANTS = (
     # Services and jobs
     _m(300, "the partitions of a dead worker are never placed again", "FX7L FX7r", "services",
-       ServiceMaster._expire, "(*over, *[one.number for one in silent])", "[one.number for one in silent]"),
+       ServiceMaster._expire, "(*over, *[silent_worker.number for silent_worker in silent])",
+       "[silent_worker.number for silent_worker in silent]"),
     _m(301, "a service does not ask again for a worker that it has lost", "FX7n FX7L FX7r", "services",
        WorkerPool.granted, "self._requested[role] = max(0, self._requested[role] - count)", "pass"),
     _m(302, "a worker renews its lease only when it has expired", "RN1 FX7L FX7r", "services",

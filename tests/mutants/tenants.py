@@ -122,7 +122,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("TN2", "NW8", "NW13"),
         "locks",
-        edit(NuwaState._change, "trial._one(one, trial.sessions[session.number],", "self._one(one, session,"),
+        edit(NuwaState._change, "trial._one(part, trial.sessions[session.number],", "self._one(part, session,"),
     ),
     _m(
         421,
