@@ -409,7 +409,7 @@ class Controller:
         if not self._is_at_batch(rollout, place):
             return
         config = self._config
-        answers = config.answers[self._database.asked :]
+        answers = config.answers[self._database.requested :]
         decision = decide_gate(
             rollout.what, found, config.strategy.on_alarm, interactive=config.manual_approval, answers=answers
         )

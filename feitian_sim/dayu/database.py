@@ -62,11 +62,11 @@ class NoteAway:
 
 @record
 class PassGate:
-    """Command: the gate after a batch is passed. ``asked``: whether by manual approval."""
+    """Command: the gate after a batch is passed. ``requested``: whether by manual approval."""
 
     rollout: int
     place: int
-    asked: bool
+    requested: bool
 
 
 @record
@@ -94,7 +94,7 @@ class Steer:
     action: Literal["pause", "resume", "rollback", "stop"]
     reason: str
     place: int = -1
-    asked: bool = False
+    requested: bool = False
     order: str = ""
 
 
@@ -211,7 +211,7 @@ class Database:
         self.ended: Ended | None = None
         #: Number of rollouts so far, and of gates that the operator answered.
         self.rollouts = 0
-        self.asked = 0
+        self.requested = 0
         self._orders: dict[str, str] = {}
         # Which machines had a version of the present rollout, in order.
         self._hit: dict[str, None] = {}
@@ -339,7 +339,7 @@ class Database:
             return ""
         if isinstance(command, ReplaceCanary):
             return self._replace_canary(rollout, command)
-        self.asked += command.asked
+        self.requested += command.requested
         rollout.verified_role = rollout.batch.role
         self._advance(rollout)
         return ""
@@ -451,7 +451,7 @@ class Database:
     def _steer(self, rollout: Rollout, command: Steer) -> str:
         if command.place >= 0 and command.place != rollout.place:
             return "the rollout is elsewhere"
-        self.asked += command.asked
+        self.requested += command.requested
         if command.order:
             self._orders[command.order] = ""
         match command.action:

@@ -408,7 +408,7 @@ class Granted:
     lost).
 
     ``lost``: machines that are lost with all that ran there; ``disabled``: machines on which nothing is granted any
-    more; ``enabled``: those on which units may be granted again; ``asked``: units to be given back for the sake of
+    more; ``enabled``: those on which units may be granted again; ``requested``: units to be given back for the sake of
     fairness, each when its worker has ended its present instance (negative: no longer). Number 0 only announces that
     there is a FuxiMaster of this epoch. Answered by :class:`Heard`.
     """
@@ -420,13 +420,13 @@ class Granted:
     lost: tuple[str, ...] = ()
     disabled: tuple[str, ...] = ()
     enabled: tuple[str, ...] = ()
-    asked: tuple[Holding, ...] = ()
+    requested: tuple[Holding, ...] = ()
 
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
         machines = len(self.lost) + len(self.disabled) + len(self.enabled)
-        return per_item(128, len(self.grants) + len(self.asked) + machines)
+        return per_item(128, len(self.grants) + len(self.requested) + machines)
 
 
 @record

@@ -45,7 +45,7 @@ def _ran(place: int, *, but: str = "") -> list[Command]:
 
 
 def test_a_rollout_that_is_done_leaves_its_versions():
-    steps = [command for place in range(3) for command in (*_ran(place), PassGate(1, place, asked=False))]
+    steps = [command for place in range(3) for command in (*_ran(place), PassGate(1, place, requested=False))]
     database = _database(START, *steps)
     assert database.rollout is None
     assert (database.version("nuwa"), database.version("pangu"), database.machines_hit) == ("1.1", "1.1", 3)
@@ -53,7 +53,7 @@ def test_a_rollout_that_is_done_leaves_its_versions():
 
 
 def test_a_machine_that_hands_a_server_over_still_gets_its_other_versions():
-    steps = [command for place in range(2) for command in (*_ran(place), PassGate(1, place, asked=False))]
+    steps = [command for place in range(2) for command in (*_ran(place), PassGate(1, place, requested=False))]
     database = _database(START, *steps, OrderBatch(1, 2, MACHINES), PlaceRole("nuwa.server", "r0/m1", "r1/m1"))
     assert database.missing("r0/m1") == ("pangu.chunkserver",)
     assert database.missing("r1/m1") == ("nuwa.server",)
@@ -71,7 +71,9 @@ def test_one_rollout_at_a_time_and_each_order_once():
 
 
 def test_a_rollback_takes_back_the_last_batch_first_and_none_that_was_not_ordered():
-    database = _database(START, *_ran(0), PassGate(1, 0, asked=False), *_ran(1, but="r1/m0"), Steer(1, "rollback", "bad"))
+    database = _database(
+        START, *_ran(0), PassGate(1, 0, requested=False), *_ran(1, but="r1/m0"), Steer(1, "rollback", "bad")
+    )
     rollout = database.rollout
     assert rollout is not None
     back = [(batch.role, batch.version, batch.machines) for batch in rollout.batches[rollout.place :]]
@@ -93,7 +95,7 @@ def test_a_machine_whose_order_is_taken_back_must_say_so():
 
 def test_a_gate_that_waited_before_the_rollback_opens_nothing_behind_it():
     database = _database(START, *_ran(0), Steer(1, "rollback", "bad"), OrderBatch(1, 1, MACHINES[:1]))
-    assert database.apply(9, PassGate(1, 0, asked=False)) == "the rollout is elsewhere"
+    assert database.apply(9, PassGate(1, 0, requested=False)) == "the rollout is elsewhere"
     assert not database.is_batch_done()
 
 

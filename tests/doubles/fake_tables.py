@@ -36,7 +36,7 @@ class FakePartitions:
         self.bounds = sorted(bounds)
         self.seen = list(self.bounds)
         self.rows: dict[bytes, dict[str, Cell]] = {}
-        self.asked: list[Any] = []
+        self.requested: list[Any] = []
         # The requests that were done whole, or refused for good.
         self._done: dict[tuple[str, tuple[bytes, ...]], list[str]] = {}
         self.rejected = ""
@@ -63,7 +63,7 @@ class FakePartitions:
         """As a client of the service."""
         assert write == isinstance(body, WriteRows), "only what is asked for as a write may write"
         assert size_bytes > len(key)
-        self.asked.append(body)
+        self.requested.append(body)
         if self.silent:
             self._sim.call_at(until_ns, done, None, 1)
         elif self.rejected:

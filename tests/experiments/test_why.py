@@ -110,7 +110,7 @@ def test_each_run_of_a_sweep_can_be_asked(queue: Path, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("asked", "name", "message"),
+    ("requested", "name", "message"),
     [
         ("request", "9999", r"request 9999 did not happen; the run has requests 0 to \d+ of load ingest"),
         ("request", "ingst:1", "no load 'ingst' has requests; did you mean 'ingest'"),
@@ -122,11 +122,11 @@ def test_each_run_of_a_sweep_can_be_asked(queue: Path, tmp_path: Path) -> None:
     ],
 )
 def test_what_did_not_happen_is_rejected_with_what_did(
-    writes: Path, asked: str, name: str, message: str, capsys: pytest.CaptureFixture[str]
+    writes: Path, requested: str, name: str, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(ScenarioError, match=message):
-        why(writes, asked, name)  # type: ignore[arg-type]
-    assert invoke(["why", str(writes), f"--{asked}", name, "-q"]) == ExitCode.REJECTED
+        why(writes, requested, name)  # type: ignore[arg-type]
+    assert invoke(["why", str(writes), f"--{requested}", name, "-q"]) == ExitCode.REJECTED
     assert capsys.readouterr().out == ""
 
 

@@ -164,8 +164,8 @@ class SweepMaster:
                 self._stop(worker, counts=False)
         self.link.want(1, count)
 
-    def asked_back(self, unit: int, machine: str, count: int) -> None:
-        self.note("asked_back", machine, count)
+    def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
+        self.note("reclaim_requested", machine, count)
 
     def lost(self, machine: str) -> None:
         self.note("lost", machine, 1)

@@ -61,8 +61,8 @@ def philox_block(key: int, counter: int) -> list[int]:
 
 
 @given(st.lists(st.tuples(st.integers(0, (1 << 128) - 1), st.integers(0, 40), st.integers(0, 12)), max_size=6))
-def test_numbers_are_those_of_the_published_generator_whatever_was_asked_before(asked: list[tuple[int, int, int]]):
-    for key, first, count in asked:
+def test_numbers_are_those_of_the_published_generator_whatever_was_asked_before(requested: list[tuple[int, int, int]]):
+    for key, first, count in requested:
         blocks = [number for counter in range(1, 14) for number in philox_block(key, counter)]
         assert philox(key, first, count).tolist() == blocks[first : first + count]
 

@@ -52,7 +52,7 @@ class AppEvents(Protocol):
         """
         ...
 
-    def asked_back(self, unit: int, machine: str, count: int) -> None:
+    def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
         """Soft preemption: end ``count`` workers on the machine, each after its current instance, and return the units.
 
         Other applications have less than their fair share. There is no deadline. A negative count reduces an earlier
@@ -409,5 +409,5 @@ class ResourceClient:
                 if known.wanted < 0:
                     self.want(grant.unit, -known.wanted)
             events.granted(grant.unit, grant.machine, grant.count)
-        for grant in message.asked:
-            events.asked_back(grant.unit, grant.machine, grant.count)
+        for grant in message.requested:
+            events.reclaim_requested(grant.unit, grant.machine, grant.count)

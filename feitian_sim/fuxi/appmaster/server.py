@@ -139,13 +139,13 @@ class AppMasterServer(ABC):
         """Units on a machine are taken back."""
         self.update_core("taken_back", unit - 1, self._place(machine), count)
 
-    def asked_back(self, unit: int, machine: str, count: int) -> None:
+    def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
         """Units on a machine are to be given back without loss of work."""
         if self.core is None:
             # The workers of an earlier attempt are not known yet.
-            self._owner.call_later(self._host.config.retry, self.asked_back, unit, machine, count)
+            self._owner.call_later(self._host.config.retry, self.reclaim_requested, unit, machine, count)
             return
-        self.update_core("asked_back", unit - 1, self._place(machine), count)
+        self.update_core("reclaim_requested", unit - 1, self._place(machine), count)
 
     def lost(self, machine: str) -> None:
         """A machine is lost: it is down or cannot be reached."""

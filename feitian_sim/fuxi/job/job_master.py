@@ -170,7 +170,7 @@ class JobMaster:
         self.pool.touched[number] = None
         self.pool.settle(now_ns)
 
-    def asked_back(self, number: int, machine: int, count: int, now_ns: int) -> None:
+    def reclaim_requested(self, number: int, machine: int, count: int, now_ns: int) -> None:
         """Units of a task are to be given back between two instances, since others have less than their fair share."""
         self.pool.reclaim(machine, number, count)
         self.pool.settle(now_ns)
@@ -289,7 +289,7 @@ class JobMaster:
                     task.next_of_batch(worker, ended_ns)
                     continue
                 worker.given_ns = now_ns
-                if pool.feed(worker, now_ns) and not task.asked:
+                if pool.feed(worker, now_ns) and not task.requested:
                     # As many workers as before, and none is requested: nothing to adjust.
                     continue
             pool.touched[number] = None

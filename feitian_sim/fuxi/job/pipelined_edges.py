@@ -33,7 +33,7 @@ class PipelinedEdges:
 
     def _is_short(self, number: int) -> bool:
         task = self._tasks[number]
-        return task.ready and task.asked > 0 and any(self._tasks[other].workers for other in self._consumers[number])
+        return task.ready and task.requested > 0 and any(self._tasks[other].workers for other in self._consumers[number])
 
     @property
     def must_be_watched(self) -> bool:
@@ -46,7 +46,7 @@ class PipelinedEdges:
         for number, consumers in self._consumers.items():
             if not self._is_short(number):
                 self._since.pop(number, None)
-                if not self._tasks[number].asked:
+                if not self._tasks[number].requested:
                     self.starving.pop(number, None)
                 continue
             since_ns = self._since.setdefault(number, now_ns)
@@ -56,5 +56,5 @@ class PipelinedEdges:
             self.starving[number] = None
             there = [worker for other in consumers for worker in self._tasks[other].workers.values()]
             there.sort(key=lambda worker: (worker.instance != NONE, -worker.given_ns, -worker.number))
-            gone += there[: self._tasks[number].asked]
+            gone += there[: self._tasks[number].requested]
         return gone

@@ -76,7 +76,7 @@ class TaskMaster:
         self.workers: dict[int, Worker] = {}
         self.idle: dict[int, None] = {}
         #: Units requested and not granted, and the machines that are preferred for them.
-        self.asked = 0
+        self.requested = 0
         self.preferred: dict[int, int] = {}
         #: Whether its instances may start.
         self.ready = False
@@ -129,7 +129,7 @@ class TaskMaster:
     def granted(self, machine: int, count: int) -> None:
         """Subtract granted units from the request."""
         # A cancelled request can cross its grant; the resource client corrects that in the same way.
-        self.asked = max(0, self.asked - count)
+        self.requested = max(0, self.requested - count)
         left = self.preferred.get(machine, 0) - count
         if left > 0:
             self.preferred[machine] = left

@@ -162,7 +162,7 @@ class WorkBuilder:
             none: Ints = np.zeros(0, dtype=np.int64)
             offer = Offer(self._app, edge.source, none, none, none)
         # Losses reported just now have had no time to get workers. Streams have their own rule (:mod:`.pipelined_edges`).
-        is_blocked = not is_all and not request.gone and (source.asked > 0 or not source.ready)
+        is_blocked = not is_all and not request.gone and (source.requested > 0 or not source.ready)
         return OutputsAre(offer, is_all, must_release=is_blocked and not edge.stream)
 
     def _offer(self, number: int, place: int, instance: int, have: int) -> Offer:

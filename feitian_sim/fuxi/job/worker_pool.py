@@ -164,8 +164,8 @@ class WorkerPool:
     def _balance(self, task: TaskMaster, now_ns: int) -> None:
         if task.idle:
             self._use_or_stop_idle(task, now_ns)
-        delta = max(0, task.needed() - len(task.workers)) - task.asked
-        if -task.asked < delta * _SLACK < 0:
+        delta = max(0, task.needed() - len(task.workers)) - task.requested
+        if -task.requested < delta * _SLACK < 0:
             delta = 0
         avoid = task.avoid_changed()
         if delta or avoid is not None:
@@ -187,10 +187,10 @@ class WorkerPool:
         """The changes of the preferences for a change of the number wanted."""
         if delta > 0:
             return task.waiting.preferences(delta, every_replica=self._delays)
-        if self._delays and task.asked + delta > 0:
+        if self._delays and task.requested + delta > 0:
             # Instances that have started have already withdrawn their preferences.
             return {}
-        surplus = sum(task.preferred.values()) - (task.asked + delta)
+        surplus = sum(task.preferred.values()) - (task.requested + delta)
         changes: dict[int, int] = {}
         for machine, count in task.preferred.items():
             if surplus <= 0:
@@ -211,5 +211,5 @@ class WorkerPool:
                 task.preferred[machine] = left
             else:
                 task.preferred.pop(machine, None)
-        task.asked += delta
+        task.requested += delta
         self.effects.wants.append(Want(task.number, delta, changes, avoid))

@@ -58,7 +58,7 @@ class Applications:
         context = self._context
         present = context.apps.get(message.app)
         if present is not None and present.state == "keeping":
-            present.asked.append(ticket)
+            present.tickets.append(ticket)
         elif present is not None or message.app in context.outcomes:
             context.do(Reply(ticket, Submitted(message.app)))
         else:
@@ -78,7 +78,7 @@ class Applications:
                 now_ns,
             )
             app = context.apps[message.app] = AppState(record, "keeping", now_ns)
-            app.asked.append(ticket)
+            app.tickets.append(ticket)
             context.do(Keep(record))
 
     def _rejection_reason(self, message: Submit, subject: str) -> str:
@@ -108,9 +108,9 @@ class Applications:
         """The description is durable: answer the client, and request a master."""
         context = self._context
         app = context.apps[record.app]
-        for ticket in app.asked:
+        for ticket in app.tickets:
             context.do(Reply(ticket, Submitted(record.app)))
-        app.asked.clear()
+        app.tickets.clear()
         context.emit(AppSubmitted(record.app, record.kind, record.user))
         self.add(app)
         self.want_master(app, now_ns)
@@ -118,7 +118,7 @@ class Applications:
     def not_submitted(self, record: AppRecord, reason: str) -> None:
         """The description cannot be persisted: reject the application."""
         app = self._context.apps.pop(record.app)
-        for ticket in app.asked:
+        for ticket in app.tickets:
             self._context.do(Reject(ticket, f"{record.app} cannot be kept: {reason}"))
 
     def recover(self, record: AppRecord, now_ns: int) -> None:
@@ -336,7 +336,7 @@ class Applications:
     def end(self, app: AppState, ok: bool, reason: str, ticket: int = 0) -> None:
         """End an application once the end record is durable; the request ``ticket`` is answered then."""
         if ticket:
-            app.asked.append(ticket)
+            app.tickets.append(ticket)
         if app.state != "ending":
             app.state = "ending"
             self._context.do(Keep(EndRecord(app.record.number, app.name, ok, reason)))
@@ -347,7 +347,7 @@ class Applications:
         app = context.apps.pop(record.app)
         context.changed_apps[record.app] = None
         context.outcomes[record.app] = (record.ok, record.reason)
-        for ticket in app.asked:
+        for ticket in app.tickets:
             context.do(Reply(ticket, Heard(context.epoch)))
         for ticket in app.watching:
             self.status(ticket, AskStatus(record.app))

@@ -46,7 +46,6 @@ class AppState:
 
     __slots__ = (
         "address",
-        "asked",
         "attempt",
         "avoid",
         "claims",
@@ -60,6 +59,7 @@ class AppState:
         "requested",
         "since_ns",
         "state",
+        "tickets",
         "units",
         "watching",
     )  # fmt: skip
@@ -68,7 +68,7 @@ class AppState:
         self.record = record
         self.state = state
         #: Requests that are answered once its description, or its end, is durable.
-        self.asked: list[int] = []
+        self.tickets: list[int] = []
         #: Requests that are answered when it ends.
         self.watching: dict[int, None] = {}
         #: The latest attempt of its master that is known here; it only grows.

@@ -72,7 +72,6 @@ class Unit:
 
     __slots__ = (
         "app",
-        "asked",
         "avoid",
         "blacklist",
         "claimed",
@@ -86,6 +85,7 @@ class Unit:
         "preferred_mask",
         "preferred_racks",
         "priority",
+        "requested",
         "returning",
         "shape",
         "since_ns",
@@ -122,7 +122,7 @@ class Unit:
         #: Machine -> how many the application may use there.
         self.held: dict[int, int] = {}
         #: Machine -> how many of ``held`` the application was requested to return between two instances.
-        self.asked: dict[int, int] = {}
+        self.requested: dict[int, int] = {}
         #: Machine -> how many were revoked there and have not ended yet. They count as used.
         self.returning: dict[int, int] = {}
         #: Machine -> how many are reserved for it there, until preempted units have ended. Together at most ``wanted``.
@@ -251,7 +251,7 @@ class Machine:
     def ending(self) -> dict[Unit, int]:
         """The processes here that are returning or being reclaimed."""
         here = self.index
-        found = {unit: unit.returning.get(here, 0) + unit.asked.get(here, 0) for unit in self.units}
+        found = {unit: unit.returning.get(here, 0) + unit.requested.get(here, 0) for unit in self.units}
         return {unit: count for unit, count in found.items() if count}
 
     def coming(self) -> Vector:
@@ -300,7 +300,7 @@ class Accounting:
 
     def __init__(self, racks: Sequence[int], dimensions: int, gpu: int = -1) -> None:
         #: Units with an outstanding reclaim request.
-        self.asked: dict[Unit, None] = {}
+        self.requested: dict[Unit, None] = {}
         self.machines = [Machine(index, rack, dimensions, gpu) for index, rack in enumerate(racks)]
         self.index = FreeIndex(len(racks), dimensions)
         #: The capacity of all machines that are up together; always the same list.
@@ -331,19 +331,19 @@ class Accounting:
 
     def query(self, unit: Unit, machine: Machine, count: int) -> None:
         """Record a request to an application to return ``count`` more (or fewer) of its units on a machine."""
-        added(unit.asked, machine.index, count)
+        added(unit.requested, machine.index, count)
         self._releases(unit, count)
-        if unit.asked:
-            self.asked[unit] = None
+        if unit.requested:
+            self.requested[unit] = None
         else:
-            self.asked.pop(unit, None)
+            self.requested.pop(unit, None)
 
     def forgo(self, unit: Unit) -> list[tuple[Machine, int]]:
         """Cancel a unit's outstanding reclaim requests; returns their machines and counts.
 
         Reservations that rely on them are cancelled, the last ones first.
         """
-        expected = [(self.machines[index], count) for index, count in unit.asked.items()]
+        expected = [(self.machines[index], count) for index, count in unit.requested.items()]
         for machine, count in expected:
             self.query(unit, machine, -count)
             while machine.claims and min(machine.coming()) < 0:
@@ -359,8 +359,8 @@ class Accounting:
             self._releases(unit, -reported)
         unreported = min(count - reported, unit.held.get(index, 0))
         if unreported:
-            if unit.asked and index in unit.asked:
-                self.query(unit, machine, -min(unreported, unit.asked[index]))
+            if unit.requested and index in unit.requested:
+                self.query(unit, machine, -min(unreported, unit.requested[index]))
             added(unit.held, index, -unreported)
             unit.group.holding[unit.priority] -= unreported
         went = reported + unreported

@@ -84,7 +84,7 @@ class SchedulerView:
         for unit in of.units:
             if unit.number != _MASTER and machine in unit.held:
                 group = amounts.setdefault(unit.group.name, [0] * len(of.capacity))
-                add(group, unit.shape, unit.held[machine] - unit.asked.get(machine, 0))
+                add(group, unit.shape, unit.held[machine] - unit.requested.get(machine, 0))
         return {name: vector_of(amount) for name, amount in amounts.items()}
 
 
@@ -104,7 +104,7 @@ def check_accounting(
         assert group.used == _sum(own, group, "held", "returning"), (
             f"group {group.name}: `used` is not the sum of its units"
         )
-        assert group.returning == _sum(own, group, "returning", "asked"), (
+        assert group.returning == _sum(own, group, "returning", "requested"), (
             f"group {group.name}: `returning` is not the sum of its units"
         )
         assert group.claimed == _sum(own, group, "claimed"), f"group {group.name}: `claimed` is not the sum of its units"
@@ -142,13 +142,20 @@ def _check_machine(accounting: Accounting, machine: Machine, units: list[Unit]) 
 def _check_unit(unit: Unit) -> None:
     name = f"{unit.app.name}/{unit.number}"
     assert unit.wanted >= 0, f"{name}: a negative number of units is wanted: {unit.wanted}"
-    for counts in (unit.held, unit.asked, unit.returning, unit.claimed, unit.preferred_machines, unit.preferred_racks):
+    for counts in (
+        unit.held,
+        unit.requested,
+        unit.returning,
+        unit.claimed,
+        unit.preferred_machines,
+        unit.preferred_racks,
+    ):
         assert all(count > 0 for count in counts.values()), f"{name}: a count that is not positive: {counts}"
     assert unit.preferred_mask == sum(1 << machine for machine in unit.preferred_machines), (
         f"{name}: `preferred_mask` is not that of `preferred_machines`"
     )
-    assert all(count <= unit.held.get(machine, 0) for machine, count in unit.asked.items()), (
-        f"{name}: more is reclaimed than it holds: {unit.asked} of {unit.held}"
+    assert all(count <= unit.held.get(machine, 0) for machine, count in unit.requested.items()), (
+        f"{name}: more is reclaimed than it holds: {unit.requested} of {unit.held}"
     )
     assert sum(unit.claimed.values()) <= unit.wanted, f"{name}: more is reserved for it than it wants"
 

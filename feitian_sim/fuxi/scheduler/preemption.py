@@ -71,7 +71,7 @@ class Preemption:
         # The highest priority for which nothing was found; then there is nothing for a lower one either.
         vain: dict[tuple[Reason, Group, Shape], int] = {}
         waiting = sorted(self._tree.waiting(), key=self._tree.precedence)
-        if self._accounting.asked and any(True for unit in waiting for _ in self._rights(unit)):
+        if self._accounting.requested and any(True for unit in waiting for _ in self._rights(unit)):
             self._withdraw(moves, touched)
         for unit in waiting:
             for reason in self._rights(unit):
@@ -89,7 +89,7 @@ class Preemption:
 
     def _withdraw(self, moves: Moves, touched: dict[Machine, None]) -> None:
         """Withdraw all outstanding reclaim requests."""
-        for unit in list(self._accounting.asked):
+        for unit in list(self._accounting.requested):
             for machine, count in self._accounting.forgo(unit):
                 moves.add(unit, machine.index, count, "fairness")
                 touched[machine] = None

@@ -169,7 +169,7 @@ def _relieves(giver: Unit, unit: Unit, short: Sequence[int], over: Sequence[int]
 
 def _staying(unit: Unit, machine: Machine) -> int:
     """The number of a unit's processes on a machine that are held and not being reclaimed."""
-    return unit.held.get(machine.index, 0) - unit.asked.get(machine.index, 0)
+    return unit.held.get(machine.index, 0) - unit.requested.get(machine.index, 0)
 
 
 def _planned_use(party: Party) -> list[int]:

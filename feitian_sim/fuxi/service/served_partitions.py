@@ -17,7 +17,7 @@ LOADING, SERVING, UNLOADING, GONE = range(4)
 class ServedPartition:
     """One partition under one token."""
 
-    __slots__ = ("asked", "closed_ns", "in_flight", "loaded", "owner", "reason", "row", "since_ns", "state")
+    __slots__ = ("closed_ns", "in_flight", "loaded", "owner", "reason", "requested", "row", "since_ns", "state")
 
     def __init__(self, row: Row, since_ns: int) -> None:
         self.row = row
@@ -33,7 +33,7 @@ class ServedPartition:
         #: Requests that are not answered yet.
         self.in_flight: dict[Any, None] = {}
         #: Requests since the last report.
-        self.asked = 0
+        self.requested = 0
 
 
 class ServedPartitions:
@@ -83,7 +83,7 @@ class ServedPartitions:
 
     def query(self, held: ServedPartition) -> None:
         """Count a request."""
-        held.asked += 1
+        held.requested += 1
         self._updates[held] = None
 
     def missing(self, rows: Iterable[Row]) -> list[Row]:
@@ -150,9 +150,9 @@ class ServedPartitions:
         loads = []
         for held in updates:
             assert held.loaded is not None, "it is served"
-            loads.append(PartitionLoad(held.row.partition, held.asked, held.loaded.size_bytes))
-            if held.asked:
+            loads.append(PartitionLoad(held.row.partition, held.requested, held.loaded.size_bytes))
+            if held.requested:
                 # Its latest requests may still change its size.
-                held.asked = 0
+                held.requested = 0
                 self._updates[held] = None
         return tuple(loads)

@@ -135,7 +135,7 @@ class ServiceMaster:
             worker.draining = worker.revoked = True
         self._settle(now_ns)
 
-    def asked_back(self, role: int, machine: str, count: int, now_ns: int) -> None:
+    def reclaim_requested(self, role: int, machine: str, count: int, now_ns: int) -> None:
         """Units are reclaimed: as :meth:`taken_back`, but without a deadline. A started drain is never cancelled."""
         for worker in self._least_busy(role, machine, max(0, count)):
             worker.draining = True

@@ -195,14 +195,14 @@ class Objects:
 
     # Lists
 
-    def list(self, asked: m.ListObjects) -> Generator[Any, Any, m.ObjectsListed]:
+    def list(self, requested: m.ListObjects) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects."""
 
         def shown(row: Row) -> Iterable[Version]:
             version = version_in(row[CURRENT])
             return () if version.is_marker else (version,)
 
-        page = yield from self._page(asked, asked.delimiter, (CURRENT,), shown)
+        page = yield from self._page(requested, requested.delimiter, (CURRENT,), shown)
         return page
 
     def list_versions(self, requested: m.ListVersions) -> Generator[Any, Any, m.ObjectsListed]:

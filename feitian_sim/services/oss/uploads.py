@@ -260,13 +260,13 @@ class Uploads:
         parts = sorted(upload.parts.items())
         return m.PartsListed(tuple([m.PartInfo(number, part.etag, part.size_bytes) for number, part in parts]))
 
-    def list(self, asked: m.ListUploads) -> Generator[Any, Any, m.UploadsListed]:
+    def list(self, requested: m.ListUploads) -> Generator[Any, Any, m.UploadsListed]:
         """List the uploads in progress."""
-        check_page_size(asked.maximum)
-        bucket = yield from self._index.bucket(asked.bucket)
-        path = path_of(bucket.id, asked.prefix)
+        check_page_size(requested.maximum)
+        bucket = yield from self._index.bucket(requested.bucket)
+        path = path_of(bucket.id, requested.prefix)
         rows: Any = yield from self._index.tables.scan(
-            UPLOADS, scan_key(path), scan_key(behind(path)), limit=asked.maximum, columns=(_INITIATED,)
+            UPLOADS, scan_key(path), scan_key(behind(path)), limit=requested.maximum, columns=(_INITIATED,)
         )
         uploads = [m.UploadInfo(name_in((path, rest)), upload, row[_INITIATED]) for (path, rest, upload), row in rows]
         return m.UploadsListed(tuple(uploads))

@@ -213,8 +213,8 @@ def test_workers_that_are_reclaimed_end_after_their_instances() -> None:
     world.run(until=lambda: len(world.started) == 8)
     core = world.core
     assert core is not None
-    world.notify(1, "asked_back", 0, 1, 4)
-    world.notify(1, "asked_back", 0, 1, -1)
+    world.notify(1, "reclaim_requested", 0, 1, 4)
+    world.notify(1, "reclaim_requested", 0, 1, -1)
     # Others get what is free there.
     world.avoid[0] = (1,)
     assert len(core.pool.on(1)) == 4

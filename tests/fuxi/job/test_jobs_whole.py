@@ -386,7 +386,7 @@ def test_what_a_fuxi_master_has_reclaimed_is_void_with_the_next_one() -> None:
     assert core is not None
     assert serving is not None
     bench.run_until(lambda: core.tasks[0].attempts_started == 4)
-    core.asked_back(0, core.pool.machines()[0], 1, bench.sim.now)
+    core.reclaim_requested(0, core.pool.machines()[0], 1, bench.sim.now)
     assert core.pool.to_return
     epoch = link.epoch
     serving.daemon.kill()

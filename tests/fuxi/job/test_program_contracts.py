@@ -50,11 +50,11 @@ class Negative(Good):
 
 class Counting(Good):
     def __init__(self) -> None:
-        self.asked = 0
+        self.requested = 0
 
     def compute_ns(self, instance: Any) -> Any:
-        self.asked += 1
-        return self.asked
+        self.requested += 1
+        return self.requested
 
 
 class Greedy(Good):

@@ -132,7 +132,7 @@ class ServiceBench:
         self.answers: list[Any] = []
         self.sim.call_at(SECOND, self.user.submit, "kv", "service", self.service, self.answers.append)
         self.done = {True: 0, False: 0}
-        self.asked = 0
+        self.requested = 0
 
     @property
     def server(self) -> ServiceServer:
@@ -162,7 +162,7 @@ class ServiceBench:
             self.sim.call_later(int(number * SECOND / per_s), self._request, key, write)
 
     def _request(self, key: int, write: bool) -> None:
-        self.asked += 1
+        self.requested += 1
         self.client.query(integer_key(key), self._ended, write=write)
 
     def _ended(self, answered: Answered | None, _: int) -> None:

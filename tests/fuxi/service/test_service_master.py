@@ -307,7 +307,7 @@ def test_one_that_was_given_up_and_is_back_is_stopped() -> None:
     assert world.core.take_effects().revoked == {M[0]: [first]}
 
 
-@pytest.mark.parametrize("event", ["taken_back", "asked_back"])
+@pytest.mark.parametrize("event", ["taken_back", "reclaim_requested"])
 def test_what_is_taken_back_gives_its_partitions_away_first(event: str) -> None:
     world = World()
     first, *_ = world.start()

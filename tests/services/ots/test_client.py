@@ -93,14 +93,14 @@ def test_conditional_writes(bench: Bench) -> None:
 
 def test_a_batch_goes_to_each_partition_once(bench: Bench) -> None:
     """And its results are in the order of its rows."""
-    bench.partitions.asked.clear()
+    bench.partitions.requested.clear()
     bench.fill("zhaq")
-    writes = [one for one in bench.partitions.asked if isinstance(one, WriteRows)]
+    writes = [one for one in bench.partitions.requested if isinstance(one, WriteRows)]
     assert sorted(len(one.writes) for one in writes) == [2, 2, 4]
     assert len({one.id for one in writes}) == 3
     keys = [("z", 1), ("a", 0), ("b", 0), ("h", 1)]
     assert bench.do(bench.client.get_batch("orders", keys)) == [{"n": 1}, {"n": 0}, None, {"n": 1}]
-    assert sum(isinstance(one, ReadRows) for one in bench.partitions.asked) == 1 + 3
+    assert sum(isinstance(one, ReadRows) for one in bench.partitions.requested) == 1 + 3
 
 
 def test_a_batch_finds_the_rows_of_partitions_that_were_split(bench: Bench) -> None:
@@ -136,9 +136,9 @@ def test_a_scan_goes_through_all_partitions_in_order(bench: Bench) -> None:
     assert bench.do(scan("orders", ("a", 1), ("q",))) == everything[1:6]
     assert bench.do(scan("orders", (), (), limit=5)) == everything[:5]
     assert bench.do(scan("orders", ("b",), ("c",))) == []
-    bench.partitions.asked.clear()
+    bench.partitions.requested.clear()
     assert bench.do(scan("orders", ("h",), (), limit=3, columns=["x"])) == [(("h", number), {}) for number in range(3)]
-    assert len([one for one in bench.partitions.asked if isinstance(one, ScanRows)]) == 1
+    assert len([one for one in bench.partitions.requested if isinstance(one, ScanRows)]) == 1
 
 
 def test_tables_are_created_listed_described_and_deleted(bench: Bench) -> None:
@@ -202,14 +202,14 @@ def test_of_two_clients_that_create_a_table_one_is_rejected(bench: Bench) -> Non
 def test_clients_share_one_look_at_the_catalogue(bench: Bench) -> None:
     """Operations that begin at the same time wait for the same schema, and it is looked up again when it is old."""
     client = bench.another("other")
-    bench.partitions.asked.clear()
+    bench.partitions.requested.clear()
     bench.do(*(client.get("orders", ("a", number)) for number in range(5)))
-    assert len(bench.partitions.asked) == 6
+    assert len(bench.partitions.requested) == 6
     bench.do(client.get("orders", ("a", 1)))
-    assert len(bench.partitions.asked) == 7
+    assert len(bench.partitions.requested) == 7
     bench.sim.run_until(bench.sim.now + 30 * SECOND)
     bench.do(client.get("orders", ("a", 1)))
-    assert len(bench.partitions.asked) == 9
+    assert len(bench.partitions.requested) == 9
 
 
 @pytest.mark.parametrize(

@@ -43,7 +43,7 @@ class BufferPool:
         self._reading: dict[int, CallEvent] = {}
         self._writing: dict[int, CallEvent] = {}
         #: Pages requested, and those of them that had to be read from the disk.
-        self.asked = self.read = 0
+        self.requested = self.read = 0
         self.written = 0
 
     def page(self, number: int) -> Page:
@@ -51,7 +51,7 @@ class BufferPool:
         page = self._pages.get(number)
         if page is None:
             raise PageMissing(number)
-        self.asked += 1
+        self.requested += 1
         self._pages.move_to_end(number)
         return page
 
