@@ -458,7 +458,7 @@ def test_the_policy_merges_cold_neighbours_on_one_worker_and_brings_others_toget
     [
         ({"partitions": {"count": 3, "role": "servr"}}, "the roles are server"),
         ({"partitions": {"count": 3, "keys": 2}}, "2 keys cannot be cut into 3"),
-        ({"partitions": {"count": 3, "max": 2}}, "at most 2 may be"),
+        ({"partitions": {"count": 3, "max": 2}}, "the maximum is 2"),
         ({"partitions": {"bounds": [b"", b"b", b"a"]}}, "only grow"),
         ({"partitions": {"hot": {"merge_below": "300/s"}}}, "at most half of split_above"),
         ({"partitions": {"count": 3, "hot": {"kind": "coldest"}}}, "none of split-or-move, leave-alone"),

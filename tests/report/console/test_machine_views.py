@@ -57,7 +57,7 @@ def test_a_stripe_that_lacks_a_piece_is_shown_on_all_its_machines(coded: Path):
 
 def test_the_repair_traffic_of_a_code_has_what_was_read(coded: Path):
     curves = {one.title: one for one in curves_of(StoredRun(coded))}
-    assert "Stripes and chunks that lack pieces" in curves
+    assert "Stripes and chunks with missing pieces" in curves
     rates = curves["Repair traffic"].values
     assert rates["read for repairs"] == pytest.approx(6 * rates["repairs"])
 
