@@ -62,11 +62,11 @@ class NoteAway:
 
 @record
 class PassGate:
-    """Command: the gate after a batch is passed. ``asked``: whether by manual approval."""
+    """Command: the gate after a batch is passed. ``requested``: whether by manual approval."""
 
     rollout: int
     place: int
-    asked: bool
+    requested: bool
 
 
 @record
@@ -94,7 +94,7 @@ class Steer:
     action: Literal["pause", "resume", "rollback", "stop"]
     reason: str
     place: int = -1
-    asked: bool = False
+    requested: bool = False
     order: str = ""
 
 
@@ -146,7 +146,7 @@ class Rollout:
     what: What
     versions: tuple[tuple[str, str], ...]
     batches: tuple[Batch, ...]
-    began_ns: int
+    started_ns: int
     place: int = 0
     ordered: tuple[str, ...] = ()
     is_paused: bool = False
@@ -174,7 +174,7 @@ class Ended:
     number: int
     what: What
     outcome: Outcome
-    began_ns: int
+    started_ns: int
     reason: str
 
 
@@ -211,7 +211,7 @@ class Database:
         self.ended: Ended | None = None
         #: Number of rollouts so far, and of gates that the operator answered.
         self.rollouts = 0
-        self.asked = 0
+        self.requested = 0
         self._orders: dict[str, str] = {}
         # Which machines had a version of the present rollout, in order.
         self._hit: dict[str, None] = {}
@@ -339,7 +339,7 @@ class Database:
             return ""
         if isinstance(command, ReplaceCanary):
             return self._replace_canary(rollout, command)
-        self.asked += command.asked
+        self.requested += command.requested
         rollout.verified_role = rollout.batch.role
         self._advance(rollout)
         return ""
@@ -446,12 +446,12 @@ class Database:
 
     def _end(self, rollout: Rollout, outcome: Outcome, reason: str) -> None:
         self.rollout = None
-        self.ended = Ended(rollout.number, rollout.what, outcome, rollout.began_ns, reason)
+        self.ended = Ended(rollout.number, rollout.what, outcome, rollout.started_ns, reason)
 
     def _steer(self, rollout: Rollout, command: Steer) -> str:
         if command.place >= 0 and command.place != rollout.place:
             return "the rollout is elsewhere"
-        self.asked += command.asked
+        self.requested += command.requested
         if command.order:
             self._orders[command.order] = ""
         match command.action:

@@ -78,7 +78,7 @@ class Status:
 
     app: str
     state: Literal["waiting", "running", "finished", "failed", "unknown"]
-    why: str = ""
+    reason: str = ""
 
 
 # The operator and the FuxiMaster
@@ -102,9 +102,9 @@ class ChangeMachines:
 
 @record
 class MachinesChanged:
-    """FuxiMaster to operator: the command is persisted, except for the machines of ``refused``, with reasons."""
+    """FuxiMaster to operator: the command is persisted, except for the machines of ``rejected``, with reasons."""
 
-    refused: tuple[tuple[str, str], ...] = ()
+    rejected: tuple[tuple[str, str], ...] = ()
 
 
 @record
@@ -171,7 +171,7 @@ class Hello:
     #: The last FuxiMaster that it knew, the last :class:`Allow` of that one, and the last :class:`News` that this
     #: includes.
     epoch: int = 0
-    heard: int = 0
+    received: int = 0
     seq: int = 0
     #: Counts the starts of the machine: after a restart no earlier process exists.
     boot: int = 0
@@ -208,12 +208,12 @@ class Beat:
 
 @record
 class Freed:
-    """``count`` processes of a unit have ended and their resources are free; ``why`` they ended."""
+    """``count`` processes of a unit have ended and their resources are free; ``reason`` they ended."""
 
     app: str
     unit: int
     count: int
-    why: Literal["stopped", "exited", "killed", "not-started"] = "stopped"
+    reason: Literal["stopped", "exited", "killed", "not-started"] = "stopped"
 
 
 @record
@@ -358,7 +358,7 @@ class Register:
     #: The FuxiMaster that it was registered with last, the last :class:`Granted` of that one, and the last
     #: :class:`Demand` that ``demands`` include.
     epoch: int = 0
-    heard: int = 0
+    received: int = 0
     seq: int = 0
 
     @property
@@ -408,7 +408,7 @@ class Granted:
     lost).
 
     ``lost``: machines that are lost with all that ran there; ``disabled``: machines on which nothing is granted any
-    more; ``enabled``: those on which units may be granted again; ``asked``: units to be given back for the sake of
+    more; ``enabled``: those on which units may be granted again; ``requested``: units to be given back for the sake of
     fairness, each when its worker has ended its present instance (negative: no longer). Number 0 only announces that
     there is a FuxiMaster of this epoch. Answered by :class:`Heard`.
     """
@@ -420,13 +420,13 @@ class Granted:
     lost: tuple[str, ...] = ()
     disabled: tuple[str, ...] = ()
     enabled: tuple[str, ...] = ()
-    asked: tuple[Holding, ...] = ()
+    requested: tuple[Holding, ...] = ()
 
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
         machines = len(self.lost) + len(self.disabled) + len(self.enabled)
-        return per_item(128, len(self.grants) + len(self.asked) + machines)
+        return per_item(128, len(self.grants) + len(self.requested) + machines)
 
 
 @record
@@ -435,7 +435,7 @@ class BadMachine:
 
     app: str
     machine: str
-    why: str
+    reason: str
 
 
 @record
@@ -445,4 +445,4 @@ class Ended:
     app: str
     attempt: int
     ok: bool
-    why: str = ""
+    reason: str = ""

@@ -26,7 +26,7 @@ WAITING, STARTING, RUNNING, ENDING, GONE = range(5)
 class Process:
     """One process of an application, from its request to its end."""
 
-    __slots__ = ("allowed_ns", "app", "asked_ns", "number", "owner", "ready_ns", "state", "unit", "why")
+    __slots__ = ("allowed_ns", "app", "number", "owner", "ready_ns", "reason", "requested_ns", "state", "unit")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, requested_ns: int) -> None:
         self.app = app
@@ -36,17 +36,17 @@ class Process:
         self.state = WAITING
         #: Set while the process holds resources.
         self.owner: Owner | None = None
-        self.asked_ns = requested_ns
+        self.requested_ns = requested_ns
         self.allowed_ns = 0
         self.ready_ns = 0
         #: Why it is being ended; empty while it is not.
-        self.why = ""
+        self.reason = ""
 
 
 class WorkerProcess(Process):
     """A worker. The worker runtime knows its work."""
 
-    __slots__ = ("batch", "began_ns", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec")
+    __slots__ = ("batch", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec", "started_ns")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, requested_ns: int) -> None:
         super().__init__(app, unit, number, requested_ns)
@@ -56,7 +56,7 @@ class WorkerProcess(Process):
         self.context: Any = None
         #: The work that it is doing, None while it is idle, and the work that waits, by piece.
         self.piece: Any = None
-        self.began_ns = 0
+        self.started_ns = 0
         self.queue: dict[Any, Any] = {}
         #: While it does a batch: the timer that ends the batch, and the results that are reported when it ends.
         self.batch: Timer | None = None
@@ -228,7 +228,7 @@ class ProcessTable:
         self._serial = 0
         #: The last FuxiMaster that has called this machine, and the last of its numbered allowances.
         self.epoch = 0
-        self.heard = 0
+        self.received = 0
         #: How often the machine has started.
         self.boot = 0
         #: Processes that died while there was no Tubo.
@@ -251,7 +251,7 @@ class ProcessTable:
         """The machine is down: every process dies with it."""
         apps, self.apps = self.apps, {}
         self._live.clear()
-        self.epoch = self.heard = 0
+        self.epoch = self.received = 0
         self.unreaped = []
         self.boot += 1
         for app in apps.values():

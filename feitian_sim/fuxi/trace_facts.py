@@ -173,7 +173,7 @@ class Displaced(Fact):
     unit: int
     group: str
     priority: int
-    why: str
+    reason: str
     spared: str
 
 
@@ -239,7 +239,7 @@ class DisabledCounted(Fact):
 
     epoch: int
     machines: str
-    most: int
+    maximum: int
 
 
 # Accounting

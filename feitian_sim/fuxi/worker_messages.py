@@ -90,7 +90,7 @@ class WorkersGone:
     machine: str
     unit: int
     workers: tuple[int, ...]
-    why: Literal["crashed", "memory", "launch-failed", "no-package", "revoked", "not-allowed"]
+    reason: Literal["crashed", "memory", "launch-failed", "no-package", "revoked", "not-allowed"]
     unused: int = 0
 
     @property
@@ -131,8 +131,8 @@ class Result:
     worker: int
     piece: Any
     ok: bool
-    why: str = ""
-    began_ns: int = 0
+    reason: str = ""
+    started_ns: int = 0
     output: Any = None
     ended_ns: int = 0
 
@@ -198,7 +198,7 @@ class WorkerState:
     worker: int
     unit: int
     piece: Any = None
-    began_ns: int = 0
+    started_ns: int = 0
 
 
 @record

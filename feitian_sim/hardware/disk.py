@@ -60,19 +60,19 @@ HEAD_LINK = "disk-head"
 _CACHE_SYNC_NS = 100 * MICROSECOND
 
 
-class DiskRefusal(SimulatedError):
+class DiskRejected(SimulatedError):
     """The disk rejects a write or an allocation."""
 
 
-class DiskFull(DiskRefusal):
+class DiskFull(DiskRejected):
     """Error of a disk that has less space left than was requested."""
 
 
-class DiskBroken(DiskRefusal):
+class DiskBroken(DiskRejected):
     """The disk has failed for good."""
 
 
-class DiskReadOnly(DiskRefusal):
+class DiskReadOnly(DiskRejected):
     """The disk takes no writes at present."""
 
 
@@ -81,12 +81,12 @@ class Deposit:
     """A handle to data stored on a disk, for checking later whether the disk still has it."""
 
     disk: Disk
-    life: int
+    incarnation: int
 
     @property
     def is_kept(self) -> bool:
         """Whether the disk still has the data."""
-        return self.life == self.disk.life
+        return self.incarnation == self.disk.incarnation
 
     @property
     def is_there(self) -> bool:
@@ -108,7 +108,7 @@ class Disk:
         self.contents: DiskContents | None = None
         self.failed = False
         #: How often the disk has lost everything.
-        self.life = 0
+        self.incarnation = 0
         #: Faults of the disk while it works.
         self.trouble = DiskFaults(self._set_hung)
         #: Capacity, and what is taken of it.
@@ -175,7 +175,7 @@ class Disk:
         return not self.failed and self.machine.up
 
     def allocate(self, size_bytes: int) -> None:
-        """Allocate space. Raises :class:`DiskRefusal` and then allocates nothing."""
+        """Allocate space. Raises :class:`DiskRejected` and then allocates nothing."""
         if self.failed:
             raise DiskBroken(f"{self.name} has failed")
         if self.trouble.read_only:
@@ -187,7 +187,7 @@ class Disk:
 
     def deposit(self) -> Deposit:
         """A handle to data stored now, for checking later whether the disk still has it."""
-        return Deposit(self, self.life)
+        return Deposit(self, self.incarnation)
 
     def release(self, size_bytes: int) -> None:
         """Free space; on a failed disk this does nothing."""
@@ -197,7 +197,7 @@ class Disk:
             self.machine.use(-size_bytes)
 
     def admit(self, size_bytes: int) -> None:
-        """Raises :class:`DiskRefusal` if a write of ``size_bytes`` is rejected now.
+        """Raises :class:`DiskRejected` if a write of ``size_bytes`` is rejected now.
 
         Journals have their space reserved; only a ``disk-full`` fault takes it away.
         """
@@ -553,7 +553,7 @@ class Disk:
             self.contents.lost()
 
     def _empty(self) -> None:
-        self.life += 1
+        self.incarnation += 1
         self.machine.use(-self.used_bytes)
         self.used_bytes = 0
         self.unsynced_bytes = 0

@@ -15,11 +15,11 @@ class ConnectionOpened(Fact):
 
 @fact("kuafu.connection_closed", canonical=False, detail=True)
 class ConnectionClosed(Fact):
-    """A connection was closed; ``why`` is idle, reset or unreachable."""
+    """A connection was closed; ``reason`` is idle, reset or unreachable."""
 
     opener: str
     peer: str
-    why: str
+    reason: str
 
 
 @fact("kuafu.connections", canonical=False)
@@ -27,7 +27,7 @@ class Connections(Fact):
     """A sample of the open connections: the total, and the maximum per machine."""
 
     total: int
-    most: int
+    maximum: int
 
 
 @fact("kuafu.method", canonical=False)
@@ -138,14 +138,14 @@ class RequestJudged(Fact):
     """The guard has checked a message ``checks`` times, once for each permission that it needs.
 
     ``needs``: a line for each permission, with its resource after a space. ``capability``: the text form of the presented
-    capability, empty for none. ``refused``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock of
-    the machine.
+    capability, empty for none. ``rejected``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock
+    of the machine.
     """
 
     machine: str
     subject: str
     checks: int
-    refused: str
+    rejected: str
     needs: str
     capability: str
     clock_ns: int

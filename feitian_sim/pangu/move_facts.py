@@ -10,13 +10,13 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.move")
 class ReplicaMoved(Fact):
-    """A replica went from ``source`` to ``target``, copied from ``read_from``; ``why`` is balance or drain."""
+    """A replica went from ``source`` to ``target``, copied from ``read_from``; ``reason`` is balance or drain."""
 
     chunk: int
     source: str
     target: str
     read_from: str
-    why: str
+    reason: str
     size_bytes: int
     started_ns: int
 
@@ -28,8 +28,8 @@ class MoveFailed(Fact):
     chunk: int
     source: str
     target: str
-    why: str
     reason: str
+    error: str
 
 
 @fact("pangu.disk_move")
@@ -93,10 +93,10 @@ class Balance(Fact):
     """Sampled: disk use of the live servers in service, from what is on their working disks."""
 
     servers: int
-    least: float
+    minimum: float
     median: float
     mean: float
-    most: float
+    maximum: float
     deviation: float
 
     @classmethod

@@ -26,7 +26,7 @@ def _moved_bytes(tables: Tables, **values: object) -> float:
 def balancing_s(tables: Tables) -> Measured:
     """Seconds from the start of the first move for balance to the end of the last."""
     moves, still = (
-        rows(tables.columns(_MOVE) or tables.columns(_BATCH), why="balance"),
+        rows(tables.columns(_MOVE) or tables.columns(_BATCH), reason="balance"),
         tables.durations(None, _MOVE, "balance"),
     )
     started = moves["started_s"] if moves else np.zeros(0)
@@ -59,13 +59,13 @@ def _latest(tables: Tables, kind: str, machine: str, /, **values: object) -> dic
 
 
 def _spread(tables: Tables) -> float | None:
-    maximum, minimum = (tables.last(_BALANCE, column) for column in ("most", "least"))
+    maximum, minimum = (tables.last(_BALANCE, column) for column in ("maximum", "minimum"))
     return None if maximum is None or minimum is None else maximum - minimum
 
 
 def _widest(tables: Tables) -> Measured:
     samples = tables.columns(_BALANCE)
-    return float(np.max(samples["most"] - samples["least"])) if samples else None
+    return float(np.max(samples["maximum"] - samples["minimum"])) if samples else None
 
 
 def _hot(tables: Tables) -> Measured:
@@ -98,9 +98,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.balance_moved_bytes",
         "B",
-        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with why=balance: sum of size_bytes). A lower "
-        "bound while such a move is open.",
-        lambda tables: tables.bounded(_moved_bytes(tables, why="balance"), _MOVE, "balance"),
+        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with reason=balance: sum of size_bytes). "
+        "A lower bound while such a move is open.",
+        lambda tables: tables.bounded(_moved_bytes(tables, reason="balance"), _MOVE, "balance"),
         label="data moved by rebalancing",
         category="total",
         better="lower",
@@ -128,8 +128,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.balancing_s",
         "s",
-        "Time from the start of the first move for balance to the end of the last (pangu.move with why=balance). While "
-        "such a move is open at the end of the run, the time until then is a lower bound.",
+        "Time from the start of the first move for balance to the end of the last (pangu.move with reason=balance). "
+        "While such a move is open at the end of the run, the time until then is a lower bound.",
         balancing_s,
         label="rebalancing time",
         category="duration",
@@ -226,8 +226,8 @@ METRICS: tuple[Metric, ...] = (
             category="share",
         )
         for name, column, what, label in (
-            ("max", "most", "Highest disk use", "disk use, fullest server"),
-            ("min", "least", "Lowest disk use", "disk use, emptiest server"),
+            ("max", "maximum", "Highest disk use", "disk use, fullest server"),
+            ("min", "minimum", "Lowest disk use", "disk use, emptiest server"),
             ("p50", "median", "Median disk use", "disk use, median server"),
             ("sd", "deviation", "Standard deviation of disk use", "disk use deviation"),
         )
@@ -245,7 +245,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.used_spread_max_ratio",
         "ratio",
-        f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: most - least).",
+        f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: maximum - "
+        "minimum).",
         _widest,
         label="peak disk use spread",
         category="share",

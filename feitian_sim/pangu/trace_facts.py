@@ -104,7 +104,7 @@ class TreeTold(Fact):
     member: str
     records: int
     sum: int
-    why: str
+    reason: str
 
 
 @fact("pangu.replica_dropped", canonical=False, detail=True)
@@ -157,14 +157,14 @@ class MasterHeard(Fact):
 class ReplicaHeld(Fact):
     """The replica of a chunk, as a disk holds it.
 
-    ``why``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or the
-    run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the
+    ``reason``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or
+    the run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the
     end, the active master names it to clients. ``content`` is empty for a random access file.
     """
 
     server: str
     chunk: int
-    why: str
+    reason: str
     version: int
     length_bytes: int
     is_sound: bool
@@ -266,9 +266,9 @@ class CloneOrdered(Fact):
     from_source: int
     into_target: int
     running: int
-    most_from_source: int
-    most_into_target: int
-    most_running: int
+    max_from_source: int
+    max_into_target: int
+    max_running: int
     instead: int
     #: Slots of all servers that the master counts as taken, and those that its running clones need.
     slots_taken: int
@@ -283,7 +283,7 @@ class CloneStored(Fact):
     chunk: int
     size_bytes: int
     took_ns: int
-    most_bps: int
+    max_bps: int
 
 
 @fact("pangu.scrub_begun", canonical=False, detail=True)
@@ -331,7 +331,7 @@ class ChunkRead(Fact):
     client: str
     path: str
     chunk: int
-    began_ns: int
+    started_ns: int
     content: str
     offset_bytes: int = 0
     end_bytes: int = -1
@@ -353,7 +353,7 @@ class RecordsRead(Fact):
 
     client: str
     path: str
-    began_ns: int
+    started_ns: int
     content: str
 
 
@@ -388,11 +388,11 @@ class BlocksWritten(Fact):
 
 @fact("pangu.blocks_flushed", canonical=False, detail=True)
 class BlocksFlushed(Fact):
-    """Every write to a random access file that was acknowledged before ``began_ns`` is durable."""
+    """Every write to a random access file that was acknowledged before ``started_ns`` is durable."""
 
     holder: str
     path: str
-    began_ns: int
+    started_ns: int
 
 
 @fact("pangu.blocks_read", canonical=False, detail=True)
@@ -401,7 +401,7 @@ class BlocksRead(Fact):
 
     holder: str
     path: str
-    began_ns: int
+    started_ns: int
     first: int
     contents: str
 

@@ -94,7 +94,7 @@ def test_an_outage_counts_from_the_pause_of_the_host() -> None:
             "ecs.instance_running": ("time_s instance boot host", running),
             "ecs.migrated": ("time_s instance target error", [(5.0, "b", "h2", "")]),
             "ecs.host_reachability": ("time_s host is_unreachable", changes),
-            "ecs.instance_down": ("time_s instance boot why", [(60.0, "a", 1, "lease")]),
+            "ecs.instance_down": ("time_s instance boot reason", [(60.0, "a", 1, "lease")]),
         },
     )
     assert [found[f"ecs.outage_s.{name}"] for name in ("count", "open", "max", "mean")] == [2, 0, 25, 14]
@@ -164,7 +164,7 @@ def test_requests_that_hang_are_no_success() -> None:
     )
     errors = found["ace.errors_ratio"]
     assert isinstance(errors, AtLeast)
-    assert (float(errors), errors.most) == (0, 0.75)
+    assert (float(errors), errors.maximum) == (0, 0.75)
     assert is_bound(found["ace.longest_pause_s"], 60)
 
 
@@ -192,7 +192,7 @@ def test_a_process_with_a_broken_version_is_down_until_the_rollback() -> None:
         {
             "dayu.installed": ("time_s machine role version down_s error", installs),
             "dayu.rollout_begun": ("time_s rollout what versions", [(5.0, 1, "upgrade", "x 2")]),
-            "dayu.rollout_ended": ("time_s began_s rollout outcome machines_hit", [(51.0, 5.0, 1, "rolled-back", 1)]),
+            "dayu.rollout_ended": ("time_s started_s rollout outcome machines_hit", [(51.0, 5.0, 1, "rolled-back", 1)]),
         },
     )
     assert (found["dayu.down_s.count"], found["dayu.down_s.max"]) == (1, 40)

@@ -79,12 +79,12 @@ def test_several_checks_have_one_coverage(capsys: pytest.CaptureFixture[str]):
 
 
 def test_a_folder_without_scenarios_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
-    assert invoke(["check", str(tmp_path), "-q"]) == ExitCode.REFUSED
+    assert invoke(["check", str(tmp_path), "-q"]) == ExitCode.REJECTED
     assert "has no file *.yaml" in capsys.readouterr().err
 
 
 def test_what_was_never_evaluated_names_its_remedy(capsys: pytest.CaptureFixture[str]):
     invoke(["check", str(_NUWA), "-n", "1", "--profile", "none", "--double", "0", "--no-shrink", "-q"])
     lines = capsys.readouterr().out.splitlines()
-    (place,) = (number for number, line in enumerate(lines) if line.startswith("never judged: NW9L: "))
+    (place,) = (number for number, line in enumerate(lines) if line.startswith("never evaluated: NW9L: "))
     assert "add a load of kind lock" in lines[place + 1]

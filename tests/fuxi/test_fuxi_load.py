@@ -72,7 +72,7 @@ def test_a_closed_load_keeps_so_many_jobs_running(tmp_path: Path) -> None:
     """Another begins when one ends."""
     bench = Bench(tmp_path, jobs(clients=5))
     measured = bench.run(95)
-    assert bench.cell.most_running == 5
+    assert bench.cell.max_running == 5
     assert measured["fuxi.jobs_running_count"] == 5
     assert measured["fuxi.jobs_offered_count"] == 5 * 10
     assert measured["fuxi.jobs_unaccounted_count"] == measured["fuxi.jobs_lost_count"] == 0
@@ -138,8 +138,8 @@ def test_rejected_and_failed_jobs_are_accounted_for(tmp_path: Path) -> None:
     )
     measured = bench.run(200)
     accounts = bench.tables.columns("fuxi.load_account")
-    reported = {name: int(accounts[name][0]) for name in ("begun", "refused", "finished", "failed", "running", "lost")}
-    assert reported == {"begun": 9, "refused": 4, "finished": 4, "failed": 1, "running": 0, "lost": 0}
+    reported = {name: int(accounts[name][0]) for name in ("started", "rejected", "finished", "failed", "running", "lost")}
+    assert reported == {"started": 9, "rejected": 4, "finished": 4, "failed": 1, "running": 0, "lost": 0}
     assert measured["fuxi.jobs_unaccounted_count"] == 0
 
 
@@ -184,7 +184,7 @@ def test_a_replay_submits_each_job_when_it_arrived(tmp_path: Path) -> None:
     counts = [measured[f"fuxi.trace_{name}_count"] for name in ("rows", "kept", "dropped", "jobs", "instances")]
     assert counts == [4, 3, 1, 2, 4]
     dropped = bench.tables.columns("fuxi.trace_dropped")
-    assert dropped["why"].tolist() == ["asks for more than a machine has"]
+    assert dropped["reason"].tolist() == ["asks for more than a machine has"]
     assert bench.load.check() == []
 
 

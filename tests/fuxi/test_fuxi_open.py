@@ -16,12 +16,12 @@ from feitian_sim.fuxi.job.facts import JobStarted
 from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS as LOAD_METRICS
 from feitian_sim.fuxi.metrics import METRICS
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.metric import AtLeast, Tables, measure, most
+from feitian_sim.kernel.metric import AtLeast, Tables, measure, upper_bound
 from feitian_sim.scenario import build, load_text
 
 Rows = tuple[str, list[tuple[Any, ...]]]
 SUBMITTED: Rows = ("time_s app app_kind user", [(0.0, "l.a", "job", "u"), (50.0, "l.b", "job", "u")])
-ENDED: Rows = ("time_s app ok why ran_s", [(10.0, "l.a", True, "", 10.0)])
+ENDED: Rows = ("time_s app ok reason ran_s", [(10.0, "l.a", True, "", 10.0)])
 WAITED_FOR: Rows = ("time_s ends_as what load start_s count", [(100.0, "fuxi.app_ended", "l.b", "l", 50.0, 1)])
 COMPLETE: Rows = ("time_s load", [(100.0, "l")])
 
@@ -40,22 +40,22 @@ def measured(**tables: Rows) -> dict[str, float]:
 def test_a_job_that_never_ended_makes_completion_a_lower_bound() -> None:
     """Its load had begun all its jobs, so this one was to end, and may take for ever."""
     found = measured(app_submitted=SUBMITTED, app_ended=ENDED, unfinished=WAITED_FOR, load_complete=COMPLETE)
-    assert (found["fuxi.job_completion_s.max"], most(found["fuxi.job_completion_s.max"])) == (50, math.inf)
+    assert (found["fuxi.job_completion_s.max"], upper_bound(found["fuxi.job_completion_s.max"])) == (50, math.inf)
     assert (found["fuxi.job_completion_s.count"], found["fuxi.job_completion_s.open"]) == (1, 1)
 
 
 def test_of_a_load_that_continues_some_jobs_are_always_open() -> None:
     """They are taken to end soon, once others have ended; where none ever has, nothing says so."""
     found = measured(app_submitted=SUBMITTED, app_ended=ENDED, unfinished=WAITED_FOR)
-    assert most(found["fuxi.job_completion_s.max"]) == found["fuxi.job_completion_s.max"] == 50
+    assert upper_bound(found["fuxi.job_completion_s.max"]) == found["fuxi.job_completion_s.max"] == 50
     stuck = measured(app_submitted=(SUBMITTED[0], SUBMITTED[1][1:]), unfinished=WAITED_FOR)
-    assert most(stuck["fuxi.job_completion_s.max"]) == math.inf
-    assert most(stuck["fuxi.job_slowdown_ratio.mean"]) == math.inf
+    assert upper_bound(stuck["fuxi.job_completion_s.max"]) == math.inf
+    assert upper_bound(stuck["fuxi.job_slowdown_ratio.mean"]) == math.inf
 
 
 def test_a_job_that_no_fuxi_master_answers_is_open_since_it_was_requested() -> None:
     """There is no fuxi.app_submitted of it."""
-    account = ("time_s begun asking refused finished failed running lost", [(100.0, 1, 1, 0, 0, 0, 0, 0)])
+    account = ("time_s started asking rejected finished failed running lost", [(100.0, 1, 1, 0, 0, 0, 0, 0)])
     found = measured(unfinished=WAITED_FOR, load_account=account)
     assert found["fuxi.job_completion_s.max"] == 50
     assert (found["fuxi.jobs_submitted_count"], found["fuxi.jobs_unanswered_count"]) == (0, 1)
@@ -80,7 +80,7 @@ def test_a_fuxi_master_without_a_successor_is_a_failover_that_lasts() -> None:
     last = ("time_s machine epoch", [(20.0, "m1", 1), (60.0, "m2", 2)])
     found = measured(master_ready=ready, master_stopped=last)
     assert (found["fuxi.failover_s.max"], found["fuxi.failover_s.open"]) == (40, 1)
-    assert most(found["fuxi.failover_s.max"]) == math.inf
+    assert upper_bound(found["fuxi.failover_s.max"]) == math.inf
 
 
 def test_requests_that_a_fuxi_master_never_came_to_are_no_fast_decisions() -> None:
@@ -92,7 +92,7 @@ def test_requests_that_a_fuxi_master_never_came_to_are_no_fast_decisions() -> No
     assert found["fuxi.decisions_expired_count"] == 1
     found = measured(decisions=decisions, unfinished=queued)
     assert found["fuxi.decision_s"] == pytest.approx(40.02 / 4)
-    assert most(found["fuxi.decision_max_s"]) == math.inf
+    assert upper_bound(found["fuxi.decision_max_s"]) == math.inf
     assert found["fuxi.decision_max_s"] == 30
 
 
@@ -111,12 +111,12 @@ def test_workers_that_never_come_up_raise_the_mean_start() -> None:
     rest = (0,) * len(others.split())
     assert measured(job_open=(names, [(100.0, "l.b", 3, 2.0, 1, 1.0, *rest)]))["fuxi.worker_start_s"] == 2
     found = measured(job_open=(names, [(100.0, "l.b", 3, 2.0, 1, 42.0, *rest)]))
-    assert (found["fuxi.worker_start_s"], most(found["fuxi.worker_start_s"])) == (12, math.inf)
+    assert (found["fuxi.worker_start_s"], upper_bound(found["fuxi.worker_start_s"])) == (12, math.inf)
 
 
 SERVICE: Rows = ("time_s app app_kind user", [(0.0, "kv", "service", "u")])
 LOADED = "time_s app partition token low high"
-UNLOADED = "time_s app partition token why closed_s"
+UNLOADED = "time_s app partition token reason closed_s"
 
 
 def test_keys_that_nobody_serves_at_the_end_are_counted_and_timed() -> None:
@@ -128,7 +128,7 @@ def test_keys_that_nobody_serves_at_the_end_are_counted_and_timed() -> None:
     found = measured(app_submitted=SERVICE, **tables)
     assert found["fuxi.partitions_unowned_count"] == 2
     assert (found["fuxi.partition_pause_s.max"], found["fuxi.partition_pause_s.open"]) == (99, 2)
-    stopped = ("time_s app ok why ran_s", [(50.0, "kv", False, "stopped", 50.0)])
+    stopped = ("time_s app ok reason ran_s", [(50.0, "kv", False, "stopped", 50.0)])
     assert "fuxi.partitions_unowned_count" not in measured(app_submitted=SERVICE, app_ended=stopped, **tables)
 
 
@@ -153,13 +153,13 @@ def test_the_halves_of_a_split_partition_are_its_keys() -> None:
     requested = (WAITED_FOR[0], [(100.0, "fuxi.app_submitted", "kv", "l", 50.0, 1)])
     for alone in (measured(app_submitted=SERVICE), measured(unfinished=requested)):
         unowned = alone["fuxi.partitions_unowned_count"]
-        assert (unowned, most(unowned)) == (1, math.inf)
+        assert (unowned, upper_bound(unowned)) == (1, math.inf)
 
 
 def test_requests_and_packages_that_never_came_count() -> None:
     rows = [(100.0, "fuxi.service_request", "read", "l", 80.0, 1), (100.0, "fuxi.package_fetched", "p", "", 10.0, 1)]
     found = measured(unfinished=(WAITED_FOR[0], rows))
-    assert most(found["fuxi.request_latency_s.max"]) == math.inf
+    assert upper_bound(found["fuxi.request_latency_s.max"]) == math.inf
     assert found["fuxi.request_latency_s.max"] == 20
     assert found["fuxi.package_fetch_s.max"] == 90
 
@@ -186,11 +186,11 @@ load:
     metrics = ran.metrics
     assert (metrics["fuxi.instances_count"], metrics["fuxi.attempts_count"]) == (9, 8)
     assert metrics["fuxi.instances_scheduled_count"] == 8
-    assert most(metrics["fuxi.job_completion_s.mean"]) == math.inf
+    assert upper_bound(metrics["fuxi.job_completion_s.mean"]) == math.inf
     assert 95 < metrics["fuxi.job_completion_s.mean"] < 100
     in_flight = ran.tables.columns("fuxi.instance_open")
     assert len(in_flight["instance"]) == 4
-    assert in_flight["began_s"].min() > 60
+    assert in_flight["started_s"].min() > 60
 
 
 def test_a_job_in_flight_counts_also_if_no_fuxi_master_saw_its_job_master_start() -> None:

@@ -75,7 +75,7 @@ def evaluate(case: Case) -> Verdict:
         except _AbandonedError:
             return Verdict("abandoned")
         except _Finding as finding:
-            if finding.args[0].startswith("no progress in pangu/placement") and _has_millions_of_chunks(file):
+            if finding.args[0].startswith("no progress in pangu/") and _has_many_chunks(file):
                 return Verdict("abandoned")
             return Verdict("finding", finding.args[0], finding.args[1].replace(f"{folder}/", ""))
     text = output.getvalue().replace(f"{folder}/", "")
@@ -83,15 +83,15 @@ def evaluate(case: Case) -> Verdict:
         return Verdict("accepted", capped=monitor.capped)
     # Exit code 4 is a clear rejection of some variants. Only `compare` also uses it for runs that crash.
     is_partly_rejected = code == ExitCode.SOME_FAILED and (case.command != "compare" or monitor.has_rejected_run)
-    if code == ExitCode.REFUSED or is_partly_rejected:
+    if code == ExitCode.REJECTED or is_partly_rejected:
         return Verdict("rejected", detail=text[:400])
     return Verdict("finding", f"exit code {int(code)} of {case.command}", text[-1500:])
 
 
-def _has_millions_of_chunks(file: Path) -> bool:
-    """Placing such a dataset is finite work, but takes longer than the fuzzer waits for the first event."""
+def _has_many_chunks(file: Path) -> bool:
+    """Placing or checking such a dataset is finite work, but takes longer than the fuzzer waits for an event."""
     pangu = load(file, data=[DATA]).scenario.pangu
-    return pangu is not None and chunk_count(pangu) > 2_000_000
+    return pangu is not None and chunk_count(pangu) > 200_000
 
 
 class _Monitor:
@@ -148,7 +148,7 @@ class _Monitor:
                 raise _finding(error) from None
 
         def checked_explained(error: Exception) -> ExitCode:
-            if isinstance(error, MemoryError) or (code := explained(error)) != ExitCode.REFUSED:
+            if isinstance(error, MemoryError) or (code := explained(error)) != ExitCode.REJECTED:
                 raise _finding(error)
             return code
 

@@ -141,7 +141,7 @@ def test_who_comes_with_a_session_that_has_expired_is_notified(operation: str) -
     assert bench.do(late.put, "/d/f", b"new").error == "session-expired"
     assert set(_errors(bench, "late")) == {"session-expired"}
     lost = bench.tables.columns("nuwa.session_lost")
-    assert ("late", "expired") in set(zip(lost["owner"], lost["why"], strict=True))
+    assert ("late", "expired") in set(zip(lost["owner"], lost["reason"], strict=True))
     _continues(bench)
 
 
@@ -163,7 +163,7 @@ def test_every_operation_ends_when_the_session_does_also_the_reads_in_flight() -
 
 def test_a_client_that_the_guard_does_not_let_through_is_notified() -> None:
     bench, client = _bench()
-    bench.guard.refused["nuwa/bad"] = "no right to anything"
+    bench.guard.rejected["nuwa/bad"] = "no right to anything"
     answer = bench.do(client.put, "/d/f", b"new")
     assert answer.error == "denied"
     assert _errors(bench) == ["denied"]

@@ -72,7 +72,7 @@ def test_p6_growth_is_balanced_with_little_more_than_the_optimum(rebalance: Any,
     assert 0.5 * total / 4 < moved <= factor * total / 4
     last = bench.table("pangu.balance")[-1]
     assert last["servers"] == 20
-    assert last["most"] - last["least"] < spread
+    assert last["maximum"] - last["minimum"] < spread
     assert min(redundancy(bench)) == max(redundancy(bench)) == 3
     context = bench.core.context
     for chunk in range(context.state.chunks.count):
@@ -86,7 +86,7 @@ def test_p6_without_moves_new_servers_stay_empty(kind: str):
     grow(bench, until_s=600)
     assert not bench.table("pangu.move")
     assert all(bench.machines.machine(name).used_bytes == 0 for name in NEW)
-    assert bench.table("pangu.balance")[-1]["least"] == 0
+    assert bench.table("pangu.balance")[-1]["minimum"] == 0
 
 
 def test_p6_lazy_fills_the_new_servers_with_what_is_written():
@@ -376,7 +376,7 @@ def test_p6_an_order_that_does_not_fit_is_rejected_with_the_reason():
 
 def test_p6_an_order_without_the_permission_is_rejected_and_changes_nothing():
     bench = CellBench()
-    bench.guard.refused["operator"] = "it is revoked"
+    bench.guard.rejected["operator"] = "it is revoked"
     bench.order(10, "r1/m1", "drain")
     bench.order(10, "r2/m1", "drain")
     bench.run(20)
@@ -412,7 +412,7 @@ def test_p6_an_order_that_comes_again_since_its_answer_got_lost_is_not_rejected_
     bench.cell.daemons[0].kill()
     assert request("first") == MembershipChanged()
     assert len(bench.table("pangu.drain_started")) == 2
-    assert request("second").refused == ((3, "the server is drained"), (4, "the server is drained"))
+    assert request("second").rejected == ((3, "the server is drained"), (4, "the server is drained"))
 
 
 def test_p6_a_machine_is_switched_off_though_the_master_that_had_emptied_it_died_before_it_could_say_so():

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from synthetic_results import write_results
 
-from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report import report
 from feitian_sim.report.gallery import gallery
 from feitian_sim.report.html import page
@@ -93,7 +93,7 @@ def test_the_verdict_says_how_many_expectations_held(text: str) -> None:
 
 @pytest.mark.parametrize(("failed", "words"), [(1, "FAILED"), (0, "UNKNOWN")])
 def test_not_known_is_not_failed(tmp_path: Path, failed: int, words: str) -> None:
-    folder = write_results(tmp_path / "run", twin=False, eventful=False)
+    folder = write_results(tmp_path / "run", baseline=False, eventful=False)
     path = folder / "summary.json"
     summary = json.loads(path.read_text(encoding="utf-8"))
     summary["expectations"][1] |= {"at_least": True, "runs_held": 0, "runs_failed": failed}
@@ -135,5 +135,5 @@ def test_report_writes_figures_and_page(quiet_run: Path) -> None:
 
 
 def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
-    with pytest.raises(EnvironmentRefusal, match="not a complete results folder"):
+    with pytest.raises(EnvironmentFailure, match="not a complete results folder"):
         report(tmp_path)

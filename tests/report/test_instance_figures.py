@@ -25,7 +25,7 @@ def results(folder: Path, migrations: int, samples: int = 100) -> RunData:
     times_s = np.linspace(10, 1800, samples)
     sampled = {name: np.full(samples, 2.0 + place) for place, name in enumerate((*_SAMPLED, *_STRANDED))}
     write_columns(facts / "ecs.sampled.parquet", {"time_s": times_s, **sampled})
-    down = {"instance": texts(["a", "b"]), "why": texts(["host-died"] * 2), "time_s": np.full(2, FAULT_S)}
+    down = {"instance": texts(["a", "b"]), "reason": texts(["host-died"] * 2), "time_s": np.full(2, FAULT_S)}
     write_columns(facts / "ecs.instance_down.parquet", down)
     running = {"instance": down["instance"], "time_s": np.full(2, FAULT_S + 20)}
     write_columns(facts / "ecs.instance_running.parquet", running)
@@ -57,7 +57,7 @@ def test_hosts_and_outages_over_time(tmp_path: Path) -> None:
     """Shares are of all hosts, and the fault is shaded."""
     drawing = drawn("instances", results(tmp_path / "run", 0))
     assert series(drawing, "hosts", "with instances")[-1] == (1800, 3)
-    assert series(drawing, "share of hosts", "processors sold")[-1][1] == pytest.approx(6 / 5)
+    assert series(drawing, "share of hosts", "vCPUs sold")[-1][1] == pytest.approx(6 / 5)
     down = dict(series(drawing, "instances down", "instances down"))
     assert max(count for count in down.values() if count is not None) == 2
     assert down[FAULT_S + 60] == 0

@@ -180,7 +180,7 @@ def test_the_gantt_chart_marks_what_went_wrong(evidence: RunData, drawings: dict
     shown = rows(drawings["job-gantt"], "machines")
     counts = {label: len(values) for label, values in shown.items()}
     assert counts == {
-        "map": 34, "reduce": 8, "retry begins": 3, "backup begins": 1, "failed": 1, "killed": 3,
+        "map": 34, "reduce": 8, "retry starts": 3, "backup starts": 1, "failed": 1, "killed": 3,
     }  # fmt: skip
 
 
@@ -189,7 +189,7 @@ def test_what_had_not_ended_is_drawn_to_the_end_of_the_run(tmp_path: Path) -> No
     folder = write_job_results(tmp_path / "open", tasks=4)
     facts = folder / "runs" / "base" / "run=0000" / "facts"
     ended = read_columns(facts / "fuxi.instance_ended.parquet")
-    one = {name: column[ended["job"] == BIG][:1] for name, column in ended.items() if name not in ("ok", "why")}
+    one = {name: column[ended["job"] == BIG][:1] for name, column in ended.items() if name not in ("ok", "reason")}
     write_columns(facts / "fuxi.instance_open.parquet", one | {"time_s": np.array([DURATION_S])})
     drawn = FIGURES["job-gantt"](RunData(folder), COLUMN_IN, True)
     assert isinstance(drawn, Drawing)
@@ -272,9 +272,9 @@ def test_completion_and_decisions_show_the_facts(drawings: dict[str, Drawing]) -
 
 def test_of_too_many_attempts_some_machines_are_shown():
     """Every n-th machine in the order of the figure, whole."""
-    attempts = {"machine": np.array([f"m{one % 10}" for one in range(40)]), "began_s": np.arange(40.0)}
+    attempts = {"machine": np.array([f"m{one % 10}" for one in range(40)]), "started_s": np.arange(40.0)}
     assert some_machines(attempts, 40) == (attempts, 1)
     shown, step = some_machines(attempts, 15)
     assert step == 3
     assert sorted(set(shown["machine"].tolist())) == ["m0", "m3", "m6", "m9"]
-    assert len(shown["machine"]) == len(shown["began_s"]) == 16
+    assert len(shown["machine"]) == len(shown["started_s"]) == 16

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.manifest import Began, RunRecord
+from feitian_sim.experiments.results.manifest import RunRecord, StartInfo
 from feitian_sim.experiments.results.reader import BASE, Results
 from feitian_sim.experiments.results.store import Building
 from feitian_sim.experiments.runs.run_folder import read_record
@@ -32,7 +32,7 @@ from feitian_sim.experiments.studies.sweep import (
     found_of,
     study_folder,
 )
-from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.scenario.metrics import library
 
 #: Default number of runs of each variant: fewer say little about how much runs vary.
@@ -48,7 +48,7 @@ class Precision:
 
     ratio: float
     metric: str | None
-    most_runs: int
+    max_runs: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,7 @@ def compare(
             study = study.with_runs(RUNS)
     if precision is not None:
         study = replace(study, until=repr(precision))
-    started = Began.now()
+    started = StartInfo.now()
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
         while precision is not None:
@@ -95,7 +95,7 @@ def compare(
 
 
 def completed(
-    study: Study, folder: Building, outcomes: dict[int, Outcome], started: Began, options: SweepOptions
+    study: Study, folder: Building, outcomes: dict[int, Outcome], started: StartInfo, options: SweepOptions
 ) -> Compared:
     """Write the results over all runs."""
     swept = complete(study, folder, outcomes, started, options.render)
@@ -116,7 +116,7 @@ def _more_runs(study: Study, found: Found, precision: Precision) -> int:
         )
     needed = max(runs_needed(sample, precision.ratio) for sample in known)
     # An estimate from a few runs is itself uncertain: at most three times as many at once.
-    return min(needed, 3 * study.run_count, precision.most_runs)
+    return min(needed, 3 * study.run_count, precision.max_runs)
 
 
 def _first_that_varies(comparison: Comparison) -> str | None:
@@ -133,14 +133,14 @@ def _first_that_varies(comparison: Comparison) -> str | None:
 def compare_results(directories: Sequence[Path]) -> Comparison:
     """Compare results of ``feitian run``, the first as the baseline; runs are paired where the seed is the same.
 
-    Raises EnvironmentRefusal for a folder that is no such result.
+    Raises EnvironmentFailure for a folder that is no such result.
     """
     results = [Results(directory) for directory in directories]
     labels = _labels(results)
     records: list[tuple[str, RunRecord]] = []
     for label, result in zip(labels, results, strict=True):
         if result.manifest.get("axes"):
-            raise EnvironmentRefusal(f"{result.directory} is a sweep: name results of `feitian run`")
+            raise EnvironmentFailure(f"{result.directory} is a sweep: name results of `feitian run`")
         found = [read_record(folder) for folder in sorted(result.directory.glob(f"runs/{BASE}/run=*"))]
         records += [(label, record) for record in found if record is not None]
     if len({result.seed for result in results}) > 1:

@@ -21,7 +21,14 @@ from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, Began, RunRecord, document, file_hashes, total_digest
+from feitian_sim.experiments.results.manifest import (
+    SCHEMA_VERSION,
+    RunRecord,
+    StartInfo,
+    document,
+    file_hashes,
+    total_digest,
+)
 from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import Engine, HereEngine
@@ -30,7 +37,7 @@ from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinish
 from feitian_sim.experiments.runs.task import Outcome
 from feitian_sim.experiments.studies.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.studies.study import PLAN, Axes, Point, Study, planned, said, study_of
-from feitian_sim.kernel import SECOND, EnvironmentRefusal
+from feitian_sim.kernel import SECOND, EnvironmentFailure
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
@@ -162,7 +169,7 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
     """
     data = (options.data,) if options.data else ()
     study = study_of("sweep", path, options.overrides, options.axes, options.seed, options.runs, data)
-    started = Began.now()
+    started = StartInfo.now()
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
         return complete(study, folder, outcomes, started, options.render)
@@ -172,12 +179,12 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
 def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
     """Execute the missing runs of the sweep in, or beside, ``directory``.
 
-    Raises EnvironmentRefusal when there is none, or when its scenario has changed, and ScenarioProblems when its scenario
+    Raises EnvironmentFailure when there is none, or when its scenario has changed, and ScenarioProblems when its scenario
     names code or outside files, unless the level is ``Trust.ALL``.
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)
-    started = Began.now()
+    started = StartInfo.now()
     with building(root, name, take_up=True, keeping=True) as folder:
         if present != folder.path and study.path.parent == present:
             # The folder has moved, and the copy of the scenario with it.
@@ -201,10 +208,10 @@ def unfinished(directory: Path) -> tuple[Path, str, Path]:
     # A shell finds no match for results/NAME-*-sweep while the result is incomplete, and passes the pattern unchanged.
     matching = fnmatch.filter(stopped_in(directory.parent), name)
     if len(matching) > 1:
-        raise EnvironmentRefusal(f"{directory}: several were stopped: name one of them: {', '.join(matching)}")
+        raise EnvironmentFailure(f"{directory}: several were stopped: name one of them: {', '.join(matching)}")
     if matching:
         return unfinished(directory.with_name(matching[0]))
-    raise EnvironmentRefusal(
+    raise EnvironmentFailure(
         f"{directory}: there is no such results folder, and no stopped sweep or comparison of that name"
     )
 
@@ -230,7 +237,7 @@ def execute(
     study: Study,
     folder: Building,
     options: SweepOptions,
-    started: Began,
+    started: StartInfo,
     listener: Listener | None,
 ) -> dict[int, Outcome]:
     """Run the tasks of a study and return the outcomes by number; finished runs are read from the folder.
@@ -259,7 +266,7 @@ def execute(
 
 
 def complete(
-    study: Study, folder: Building, outcomes: Mapping[int, Outcome], started: Began, render: Render | None
+    study: Study, folder: Building, outcomes: Mapping[int, Outcome], started: StartInfo, render: Render | None
 ) -> Swept:
     """Write the results over all runs, and move the folder into place."""
     found = found_of(study, outcomes)
@@ -301,7 +308,7 @@ def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None
     return None
 
 
-def _keep(study: Study, folder: Building, found: Found, started: Began, error: KeyboardInterrupt) -> None:
+def _keep(study: Study, folder: Building, found: Found, started: StartInfo, error: KeyboardInterrupt) -> None:
     """Keep the finished runs of an interrupted sweep in a folder that cannot be taken for a complete result."""
     if not found.records:
         error.add_note("no run was finished, nothing was kept")
@@ -316,7 +323,7 @@ def _keep(study: Study, folder: Building, found: Found, started: Began, error: K
 
 
 def _write(
-    study: Study, folder: Building, found: Found, started: Began, status: str, render: Render | None
+    study: Study, folder: Building, found: Found, started: StartInfo, status: str, render: Render | None
 ) -> list[Path]:
     """Write the results over all runs; returns the figures."""
     base, axes, records = study.base, study.axes, found.records
@@ -351,7 +358,7 @@ def _write(
             ],
             "sim_duration_s": base.scenario.duration / SECOND,
         }
-        written = document(status=status, began=started, records=[record for _, record in records], **about)
+        written = document(status=status, started=started, records=[record for _, record in records], **about)
         written["files"] = file_hashes(folder.path)
         write_json(folder.path / "manifest.json", written)
     return figures

@@ -117,7 +117,9 @@ class TheLeastGoesFirst(Invariant):
         for line in fact.spared.split():
             app, unit, group, priority = line.rsplit(":", 3)
             if int(unit) and group == fact.group and int(priority) < fact.priority:
-                text = f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.why})"
+                text = (
+                    f"{fact.app}/{fact.unit} of priority {fact.priority} was preempted on {fact.machine} ({fact.reason})"
+                )
                 self.violate(now_ns, f"{text}, and {app}/{unit} of priority {priority} stays")
 
 
@@ -186,8 +188,10 @@ class DisabledGetNothing(Invariant):
     def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self.evaluated += 1
         self._disabled = dict.fromkeys(fact.machines.split())
-        if len(self._disabled) > fact.most:
-            self.violate(now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.most}: {fact.machines}")
+        if len(self._disabled) > fact.maximum:
+            self.violate(
+                now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.maximum}: {fact.machines}"
+            )
 
     @on("fuxi.granted")
     def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:

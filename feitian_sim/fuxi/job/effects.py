@@ -47,10 +47,10 @@ class Attempt(NamedTuple):
     instance: int
     attempt: int
     machine: int
-    began_ns: int
+    started_ns: int
     ok: bool
     backup: bool
-    why: str
+    reason: str
     ended_ns: int
     held_ns: int = -1
     output: Any = None

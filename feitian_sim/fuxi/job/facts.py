@@ -53,7 +53,7 @@ class JobEnded(Fact):
     job: str
     attempt: int
     ok: bool
-    why: str
+    reason: str
     ran_ns: int
     critical_ns: int
     #: The computing time of all instances, added up.
@@ -121,13 +121,13 @@ class InstanceOpen(Fact):
     instance: int
     attempt: int
     machine: str
-    began_ns: int
+    started_ns: int
     backup: bool
 
 
 @fact("fuxi.instance_ended", canonical=False)
 class InstanceEnded(Fact):
-    """An attempt of an instance has ended. ``why``: the reason if it was not ok; ``raced``: the other attempt was
+    """An attempt of an instance has ended. ``reason``: the reason if it was not ok; ``raced``: the other attempt was
     faster."""
 
     job: str
@@ -135,10 +135,10 @@ class InstanceEnded(Fact):
     instance: int
     attempt: int
     machine: str
-    began_ns: int
+    started_ns: int
     ok: bool
     backup: bool
-    why: str
+    reason: str
 
 
 @fact("fuxi.phases", canonical=False, detail=True)
@@ -170,13 +170,13 @@ class TaskPhases(Fact):
 
 @fact("fuxi.instance_committed", canonical=False, detail=True)
 class InstanceCommitted(Fact):
-    """This attempt of an instance is committed to the job's snapshot. ``life``: the attempt of the JobMaster."""
+    """This attempt of an instance is committed to the job's snapshot. ``incarnation``: the attempt of the JobMaster."""
 
     app: str
     task: str
     instance: int
     attempt: int
-    life: int
+    incarnation: int
 
 
 @fact("fuxi.output_lost", canonical=False, detail=True)
@@ -187,7 +187,7 @@ class OutputLost(Fact):
     task: str
     instance: int
     attempt: int
-    life: int
+    incarnation: int
 
 
 @fact("fuxi.task_planned", canonical=False, detail=True)
@@ -196,7 +196,7 @@ class TaskPlanned(Fact):
     be done before, and of those whose output it reads while they run. ``vector``: the resources of a worker."""
 
     app: str
-    life: int
+    incarnation: int
     number: int
     task: str
     instances: int
@@ -212,7 +212,7 @@ class InstanceDrawn(Fact):
     task's plan."""
 
     app: str
-    life: int
+    incarnation: int
     task: int
     instance: int
     compute_ns: int
@@ -224,7 +224,7 @@ class InstanceRestored(Fact):
     ``fuxi.job_started``."""
 
     app: str
-    life: int
+    incarnation: int
     task: int
     instance: int
 
@@ -234,7 +234,7 @@ class InstanceOrdered(Fact):
     """A JobMaster has decided that a worker runs an instance."""
 
     app: str
-    life: int
+    incarnation: int
     task: int
     instance: int
     attempt: int
@@ -248,7 +248,7 @@ class MachineAvoided(Fact):
     """An attempt of a JobMaster has put a machine on its job's blacklist."""
 
     app: str
-    life: int
+    incarnation: int
     machine: str
 
 
@@ -258,4 +258,4 @@ class BadMachineFound(Fact):
 
     job: str
     machine: str
-    why: str
+    reason: str

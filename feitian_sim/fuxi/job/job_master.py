@@ -115,13 +115,13 @@ class JobMaster:
             task.idle[worker.number] = None
             return
         _, instance, attempt = state.piece
-        worker.instance, worker.attempt, worker.given_ns = instance, attempt, state.began_ns
+        worker.instance, worker.attempt, worker.given_ns = instance, attempt, state.started_ns
         table = task.table
         if table.state[instance] == WAITING:
             task.waiting.discard(instance)
             table.move(instance, RUNNING)
             table.worker[instance], table.machine[instance] = worker.number, machine
-            table.began_ns[instance] = state.began_ns
+            table.started_ns[instance] = state.started_ns
             self.adopted += 1
         elif table.state[instance] == RUNNING and instance not in task.backups:
             task.backups[instance] = worker.number
@@ -170,7 +170,7 @@ class JobMaster:
         self.pool.touched[number] = None
         self.pool.settle(now_ns)
 
-    def asked_back(self, number: int, machine: int, count: int, now_ns: int) -> None:
+    def reclaim_requested(self, number: int, machine: int, count: int, now_ns: int) -> None:
         """Units of a task are to be given back between two instances, since others have less than their fair share."""
         self.pool.reclaim(machine, number, count)
         self.pool.settle(now_ns)
@@ -280,7 +280,7 @@ class JobMaster:
                 self._ended_well(task, machine, result, worker, now_ns)
             else:
                 self._ended_badly(task, machine, result, worker, now_ns)
-            started_ns, ok, reason, output = result.began_ns, result.ok, result.why, result.output
+            started_ns, ok, reason, output = result.started_ns, result.ok, result.reason, result.output
             pool.effects.attempts.append(
                 Attempt(number, instance, attempt, machine, started_ns, ok, backup, reason, ended_ns, held_ns, output)
             )
@@ -289,7 +289,7 @@ class JobMaster:
                     task.next_of_batch(worker, ended_ns)
                     continue
                 worker.given_ns = now_ns
-                if pool.feed(worker, now_ns) and not task.asked:
+                if pool.feed(worker, now_ns) and not task.requested:
                     # As many workers as before, and none is requested: nothing to adjust.
                     continue
             pool.touched[number] = None
@@ -335,8 +335,8 @@ class JobMaster:
             return
         instance = worker.instance
         task.leave(worker)
-        if result.why != INPUT_LOST:
-            self._instance_failed(task, instance, machine, result.why)
+        if result.reason != INPUT_LOST:
+            self._instance_failed(task, instance, machine, result.reason)
 
     # Failures (F9). An instance that failed runs again on another machine, until it has failed often enough to fail its
     # job. Workers that do not start count against their machine. Workers that find no package count against the job

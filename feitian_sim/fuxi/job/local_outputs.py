@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from feitian_sim.fuxi.job.data_program import Content
 from feitian_sim.hardware import DataCenter, Machine
-from feitian_sim.hardware.disk import Deposit, Disk, DiskRefusal
+from feitian_sim.hardware.disk import Deposit, Disk, DiskRejected
 
 #: Task and instance.
 _Of = tuple[int, int]
@@ -51,7 +51,7 @@ class LocalOutputs:
         self._release(held.pop((task, instance), None))
         try:
             disk.allocate(size_bytes)
-        except DiskRefusal:
+        except DiskRejected:
             return False
         held[task, instance] = disk.deposit(), size_bytes, content
         self._apps.setdefault(app, {})[machine] = None
@@ -73,7 +73,7 @@ class LocalOutputs:
 
     def is_affected(self, machine: int) -> bool:
         """Whether the machine has ever lost outputs; if not, they need not be checked."""
-        return machine in self._affected or any(disk.life for disk in self._machines[machine].disks)
+        return machine in self._affected or any(disk.incarnation for disk in self._machines[machine].disks)
 
     def has_all(self, app: str, machine: int, task: int, instances: Iterable[int]) -> bool:
         """Whether the outputs of these instances of a task are on a machine."""

@@ -11,7 +11,7 @@ from __future__ import annotations
 from feitian_sim.fuxi.appmaster.application import Kinds
 from feitian_sim.fuxi.facts import AppEnded, AppMasterEnded, AppStarted, AppSubmitted
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext
-from feitian_sim.fuxi.master.effects import Keep, Refuse, Reply, Send
+from feitian_sim.fuxi.master.effects import Keep, Reject, Reply, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord, EndRecord
 from feitian_sim.fuxi.messages import (
     AskStatus,
@@ -58,13 +58,13 @@ class Applications:
         context = self._context
         present = context.apps.get(message.app)
         if present is not None and present.state == "keeping":
-            present.asked.append(ticket)
+            present.tickets.append(ticket)
         elif present is not None or message.app in context.outcomes:
             context.do(Reply(ticket, Submitted(message.app)))
         else:
             reason = self._rejection_reason(message, subject)
             if reason:
-                context.do(Refuse(ticket, reason))
+                context.do(Reject(ticket, reason))
                 return
             self._submitted += 1
             record = AppRecord(
@@ -78,7 +78,7 @@ class Applications:
                 now_ns,
             )
             app = context.apps[message.app] = AppState(record, "keeping", now_ns)
-            app.asked.append(ticket)
+            app.tickets.append(ticket)
             context.do(Keep(record))
 
     def _rejection_reason(self, message: Submit, subject: str) -> str:
@@ -108,9 +108,9 @@ class Applications:
         """The description is durable: answer the client, and request a master."""
         context = self._context
         app = context.apps[record.app]
-        for ticket in app.asked:
+        for ticket in app.tickets:
             context.do(Reply(ticket, Submitted(record.app)))
-        app.asked.clear()
+        app.tickets.clear()
         context.emit(AppSubmitted(record.app, record.kind, record.user))
         self.add(app)
         self.want_master(app, now_ns)
@@ -118,8 +118,8 @@ class Applications:
     def not_submitted(self, record: AppRecord, reason: str) -> None:
         """The description cannot be persisted: reject the application."""
         app = self._context.apps.pop(record.app)
-        for ticket in app.asked:
-            self._context.do(Refuse(ticket, f"{record.app} cannot be kept: {reason}"))
+        for ticket in app.tickets:
+            self._context.do(Reject(ticket, f"{record.app} cannot be kept: {reason}"))
 
     def recover(self, record: AppRecord, now_ns: int) -> None:
         """A new FuxiMaster has found the application in the hard state."""
@@ -140,7 +140,7 @@ class Applications:
         if app is None:
             context.do(Reply(ticket, Heard(context.epoch)))
         elif app.state == "keeping":
-            context.do(Refuse(ticket, f"{message.app} is being submitted just now, try again"))
+            context.do(Reject(ticket, f"{message.app} is being submitted just now, try again"))
         else:
             self.end(app, False, "stopped", ticket)
 
@@ -260,22 +260,22 @@ class Applications:
                 context.emit(AppStarted(app.name, place, app.attempt, now_ns - app.since_ns))
             app.state, app.address = "running", address
 
-    def master_ended(self, name: str, attempt: int, why: str, now_ns: int) -> None:
+    def master_ended(self, name: str, attempt: int, reason: str, now_ns: int) -> None:
         """An application master has ended; if it was the latest attempt, another is started."""
         context = self._context
         app = context.apps.get(name)
         if app is None or attempt != app.attempt or app.state not in ("starting", "running"):
             return
         place = context.machines[app.machine].name
-        context.emit(AppMasterEnded(name, place, attempt, why))
+        context.emit(AppMasterEnded(name, place, attempt, reason))
         app.failures += 1
-        if why == "launch-failed":
+        if reason == "launch-failed":
             app.avoid[place] = None
             # Drop the oldest entry, or a brief fault on all machines would block the application forever.
             if len(app.avoid) > max(1, len(context.machines) // _AVOIDED_PART):
                 del app.avoid[next(iter(app.avoid))]
         if app.failures >= context.config.application_master.attempts:
-            self.end(app, False, f"its master ended {app.failures} times, the last time: {why}", 0)
+            self.end(app, False, f"its master ended {app.failures} times, the last time: {reason}", 0)
         else:
             self.want_master(app, now_ns)
 
@@ -294,10 +294,10 @@ class Applications:
         context = self._context
         app = context.apps.get(name)
         if app is None or app.state in ("keeping", "ending"):
-            context.do(Refuse(ticket, f"{name} does not run"))
+            context.do(Reject(ticket, f"{name} does not run"))
             return None
         if attempt < app.attempt:
-            context.do(Refuse(ticket, f"{name} has had attempt {app.attempt}"))
+            context.do(Reject(ticket, f"{name} has had attempt {app.attempt}"))
             return None
         return app
 
@@ -329,14 +329,14 @@ class Applications:
             # Its end was persisted, and the answer was lost.
             context.do(Reply(ticket, Heard(context.epoch)))
         elif message.attempt < app.attempt:
-            context.do(Refuse(ticket, f"{message.app} has had attempt {app.attempt}"))
+            context.do(Reject(ticket, f"{message.app} has had attempt {app.attempt}"))
         else:
-            self.end(app, message.ok, message.why, ticket)
+            self.end(app, message.ok, message.reason, ticket)
 
     def end(self, app: AppState, ok: bool, reason: str, ticket: int = 0) -> None:
         """End an application once the end record is durable; the request ``ticket`` is answered then."""
         if ticket:
-            app.asked.append(ticket)
+            app.tickets.append(ticket)
         if app.state != "ending":
             app.state = "ending"
             self._context.do(Keep(EndRecord(app.record.number, app.name, ok, reason)))
@@ -346,12 +346,12 @@ class Applications:
         context = self._context
         app = context.apps.pop(record.app)
         context.changed_apps[record.app] = None
-        context.outcomes[record.app] = (record.ok, record.why)
-        for ticket in app.asked:
+        context.outcomes[record.app] = (record.ok, record.reason)
+        for ticket in app.tickets:
             context.do(Reply(ticket, Heard(context.epoch)))
         for ticket in app.watching:
             self.status(ticket, AskStatus(record.app))
-        context.emit(AppEnded(record.app, record.ok, record.why, now_ns - app.record.submitted_ns))
+        context.emit(AppEnded(record.app, record.ok, record.reason, now_ns - app.record.submitted_ns))
         places = dict.fromkeys(machine for _, machine in context.scheduler.holdings(record.app))
         if app.machine >= 0:
             places[app.machine] = None

@@ -46,20 +46,20 @@ class AppState:
 
     __slots__ = (
         "address",
-        "asked",
         "attempt",
         "avoid",
         "claims",
         "failures",
         "grants",
-        "heard",
         "machine",
         "ordered",
+        "received",
         "record",
         "registered",
         "requested",
         "since_ns",
         "state",
+        "tickets",
         "units",
         "watching",
     )  # fmt: skip
@@ -68,7 +68,7 @@ class AppState:
         self.record = record
         self.state = state
         #: Requests that are answered once its description, or its end, is durable.
-        self.asked: list[int] = []
+        self.tickets: list[int] = []
         #: Requests that are answered when it ends.
         self.watching: dict[int, None] = {}
         #: The latest attempt of its master that is known here; it only grows.
@@ -93,7 +93,7 @@ class AppState:
         self.claims: dict[int, None] = {}
         self.grants = GrantBox()
         #: Sequence number of the last :class:`Demand` that was applied.
-        self.heard = 0
+        self.received = 0
 
     @property
     def name(self) -> str:
@@ -105,8 +105,20 @@ class MachineState:
     """A machine, as its Tubo reports it."""
 
     __slots__ = (
-        "allow", "boot", "capacity", "disabled_ns", "ends", "health", "heard", "incarnation", "index", "marks", "name",
-        "standing", "surprised", "why",
+        "allow",
+        "boot",
+        "capacity",
+        "disabled_ns",
+        "ends",
+        "health",
+        "incarnation",
+        "index",
+        "marks",
+        "name",
+        "reason",
+        "received",
+        "standing",
+        "surprised",
     )  # fmt: skip
 
     def __init__(self, index: int, name: str, capacity: Vector) -> None:
@@ -118,11 +130,11 @@ class MachineState:
         self.incarnation = 0
         self.boot = 0
         #: Sequence number of the last :class:`News` that was applied.
-        self.heard = 0
+        self.received = 0
         self.health = 100
         #: Since when it is disabled, and why; -1 while it is not.
         self.disabled_ns = -1
-        self.why = ""
+        self.reason = ""
         #: Applications that have marked it as bad, and when.
         self.marks: dict[str, int] = {}
         self.allow = AllowBox()
@@ -139,7 +151,7 @@ class MachineState:
     @property
     def drained(self) -> bool:
         """Whether the operator has drained it, and not returned it."""
-        return self.why == DRAINED
+        return self.reason == DRAINED
 
 
 class MasterContext:
@@ -198,10 +210,10 @@ class MasterContext:
         for move in moves:
             app = self.apps.get(move.app)
             machine = self.machines[move.machine]
-            if app is None or move.why == "machine-gone":
+            if app is None or move.reason == "machine-gone":
                 # The application has ended; or the loss of the machine is reported as a whole.
                 continue
-            if move.why == "fairness":
+            if move.reason == "fairness":
                 # The Tubo learns nothing: the units stay allowed until the application has ended the workers.
                 self.emit(UnitsAskedBack(move.app, move.unit, machine.name, -move.count))
                 app.grants.query(move.unit, machine.name, -move.count)
@@ -209,7 +221,7 @@ class MasterContext:
                 continue
             if self.emit_grants:
                 self._emit_grant(move, machine, now_ns)
-            if self.is_checked and move.why != "drained":
+            if self.is_checked and move.reason != "drained":
                 self._emit_reason(move, app, machine)
             if move.unit == 0:
                 machine.allow.add(move.app, 0, self.config.master_unit, move.count)
@@ -226,7 +238,7 @@ class MasterContext:
 
     def _emit_grant(self, move: Move, machine: MachineState, now_ns: int) -> None:
         waited_ns = now_ns - move.since_ns if move.count > 0 else 0
-        reason = "" if move.count > 0 else move.why
+        reason = "" if move.count > 0 else move.reason
         self.emit(UnitsGranted(move.app, move.unit, machine.name, move.count, waited_ns, reason))
 
     def _emit_reason(self, move: Move, app: AppState, machine: MachineState) -> None:
@@ -240,7 +252,7 @@ class MasterContext:
         spared = " ".join(f"{name}:{unit}:{group}:{priority}" for name, unit, group, priority in there)
         priority = app.units[move.unit].priority if move.unit else self.config.application_master.priority
         place = (machine.name, move.app, move.unit, app.record.group)
-        self.emit(Displaced(*place, priority, move.why, spared))
+        self.emit(Displaced(*place, priority, move.reason, spared))
 
     # Holdings from the time of another FuxiMaster
 

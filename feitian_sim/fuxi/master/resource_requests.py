@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import AppState, MasterContext, UnitState
-from feitian_sim.fuxi.master.effects import Refuse, Reply, Send
+from feitian_sim.fuxi.master.effects import Reject, Reply, Send
 from feitian_sim.fuxi.messages import Demand, Heard, Holding, Register, Registered, UnitDemand
-from feitian_sim.fuxi.scheduler.scheduler import UnitRefused
+from feitian_sim.fuxi.scheduler.scheduler import UnitRejected
 
 
 class ResourceRequests:
@@ -29,10 +29,10 @@ class ResourceRequests:
             return
         again = message.attempt == app.attempt and message.epoch == context.epoch
         if message.attempt > app.attempt or not again:
-            app.heard = 0
+            app.received = 0
         if again:
-            app.heard = message.seq
-            app.grants.acknowledge_up_to(message.heard)
+            app.received = message.seq
+            app.grants.acknowledge_up_to(message.received)
         elif message.epoch == 0:
             # A master that has just started gets the full state with the answer.
             app.grants.reset()
@@ -41,7 +41,7 @@ class ResourceRequests:
         wrong = self._define(app, message.demands)
         if wrong:
             self._applications.end(app, False, wrong)
-            context.do(Refuse(ticket, wrong))
+            context.do(Reject(ticket, wrong))
             return
         coming = app.grants.coming() if again else {}
         totals = []
@@ -56,7 +56,7 @@ class ResourceRequests:
         context.do(Reply(ticket, Registered(context.epoch, holdings, disabled, app.grants.settled)))
         try:
             moves = context.scheduler.register(app.name, totals, now_ns)
-        except UnitRefused as error:
+        except UnitRejected as error:
             self._applications.end(app, False, str(error))
             return
         context.apply(moves, now_ns)
@@ -97,13 +97,13 @@ class ResourceRequests:
         app = self._applications.check_attempt(ticket, message.app, message.attempt)
         if app is None:
             return
-        if not app.registered or message.epoch != context.epoch or message.seq > app.heard + 1:
+        if not app.registered or message.epoch != context.epoch or message.seq > app.received + 1:
             context.do(Reply(ticket, Heard(context.epoch, resync=True)))
             return
         context.do(Reply(ticket, Heard(context.epoch)))
-        if message.seq <= app.heard:
+        if message.seq <= app.received:
             return
-        app.heard = message.seq
+        app.received = message.seq
         wrong = self._define(app, message.changes)
         if wrong:
             self._applications.end(app, False, wrong)
@@ -119,7 +119,7 @@ class ResourceRequests:
             )
         try:
             moves = context.scheduler.wants(app.name, changes, now_ns)
-        except UnitRefused as error:
+        except UnitRejected as error:
             self._applications.end(app, False, str(error))
             return
         context.apply(moves, now_ns)

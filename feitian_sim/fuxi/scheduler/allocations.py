@@ -21,7 +21,7 @@ from feitian_sim.fuxi.scheduler.quota import Group, add
 Entry: TypeAlias = "tuple[int, float, tuple[int, int, int, int], int, Unit]"
 
 #: ``fairness``: to be returned between two instances; the application keeps it until then.
-Why = Literal["granted", "preempted", "quota", "fairness", "drained", "machine-gone"]
+Reason = Literal["granted", "preempted", "quota", "fairness", "drained", "machine-gone"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +43,7 @@ class Move:
     unit: int
     machine: int
     count: int
-    why: Why = "granted"
+    reason: Reason = "granted"
     since_ns: int = 0
 
 
@@ -72,7 +72,6 @@ class Unit:
 
     __slots__ = (
         "app",
-        "asked",
         "avoid",
         "blacklist",
         "claimed",
@@ -86,6 +85,7 @@ class Unit:
         "preferred_mask",
         "preferred_racks",
         "priority",
+        "requested",
         "returning",
         "shape",
         "since_ns",
@@ -122,7 +122,7 @@ class Unit:
         #: Machine -> how many the application may use there.
         self.held: dict[int, int] = {}
         #: Machine -> how many of ``held`` the application was requested to return between two instances.
-        self.asked: dict[int, int] = {}
+        self.requested: dict[int, int] = {}
         #: Machine -> how many were revoked there and have not ended yet. They count as used.
         self.returning: dict[int, int] = {}
         #: Machine -> how many are reserved for it there, until preempted units have ended. Together at most ``wanted``.
@@ -160,7 +160,17 @@ class Machine:
     """
 
     __slots__ = (
-        "_gpu", "capacity", "cards", "claims", "closed", "free", "index", "overcommitted", "rack", "units", "up",
+        "_gpu",
+        "capacity",
+        "claims",
+        "closed",
+        "free",
+        "gpu_devices",
+        "index",
+        "overcommitted",
+        "rack",
+        "units",
+        "up",
     )  # fmt: skip
 
     def __init__(self, index: int, rack: int, dimensions: int, gpu: int = -1) -> None:
@@ -180,11 +190,11 @@ class Machine:
         #: changed.
         self.overcommitted = False
         self._gpu = gpu
-        self.cards = GpuDevices() if gpu >= 0 else None
+        self.gpu_devices = GpuDevices() if gpu >= 0 else None
 
     def open_free(self) -> Vector:
         """The grantable resources: free and not reserved; for GPUs, the maximum that one process can get."""
-        return self.free_after({}) if self.claims or self.cards is not None else tuple(self.free)
+        return self.free_after({}) if self.claims or self.gpu_devices is not None else tuple(self.free)
 
     def free_after(self, ending: Mapping[Unit, int]) -> Vector:
         """The grantable resources after the processes counted in ``ending`` have ended."""
@@ -195,8 +205,8 @@ class Machine:
         for unit, count in self.claims.items():
             for dimension, amount in unit.shape.needs:
                 kept[dimension] -= amount * count
-        if self.cards is not None:
-            gpus = self.gpus_without(ending) if self.claims or ending else self.cards
+        if self.gpu_devices is not None:
+            gpus = self.gpus_without(ending) if self.claims or ending else self.gpu_devices
             # The sum is smaller where adopted processes share a GPU in this accounting.
             kept[self._gpu] = min(kept[self._gpu], gpus.available)
         return tuple(kept)
@@ -214,18 +224,18 @@ class Machine:
         ``claimed``: for a unit with a reservation here; others get no reserved GPUs.
         """
         count = shape.fit(free)
-        if not count or self.cards is None or not shape.vector[self._gpu]:
+        if not count or self.gpu_devices is None or not shape.vector[self._gpu]:
             return count
         # The GPU amount in ``free`` is for one more process; the total and the individual GPUs limit the count.
         count = min(free[place] // amount if place != self._gpu else self.free[place] // amount
                     for place, amount in shape.needs)  # fmt: skip
-        gpus = self.cards if claimed or not self.claims else self.gpus_without({})
+        gpus = self.gpu_devices if claimed or not self.claims else self.gpus_without({})
         return min(count, gpus.fit(shape.vector[self._gpu]))
 
     def resize_gpus(self) -> None:
         """Adjust the number of GPUs after a change of capacity."""
-        if self.cards is not None and len(self.cards.free) != self.capacity[self._gpu] // ONE_GPU:
-            self.cards.resize(self.capacity[self._gpu] // ONE_GPU)
+        if self.gpu_devices is not None and len(self.gpu_devices.free) != self.capacity[self._gpu] // ONE_GPU:
+            self.gpu_devices.resize(self.capacity[self._gpu] // ONE_GPU)
 
     def gpu_of(self, unit: Unit) -> int:
         """The GPUs that a process of a unit needs (thousandths)."""
@@ -233,15 +243,15 @@ class Machine:
 
     def gpus_without(self, ending: Mapping[Unit, int]) -> GpuDevices:
         """The state of the GPUs after these processes have ended and the reserved ones have started."""
-        assert self.cards is not None, "only machines of a cell with GPUs have cards"
+        assert self.gpu_devices is not None, "only machines of a cell with GPUs have cards"
         going = {unit: count for unit, count in ending.items() if count and self.gpu_of(unit)}
         coming = {unit: (self.gpu_of(unit), count) for unit, count in self.claims.items() if self.gpu_of(unit)}
-        return self.cards.foreseen(going, coming)
+        return self.gpu_devices.foreseen(going, coming)
 
     def ending(self) -> dict[Unit, int]:
         """The processes here that are returning or being reclaimed."""
         here = self.index
-        found = {unit: unit.returning.get(here, 0) + unit.asked.get(here, 0) for unit in self.units}
+        found = {unit: unit.returning.get(here, 0) + unit.requested.get(here, 0) for unit in self.units}
         return {unit: count for unit, count in found.items() if count}
 
     def coming(self) -> Vector:
@@ -269,16 +279,16 @@ class Moves:
     __slots__ = ("_lines",)
 
     def __init__(self) -> None:
-        self._lines: dict[tuple[Unit, int, Why], Move] = {}
+        self._lines: dict[tuple[Unit, int, Reason], Move] = {}
 
-    def add(self, unit: Unit, machine: int, count: int, why: Why = "granted") -> None:
+    def add(self, unit: Unit, machine: int, count: int, reason: Reason = "granted") -> None:
         """Add ``count`` to a move (negative: taken back)."""
-        key = (unit, machine, why)
+        key = (unit, machine, reason)
         line = self._lines.get(key)
         if line is not None:
             count += line.count
         since_ns = unit.since_ns if line is None else line.since_ns
-        self._lines[key] = Move(unit.app.name, unit.number, machine, count, why, since_ns)
+        self._lines[key] = Move(unit.app.name, unit.number, machine, count, reason, since_ns)
 
     def all(self) -> list[Move]:
         """All moves, in order."""
@@ -290,7 +300,7 @@ class Accounting:
 
     def __init__(self, racks: Sequence[int], dimensions: int, gpu: int = -1) -> None:
         #: Units with an outstanding reclaim request.
-        self.asked: dict[Unit, None] = {}
+        self.requested: dict[Unit, None] = {}
         self.machines = [Machine(index, rack, dimensions, gpu) for index, rack in enumerate(racks)]
         self.index = FreeIndex(len(racks), dimensions)
         #: The capacity of all machines that are up together; always the same list.
@@ -303,8 +313,8 @@ class Accounting:
         for dimension, amount in unit.shape.needs:
             free[dimension] -= amount * count
             used[dimension] += amount * count
-        if machine.cards is not None and (needed := machine.gpu_of(unit)):
-            machine.cards.take(unit, needed, count)
+        if machine.gpu_devices is not None and (needed := machine.gpu_of(unit)):
+            machine.gpu_devices.take(unit, needed, count)
         added(unit.held, machine.index, count)
         machine.units[unit] = None
         if unit.party.used is not group.used:
@@ -321,19 +331,19 @@ class Accounting:
 
     def query(self, unit: Unit, machine: Machine, count: int) -> None:
         """Record a request to an application to return ``count`` more (or fewer) of its units on a machine."""
-        added(unit.asked, machine.index, count)
+        added(unit.requested, machine.index, count)
         self._releases(unit, count)
-        if unit.asked:
-            self.asked[unit] = None
+        if unit.requested:
+            self.requested[unit] = None
         else:
-            self.asked.pop(unit, None)
+            self.requested.pop(unit, None)
 
     def forgo(self, unit: Unit) -> list[tuple[Machine, int]]:
         """Cancel a unit's outstanding reclaim requests; returns their machines and counts.
 
         Reservations that rely on them are cancelled, the last ones first.
         """
-        expected = [(self.machines[index], count) for index, count in unit.asked.items()]
+        expected = [(self.machines[index], count) for index, count in unit.requested.items()]
         for machine, count in expected:
             self.query(unit, machine, -count)
             while machine.claims and min(machine.coming()) < 0:
@@ -349,8 +359,8 @@ class Accounting:
             self._releases(unit, -reported)
         unreported = min(count - reported, unit.held.get(index, 0))
         if unreported:
-            if unit.asked and index in unit.asked:
-                self.query(unit, machine, -min(unreported, unit.asked[index]))
+            if unit.requested and index in unit.requested:
+                self.query(unit, machine, -min(unreported, unit.requested[index]))
             added(unit.held, index, -unreported)
             unit.group.holding[unit.priority] -= unreported
         went = reported + unreported
@@ -360,8 +370,8 @@ class Accounting:
         for dimension, amount in unit.shape.needs:
             free[dimension] += amount * went
             used[dimension] -= amount * went
-        if machine.cards is not None and machine.gpu_of(unit):
-            machine.cards.release(unit, went)
+        if machine.gpu_devices is not None and machine.gpu_of(unit):
+            machine.gpu_devices.release(unit, went)
         if unit.party.used is not used:
             add(unit.party.used, unit.shape, -went)
             unit.party.known = None
@@ -400,7 +410,7 @@ class Accounting:
 
     def show(self, machine: Machine) -> None:
         """Update the index of free resources for a machine."""
-        self.index.show(machine.index, machine.open_free(), machine.free if machine.cards is not None else None)
+        self.index.show(machine.index, machine.open_free(), machine.free if machine.gpu_devices is not None else None)
         bit = self.index.bits[machine.index]
         if machine.up and not machine.closed:
             self.index.open |= bit

@@ -17,7 +17,7 @@ LOADING, SERVING, UNLOADING, GONE = range(4)
 class ServedPartition:
     """One partition under one token."""
 
-    __slots__ = ("asked", "closed_ns", "in_flight", "loaded", "owner", "row", "since_ns", "state", "why")
+    __slots__ = ("closed_ns", "in_flight", "loaded", "owner", "reason", "requested", "row", "since_ns", "state")
 
     def __init__(self, row: Row, since_ns: int) -> None:
         self.row = row
@@ -25,7 +25,7 @@ class ServedPartition:
         self.since_ns = since_ns
         #: Since when it has accepted no requests, and why it is unloaded.
         self.closed_ns = 0
-        self.why = ""
+        self.reason = ""
         #: Owner of its activity, a part of the worker's process; None until it starts loading.
         self.owner: Owner | None = None
         #: The loaded partition; None while it loads.
@@ -33,7 +33,7 @@ class ServedPartition:
         #: Requests that are not answered yet.
         self.in_flight: dict[Any, None] = {}
         #: Requests since the last report.
-        self.asked = 0
+        self.requested = 0
 
 
 class ServedPartitions:
@@ -45,7 +45,7 @@ class ServedPartitions:
         self._lows: list[bytes] = []
         self._served: list[ServedPartition] = []
         # The partitions to include in the next load report.
-        self._news: dict[ServedPartition, None] = {}
+        self._updates: dict[ServedPartition, None] = {}
         # Partitions that it had to drop, with their tokens, until the master changes their assignment.
         self._lost: dict[tuple[int, int], None] = {}
         self._report: Holds | None = None
@@ -59,7 +59,7 @@ class ServedPartitions:
             return False
         if attempt != self.attempt:
             # This master does not know the sizes.
-            self._news = dict.fromkeys(self._served)
+            self._updates = dict.fromkeys(self._served)
         self.attempt, self.number = attempt, number
         self._report = None
         return True
@@ -83,8 +83,8 @@ class ServedPartitions:
 
     def query(self, held: ServedPartition) -> None:
         """Count a request."""
-        held.asked += 1
-        self._news[held] = None
+        held.requested += 1
+        self._updates[held] = None
 
     def missing(self, rows: Iterable[Row]) -> list[Row]:
         """Those of the wanted partitions that it does not have, and may load."""
@@ -109,7 +109,7 @@ class ServedPartitions:
         place = bisect_right(self._lows, held.row.low)
         self._lows.insert(place, held.row.low)
         self._served.insert(place, held)
-        self._news[held] = None
+        self._updates[held] = None
         self._report = None
 
     def close(self, held: ServedPartition) -> None:
@@ -134,7 +134,7 @@ class ServedPartitions:
         if held.state == SERVING:
             place = self._served.index(held)
             del self._lows[place], self._served[place]
-            self._news.pop(held, None)
+            self._updates.pop(held, None)
 
     def report(self) -> Holds:
         """The partitions, as a message for the ServiceMaster."""
@@ -146,13 +146,13 @@ class ServedPartitions:
 
     def take_loads(self) -> tuple[PartitionLoad, ...]:
         """The request counts since the last call, and the sizes of the partitions that received requests."""
-        updates, self._news = self._news, {}
+        updates, self._updates = self._updates, {}
         loads = []
         for held in updates:
             assert held.loaded is not None, "it is served"
-            loads.append(PartitionLoad(held.row.partition, held.asked, held.loaded.size_bytes))
-            if held.asked:
+            loads.append(PartitionLoad(held.row.partition, held.requested, held.loaded.size_bytes))
+            if held.requested:
                 # Its latest requests may still change its size.
-                held.asked = 0
-                self._news[held] = None
+                held.requested = 0
+                self._updates[held] = None
         return tuple(loads)

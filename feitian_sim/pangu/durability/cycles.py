@@ -63,7 +63,7 @@ class _Cycles:
     step: Ints
     level: Ints
     #: When a piece's clock started, when the master detects the failure, when it is repaired, and when its outage ends.
-    begun: Floats
+    started: Floats
     known: Floats
     due: Floats
     back: Floats
@@ -81,7 +81,7 @@ def biased_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, config: DurabilityConfig, stream: Stream
 ) -> Losses:
     """Losses of the cycles that start in a span. Raises :class:`Degenerate`."""
-    if not any(span.strikes(source).any() for source in sources):
+    if not any(span.injections(source).any() for source in sources):
         return Losses()
     sampler = _Sampler(table, sources, waits, span, stream)
     batch = min(_BATCH, config.cycles)
@@ -98,7 +98,7 @@ def biased_losses(
     # Cycles start only while the group is whole.
     busy_ratio = sampler.busy_s / sampler.count / (span.bin_s * (span.after - span.first))
     ended.weight *= table.groups / (1 + busy_ratio)
-    length_s = sampler.busy_s / sampler.begun if sampler.begun else 0.0
+    length_s = sampler.busy_s / sampler.started if sampler.started else 0.0
     doubt = busy_ratio * length_s / span.horizon_s
     if doubt > _TOLERATED:
         raise Degenerate(
@@ -117,7 +117,7 @@ def biased_losses(
         sizes = table.lengths[part.group] * table.scheme.lost_counts(masks_of(part.lost)).astype(np.int64)
         incidents = groups * _incidents_per_group(table, sources, waits, part, config.precision, stream)
         injections = (
-            float(span.strikes(sources[scheduled]).sum()) * len(sources[scheduled].sizes) if scheduled >= 0 else 0
+            float(span.injections(sources[scheduled]).sum()) * len(sources[scheduled].sizes) if scheduled >= 0 else 0
         )
         hazard = hazard_of(incidents * (1 / injections), injections) if injections else incidents
         total += Losses(incidents, hazard, groups, Amount.mean_of(part.weight * sizes, count))
@@ -131,11 +131,11 @@ class _Sampler:
         self._table, self._sources, self._waits, self._span, self._stream = table, sources, waits, span, stream
         self._classes = 2 * table.scheme.width
         self._leaning = np.ones((self._classes, len(sources)))
-        self._cumulative = [np.r_[0.0, np.cumsum(source.strikes)] for source in sources]
+        self._cumulative = [np.r_[0.0, np.cumsum(source.injections)] for source in sources]
         self._is_scheduled = np.array([bool(source.times_s) for source in sources])
         self._is_damage = np.array([source.effect == "damage" for source in sources])
         #: Cycles drawn, and sums of their weights: of all, weighted by length, and of the abandoned ones.
-        self.count, self.begun, self.busy_s, self.given_up = 0, 0.0, 0.0, 0.0
+        self.count, self.started, self.busy_s, self.given_up = 0, 0.0, 0.0, 0.0
 
     def lean_towards(self, lost: _Cycles) -> None:
         """Bias the choice of sources towards those of the cycles that ended in a loss, by their weights."""
@@ -148,7 +148,7 @@ class _Sampler:
         """Draw ``count`` cycles; returns those that ended in a loss, in their state at the loss."""
         cycles = self._start(count)
         self.count += count
-        self.begun += float(cycles.weight.sum())
+        self.started += float(cycles.weight.sum())
         lost, estimate = [], 0.0
         for step in range(1, _MAX_STEPS):
             is_fatal = self._table.scheme.fatal(masks_of(cycles.lost))
@@ -178,7 +178,7 @@ class _Sampler:
             *(np.full(disks.shape, math.inf) for _ in range(4)),
         )  # fmt: skip
         rows = np.arange(count)
-        injections = np.array([self._span.strikes(source) for source in self._sources])
+        injections = np.array([self._span.injections(source) for source in self._sources])
         chosen = self._choose(cycles, rows, exposure.sum(axis=2) * injections.sum(axis=1))
         # Cycles start more often in bins in which any source has a higher failure rate.
         shares = injections / np.maximum(injections.sum(axis=1, keepdims=True), 1e-300)
@@ -246,7 +246,7 @@ class _Sampler:
         first, last = (np.minimum((time / self._span.bin_s).astype(np.int64), BINS - 1) for time in (start, end))
         columns = []
         for source, cumulative in zip(self._sources, self._cumulative, strict=True):
-            rate = source.strikes / self._span.bin_s
+            rate = source.injections / self._span.bin_s
             head, tail = (
                 rate[first] * ((first + 1) * self._span.bin_s - start),
                 rate[last] * (end - last * self._span.bin_s),
@@ -334,7 +334,11 @@ class _Sampler:
         # The clock of a group that is lost has no part in its likelihood.
         cycles.weight[rows] *= np.where(self._table.scheme.fatal(masks_of(cycles.lost[rows])), 1.0, ratio)
         cycles.cause[rows, column], cycles.step[rows, column], cycles.level[rows, column] = source, step, level
-        cycles.begun[rows, column], cycles.known[rows, column], cycles.due[rows, column] = started, known, started + wait
+        cycles.started[rows, column], cycles.known[rows, column], cycles.due[rows, column] = (
+            started,
+            known,
+            started + wait,
+        )
 
     def _repair(self, cycles: _Cycles, rows: Ints) -> None:
         """End the outages and the repairs that are due in these rows."""
@@ -354,7 +358,7 @@ class _Sampler:
         wait, ratio = self._waits.drawn(own, cycles.level[put_off], self._stream)
         np.multiply.at(cycles.weight, rows[at], ratio)
         detection = np.where(self._is_damage[own], wait, self._waits.known_s[own])
-        cycles.begun[put_off] = back.min(axis=1)[at] - detection
+        cycles.started[put_off] = back.min(axis=1)[at] - detection
         due[at, column] = back.min(axis=1)[at] + np.maximum(wait - detection, 0.0)
         cycles.lost[rows] = lost & ~whole
         cycles.due[rows], cycles.back[rows] = np.where(whole, math.inf, due), np.where(whole, math.inf, back)
@@ -401,7 +405,7 @@ def _incidents_per_group(
             injections.append(None if source.effect == "damage" else (source, source.completed(hit, spared, stream)))
         waiting = 1.0
         for column in () if waits.is_shared else columns[steps < steps.max()].tolist():
-            age_s = lost.now[row : row + 1] - lost.begun[row, column]
+            age_s = lost.now[row : row + 1] - lost.started[row, column]
             waiting *= float(waits.outlasting(lost.cause[row, column], lost.level[row, column], age_s)[0])
         earlier = tuple(injection for injection in injections[:-1] if injection is not None)
         return Episode(int(lost.group[row]), earlier, injections[-1], waiting, float(natural[row] / biased[row]))

@@ -88,7 +88,7 @@ class TreeIsTheLog(Invariant):
             return
         self.evaluated += 1
         if fact.sum != expected:
-            self.violate(now_ns, f"{fact.member} {fact.why} with another tree than its {fact.records} records make")
+            self.violate(now_ns, f"{fact.member} {fact.reason} with another tree than its {fact.records} records make")
 
 
 #: How long commands to delete replicas may be in flight.
@@ -165,7 +165,7 @@ class FileModel:
     def read(self, fact: trace_facts.ChunkRead) -> str:
         """A description of the error in a read's result; empty if it is correct."""
         part = fact.offset_bytes, fact.end_bytes
-        return self.unsent(fact.chunk, fact.content) or self.missing(fact.chunk, fact.content, *part, fact.began_ns)
+        return self.unsent(fact.chunk, fact.content) or self.missing(fact.chunk, fact.content, *part, fact.started_ns)
 
     def unsent(self, chunk: int, content: str) -> str:
         """Describe the first extent that no client sent to the chunk; empty if there is none.

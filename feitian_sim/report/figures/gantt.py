@@ -13,7 +13,7 @@ from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, P
 from feitian_sim.report.figures.jobs import all_attempts_of, most_eventful_job, natural
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
-from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, TWIN_GREY, VERMILLION, paper_style
+from feitian_sim.report.style import BASELINE_GREY, BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_span
 
 _COLOURS = (BLUE, ORANGE, GREEN, PURPLE, SKY)
@@ -32,7 +32,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if job is None:
         return Omitted("no instance of a job ended: there is no fuxi.instance_ended")
     attempts, step = some_machines(all_attempts_of(run, job), _DRAWN)
-    started_s, ended_s = attempts["began_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
+    started_s, ended_s = attempts["started_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
     machines = [str(name) for name in attempts["machine"].tolist()]
     rows, starts = lanes(machines, started_s, ended_s)
     first_s, last_s = float(started_s.min()), float(ended_s.max())
@@ -89,15 +89,15 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
     scale = panel.x_scale
     tasks = [str(task) for task in attempts["task"].tolist()]
     # In order of their start.
-    started_s = attempts["began_s"]
+    started_s = attempts["started_s"]
     names = list(dict.fromkeys(tasks[attempt] for attempt in np.argsort(started_s, kind="stable").tolist()))
     width = max(0.5, min(4.0, 0.55 * 72 * builder.heights_in[0] / max(1, count)))
     for number, name in enumerate(names):
         own = number < len(_COLOURS)
-        colour = _COLOURS[number] if own else TWIN_GREY
+        colour = _COLOURS[number] if own else BASELINE_GREY
         label = name if own else "other tasks"
         chosen = [index for index, task in enumerate(tasks) if task == name]
-        started, ended = attempts["began_s"][chosen], attempts["time_s"][chosen]
+        started, ended = attempts["started_s"][chosen], attempts["time_s"][chosen]
         lines = [
             [(start / scale.factor, row), (end / scale.factor, row)]
             for start, end, row in zip(started, ended, rows[chosen], strict=True)
@@ -113,11 +113,11 @@ def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], row
 def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
     good, backup = attempts["ok"].astype(bool), attempts["backup"].astype(bool)
     still = attempts["is_open"]
-    killed = ~good & np.isin(attempts["why"].astype(str), KILLED)
+    killed = ~good & np.isin(attempts["reason"].astype(str), KILLED)
     retry = ~backup & (_tries(attempts) > 0)
     marks = (
-        ("retry begins", retry, "began_s", "o", "white", BLACK),
-        ("backup begins", backup, "began_s", "D", "white", VERMILLION),
+        ("retry starts", retry, "started_s", "o", "white", BLACK),
+        ("backup starts", backup, "started_s", "D", "white", VERMILLION),
         ("failed", ~good & ~killed & ~still, "time_s", "x", BLACK, BLACK),
         ("killed", killed, "time_s", "s", VERMILLION, BLACK),
         ("had not ended", still, "time_s", ">", "white", BLACK),
@@ -138,7 +138,7 @@ def _tries(attempts: dict[str, Column]) -> Floats:
     tasks, instances = attempts["task"].tolist(), attempts["instance"].tolist()
     keys = [f"{task}\x1f{instance}" for task, instance in zip(tasks, instances, strict=True)]
     backup = attempts["backup"].astype(bool)
-    order = np.argsort(attempts["began_s"], kind="stable")
+    order = np.argsort(attempts["started_s"], kind="stable")
     tries, seen = np.zeros(len(keys)), dict[str, int]()
     for index in order.tolist():
         tries[index] = seen.get(keys[index], 0)

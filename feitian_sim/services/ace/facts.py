@@ -21,12 +21,12 @@ class PageEnded(Fact):
 
 @fact("ace.instance_ordered")
 class InstanceOrdered(Fact):
-    """The control server has requested another instance. ``most``: the maximum number of instances at a time."""
+    """The control server has requested another instance. ``maximum``: the maximum number of instances at a time."""
 
     application: str
     instance: str
     version: str
-    most: int
+    maximum: int
 
 
 @fact("ace.instance_serving")
@@ -46,7 +46,7 @@ class InstanceLeaving(Fact):
     application: str
     instance: str
     version: str
-    why: str
+    reason: str
 
 
 @fact("ace.instance_gone")
@@ -89,14 +89,14 @@ class ReleaseBegan(Fact):
 class ReleaseEnded(Fact):
     """A release has ended: ``outcome`` is ``done``, ``rolled-back``, or ``replaced`` by another release.
 
-    ``why``: what was wrong with the version.
+    ``reason``: what was wrong with the version.
     """
 
     application: str
     version: str
     start_ns: int
     outcome: str
-    why: str
+    reason: str
 
 
 @fact("ace.sampled", canonical=False)
@@ -169,7 +169,7 @@ class InstanceClosed(Fact):
 
     address: str
     waited_ns: int
-    most_ns: int
+    max_ns: int
 
 
 @fact("ace.checked", canonical=False, detail=True)

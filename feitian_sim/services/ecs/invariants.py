@@ -284,7 +284,7 @@ class SnapshotsAreOfOneInstant(Invariant):
     def _flushed(self, now_ns: int, fact: facts.DiskFlushed) -> None:
         for versions in self._versions.get(fact.path, {}).values():
             for version in versions:
-                if version.holder == fact.holder and version.acknowledged_ns <= fact.began_ns:
+                if version.holder == fact.holder and version.acknowledged_ns <= fact.started_ns:
                     version.flushed_ns = min(version.flushed_ns, now_ns)
 
     @on("ecs.snapshot_taken")
@@ -487,7 +487,7 @@ class DisksStay(Invariant):
     @on("ecs.disk_failed")
     def _failed(self, now_ns: int, fact: facts.DiskFailed) -> None:
         if fact.code in _TAKEN:
-            self.violate(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
+            self.violate(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.reason}")
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

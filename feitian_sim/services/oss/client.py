@@ -237,7 +237,7 @@ class ObjectClient:
         return got
 
     def _get(self, requested: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
-        part_bytes, start = self._config.part, requested.begin_bytes
+        part_bytes, start = self._config.part, requested.start_bytes
         if start < 0:
             tail: m.ObjectGot = yield from self.query(requested)
             return tail
@@ -248,7 +248,7 @@ class ObjectClient:
             last = info.size_bytes if requested.end_bytes is None else min(requested.end_bytes, info.size_bytes)
             same = m.Conditions(if_match=info.etag)
             parts = [
-                replace(requested, begin_bytes=at, end_bytes=min(at + part_bytes, last), conditions=same)
+                replace(requested, start_bytes=at, end_bytes=min(at + part_bytes, last), conditions=same)
                 for at in range(end, last, part_bytes)
             ]
             if not parts:
@@ -289,14 +289,14 @@ class ObjectClient:
         return deleted.errors
 
     def list(
-        self, bucket: str, prefix: str = "", delimiter: str = "", after: str = "", most: int = 1000
+        self, bucket: str, prefix: str = "", delimiter: str = "", after: str = "", maximum: int = 1000
     ) -> Generator[Any, Any, m.ObjectsListed]:
         """One page of the objects whose names start with ``prefix``, sorted by name.
 
         Names with the ``delimiter`` after the prefix are shown as one common prefix. ``after``: the ``next`` of the
         previous page.
         """
-        requested = m.ListObjects(bucket, prefix, delimiter, after, most)
+        requested = m.ListObjects(bucket, prefix, delimiter, after, maximum)
         listed: m.ObjectsListed = yield from self._operation("list", bucket, self.query(requested))
         return listed
 

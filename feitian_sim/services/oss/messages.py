@@ -102,14 +102,14 @@ class PutObject:
 
 @record
 class GetObject:
-    """Client to server: read an object, or its bytes from ``begin_bytes`` up to ``end_bytes`` (None: the end).
+    """Client to server: read an object, or its bytes from ``start_bytes`` up to ``end_bytes`` (None: the end).
 
-    A negative ``begin_bytes`` counts from the end of the object.
+    A negative ``start_bytes`` counts from the end of the object.
     """
 
     bucket: str
     key: str
-    begin_bytes: int = 0
+    start_bytes: int = 0
     end_bytes: int | None = None
     version: str = ""
     conditions: Conditions | None = None
@@ -204,7 +204,7 @@ class CopyObject:
 
 @record
 class ListObjects:
-    """Client to server: list at most ``most`` objects whose names start with ``prefix`` and follow ``after``.
+    """Client to server: list at most ``maximum`` objects whose names start with ``prefix`` and follow ``after``.
 
     Names that have the ``delimiter`` after the prefix are shown as one common prefix, which ends with it.
     """
@@ -213,7 +213,7 @@ class ListObjects:
     prefix: str = ""
     delimiter: str = ""
     after: str = ""
-    most: int = 1000
+    maximum: int = 1000
 
 
 @record
@@ -223,7 +223,7 @@ class ListVersions:
     bucket: str
     prefix: str = ""
     after: str = ""
-    most: int = 1000
+    maximum: int = 1000
 
 
 @record
@@ -340,7 +340,7 @@ class ListUploads:
 
     bucket: str
     prefix: str = ""
-    most: int = 1000
+    maximum: int = 1000
 
 
 @record

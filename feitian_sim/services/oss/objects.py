@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Simulation, Steps
-from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.conditions import check_to_read, check_to_write
 from feitian_sim.services.oss.content import etag_of, size_of
@@ -182,7 +182,7 @@ class Objects:
             version = _chosen(found, requested)
             try:
                 used = yield from use(version)
-            except PanguRefused as rejected:
+            except PanguRejected as rejected:
                 if rejected.code != "no-node":
                     raise
             else:
@@ -195,14 +195,14 @@ class Objects:
 
     # Lists
 
-    def list(self, asked: m.ListObjects) -> Generator[Any, Any, m.ObjectsListed]:
+    def list(self, requested: m.ListObjects) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects."""
 
         def shown(row: Row) -> Iterable[Version]:
             version = version_in(row[CURRENT])
             return () if version.is_marker else (version,)
 
-        page = yield from self._page(asked, asked.delimiter, (CURRENT,), shown)
+        page = yield from self._page(requested, requested.delimiter, (CURRENT,), shown)
         return page
 
     def list_versions(self, requested: m.ListVersions) -> Generator[Any, Any, m.ObjectsListed]:
@@ -216,9 +216,9 @@ class Objects:
         columns: tuple[str, ...],
         shown: Callable[[Row], Iterable[Version]],
     ) -> Generator[Any, Any, m.ObjectsListed]:
-        check_page_size(requested.most)
+        check_page_size(requested.maximum)
         bucket = yield from self._index.bucket(requested.bucket)
-        page = Page(partial(path_of, bucket.id), requested.prefix, delimiter, requested.after, requested.most)
+        page = Page(partial(path_of, bucket.id), requested.prefix, delimiter, requested.after, requested.maximum)
         while not page.is_full:
             wanted = page.wanted
             rows: Any = yield from self._index.tables.scan(
@@ -252,7 +252,7 @@ def _chosen(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> Version:
 
 def _range(requested: m.GetObject, size_bytes: int) -> tuple[int, int]:
     """Start and end of the requested range."""
-    start_bytes = requested.begin_bytes if requested.begin_bytes >= 0 else max(0, size_bytes + requested.begin_bytes)
+    start_bytes = requested.start_bytes if requested.start_bytes >= 0 else max(0, size_bytes + requested.start_bytes)
     end_bytes = size_bytes if requested.end_bytes is None else min(requested.end_bytes, size_bytes)
     if start_bytes >= end_bytes and (start_bytes or size_bytes):
         raise OssError(INVALID_RANGE, f"the object has {size_bytes} bytes")

@@ -76,7 +76,7 @@ def test_f6_short_instances_go_in_batches() -> None:
     assert _job(bench)["attempts"] == 400
     rows = bench.table("fuxi.instance_ended")
     assert len(rows) == 400
-    assert all(row["time_s"] - row["began_s"] == pytest.approx(1.0, abs=0.01) for row in rows)
+    assert all(row["time_s"] - row["started_s"] == pytest.approx(1.0, abs=0.01) for row in rows)
 
 
 def test_f9_a_worker_that_becomes_slow_hands_back_what_it_has_not_started() -> None:
@@ -230,7 +230,7 @@ def test_an_input_whose_directory_is_not_there_fails_the_job_with_its_name() -> 
     bench.submit(job_of({"name": "job", "tasks": {"map": {"input": {"files": "/none/x*"}}}}))
     bench.run("job")
     assert bench.ends["job"].state == "failed"
-    assert bench.ends["job"].why == "there is no directory /none/"
+    assert bench.ends["job"].reason == "there is no directory /none/"
 
 
 def test_f6_threads_start_at_once_and_processes_do_not() -> None:
@@ -322,7 +322,7 @@ def test_f7_along_a_stream_reduces_start_before_maps_end_and_end_after_them() ->
     rows = bench.table("fuxi.instance_ended")
     maps = [row for row in rows if row["task"] == "map"]
     reduces = [row for row in rows if row["task"] == "reduce"]
-    assert min(row["began_s"] for row in reduces) < max(row["time_s"] for row in maps)
+    assert min(row["started_s"] for row in reduces) < max(row["time_s"] for row in maps)
     assert min(row["time_s"] for row in reduces) > max(row["time_s"] for row in maps)
 
 
@@ -386,7 +386,7 @@ def test_what_a_fuxi_master_has_reclaimed_is_void_with_the_next_one() -> None:
     assert core is not None
     assert serving is not None
     bench.run_until(lambda: core.tasks[0].attempts_started == 4)
-    core.asked_back(0, core.pool.machines()[0], 1, bench.sim.now)
+    core.reclaim_requested(0, core.pool.machines()[0], 1, bench.sim.now)
     assert core.pool.to_return
     epoch = link.epoch
     serving.daemon.kill()
@@ -429,11 +429,11 @@ def test_consumers_keep_their_input_while_lost_outputs_are_recomputed() -> None:
     lost = _lose_outputs_at_the_barrier(bench, _plan())
     attempts = bench.table("fuxi.instance_ended")
     assert sum(row["task"] == "map" and row["ok"] for row in attempts) == 40 + lost
-    assert not [row for row in attempts if row["why"] == INPUT_LOST]
+    assert not [row for row in attempts if row["reason"] == INPUT_LOST]
     assert bench.datacenter.network.traffic()["disk-read"] == pytest.approx(40 * 20 * MIB, rel=0.01)
 
 
 def test_consumers_that_hold_every_worker_release_some_for_the_producers() -> None:
     bench = JobBench(machine={"cores": 3}, per_rack=2)
     _lose_outputs_at_the_barrier(bench, _plan(reduces=40))
-    assert [row for row in bench.table("fuxi.instance_ended") if row["why"] == INPUT_LOST]
+    assert [row for row in bench.table("fuxi.instance_ended") if row["reason"] == INPUT_LOST]

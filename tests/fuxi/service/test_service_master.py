@@ -307,7 +307,7 @@ def test_one_that_was_given_up_and_is_back_is_stopped() -> None:
     assert world.core.take_effects().revoked == {M[0]: [first]}
 
 
-@pytest.mark.parametrize("event", ["taken_back", "asked_back"])
+@pytest.mark.parametrize("event", ["taken_back", "reclaim_requested"])
 def test_what_is_taken_back_gives_its_partitions_away_first(event: str) -> None:
     world = World()
     first, *_ = world.start()
@@ -346,7 +346,7 @@ def test_a_hot_partition_is_split_at_its_median_and_the_least_loaded_worker_gets
     assert hot not in {row.number for row in world.file.partitions}
     owners = {row.worker for row in world.file.partitions if row.low < integer_key(100)}
     assert len(owners) > 1
-    assert {move.why for move in world.moves} == {"placed", "moved"}
+    assert {move.reason for move in world.moves} == {"placed", "moved"}
 
 
 def test_a_partition_that_its_owner_cannot_split_is_not_requested_again_soon() -> None:
@@ -431,7 +431,7 @@ def test_the_policy_leaves_idle_workers_alone_though_chance_makes_them_differ() 
 
 def test_the_policy_merges_cold_neighbours_on_one_worker_and_brings_others_together() -> None:
     policy = SplitOrMove()
-    limits = HotLimits(100, 150, 9.0, 10, split_bytes=100, merge_below=10, least=3)
+    limits = HotLimits(100, 150, 9.0, 10, split_bytes=100, merge_below=10, minimum=3)
     workers = [WorkerSight(1, 6, 3), WorkerSight(2, 6, 3)]
 
     def steps(*sights: tuple[int, float, int]) -> list[Any]:

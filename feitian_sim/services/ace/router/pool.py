@@ -110,9 +110,9 @@ class Pool:
         self._turn = 0
         self._retries = _MAX_RETRIES
         self._waiting: deque[Request] = deque()
-        self._news: tuple[str, ...] | None = None
+        self._updates: tuple[str, ...] | None = None
         #: Requests received, requests answered, and those answered with a server error.
-        self.begun = self.answered = self.failed = 0
+        self.started = self.answered = self.failed = 0
         self._window_ns = config.scale.metric_window if config.scale is not None else 0
         self._answers = WindowedRate(self._window_ns)
         self.measure()
@@ -121,12 +121,12 @@ class Pool:
 
     def listed(self, addresses: tuple[str, ...]) -> None:
         """Set the list of instances; it takes effect when the router has reloaded its configuration."""
-        is_reloading, self._news = self._news is not None, addresses
+        is_reloading, self._updates = self._updates is not None, addresses
         if not is_reloading:
             self._owner.call_later(self._routing.reload, self._reload)
 
     def _reload(self) -> None:
-        addresses, self._news = dict.fromkeys(self._news or ()), None
+        addresses, self._updates = dict.fromkeys(self._updates or ()), None
         for address in [address for address in self._targets if address not in addresses]:
             self._targets.pop(address).is_known = False
         for address in addresses:
@@ -162,7 +162,7 @@ class Pool:
 
     def serve(self, call: IncomingCall) -> None:
         """Handle a user's request for a page."""
-        self.begun += 1
+        self.started += 1
         self._retries = min(_MAX_RETRIES, self._retries + self._routing.retry_budget)
         self._place(Request(call))
         if self._at_once:
@@ -289,7 +289,7 @@ class Pool:
     @property
     def in_flight(self) -> int:
         """Requests that have not been answered."""
-        return self.begun - self.answered
+        return self.started - self.answered
 
     # Reports
 
