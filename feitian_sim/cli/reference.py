@@ -11,7 +11,7 @@ from feitian_sim.cli.output import print_json, print_table
 if TYPE_CHECKING:
     from feitian_sim.scenario.explain import Explanation
 
-KINDS = ("scenarios", "faults", "policies", "workloads", "metrics", "figures", "invariants")
+KINDS = ("scenarios", "faults", "policies", "workloads", "metrics", "gauges", "invariants")
 
 
 @click.command("list", short_help="List scenarios, faults, policies, workloads, metrics and more.")
@@ -32,7 +32,7 @@ def list_command(kind: str, as_json: bool) -> None:
 def _columns(kind: str) -> tuple[str, ...]:
     if kind == "invariants":
         return ("id", "name", "meaning")
-    return ("name", "unit", "meaning") if kind in ("metrics", "figures") else ("name", "meaning")
+    return ("name", "unit", "meaning") if kind in ("metrics", "gauges") else ("name", "meaning")
 
 
 def _rows(kind: str) -> list[tuple[str, ...]]:
@@ -44,7 +44,7 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
         from feitian_sim.scenario.metrics import library
 
         return [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in library()]
-    if kind == "figures":
+    if kind == "gauges":
         from feitian_sim.scenario.subsystems import GAUGES
         from feitian_sim.shennong.metric_catalogue import METRICS
 

@@ -480,7 +480,7 @@ def racks_are_to_spare(draft: PartialScenario) -> Iterator[Problem]:
         yield draft.problem(
             ("cluster", "racks"),
             f"no spare failure domain: {racks} racks for {racks} {pieces}; after the loss of one no chunk can have "
-            "its copies on different racks; a rack more gives it back",
+            "its copies on different racks; add a rack",
         )
     elif racks < width:
         yield draft.problem(

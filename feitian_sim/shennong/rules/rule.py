@@ -72,12 +72,12 @@ class RuleOptions(StrictModel):
     name: str = Field(
         pattern=r"^[a-z0-9]+(-[a-z0-9]+)*$",
         max_length=60,
-        description="Name of the rule, in kebab-case; each rule has another.",
+        description="Name of the rule, in kebab-case; must be unique.",
         examples=["slow-disk"],
     )
     metric: str = Field(
         description="The metric that it watches: one of the machine, of its disks or of its processes, or a gauge that "
-        "processes export. `feitian list figures` shows them.",
+        "processes export. `feitian list gauges` shows them.",
         examples=["disk.latency_s"],
     )
     above: float | str | None = Field(
