@@ -18,7 +18,7 @@ KINDS = ("scenarios", "faults", "policies", "workloads", "metrics", "gauges", "i
 @click.argument("kind", type=click.Choice(KINDS), metavar="|".join(KINDS))
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def list_command(kind: str, as_json: bool) -> None:
-    """List all scenarios, faults, policies, workloads, metrics, figures (metrics for alarm rules) or invariants.
+    """List all scenarios, faults, policies, workloads, metrics, gauges (metrics for alarm rules) or invariants.
 
     `feitian explain NAME` explains each.
     """
