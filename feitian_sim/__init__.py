@@ -168,7 +168,7 @@ def _texts(overrides: Mapping[str, Any] | Iterable[str]) -> tuple[str, ...]:
 
 
 def _text(value: Any) -> str:
-    """A value in the form of ``--set``. Raises ScenarioError for a class."""
+    """Format a value in the syntax of ``--set``. Raises ScenarioError if the value is a class."""
     import json
 
     from feitian_sim.kernel import ScenarioError

@@ -59,14 +59,14 @@ def trusting(level: Trust) -> Iterator[None]:
 
 @contextmanager
 def replaying() -> Iterator[None]:
-    """Mark a block or function that loads or runs the scenario of a results folder: it has no trust unless ``ALL``."""
+    """Context manager or decorator for replaying a results folder: lowers trust to ``NONE`` unless it is ``ALL``."""
     with trusting(Trust.ALL if trust_level() is Trust.ALL else Trust.NONE):
         yield
 
 
 @contextmanager
 def announcing() -> Iterator[None]:
-    """Within a block or function, print each file of a scenario's code once on stderr, before it is executed."""
+    """Context manager or decorator that prints each scenario code file's path once on stderr before it runs."""
     token = _announced.set(set())
     try:
         yield
@@ -75,7 +75,7 @@ def announcing() -> Iterator[None]:
 
 
 def announce(files: Iterable[Path]) -> None:
-    """Print the files that are about to be executed, if within :func:`announcing`. Only then is ``files`` iterated."""
+    """Print the paths of files about to be executed. Outside :func:`announcing`, ``files`` is not even iterated."""
     announced = _announced.get()
     if announced is None:
         return

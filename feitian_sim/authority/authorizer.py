@@ -29,7 +29,7 @@ _LONG_AGO_NS = -(1 << 62)
 
 
 class Known:
-    """A capability that a machine has verified, and the range of its clock in which it is valid."""
+    """A capability that a machine has verified, with its validity period on that machine's clock."""
 
     __slots__ = ("from_ns", "permits", "subject", "until_ns")
 
@@ -42,13 +42,12 @@ class Known:
 
 @lru_cache(maxsize=256)
 def _permits_of(grant: Grant) -> Callable[[str, str], Reason | None]:
-    """:func:`permits` for one grant, which then need not be hashed at each call."""
+    """Return a cached :func:`permits` bound to one grant, so the grant is not hashed on each call."""
     return lru_cache(maxsize=1 << 10)(partial(permits, grant))
 
 
 class MachineTrust:
-    """The trust state of one machine: the keys and revocations that have reached it, and the capabilities that it has
-    verified."""
+    """A machine's trust state: the keys and revocations received, and the capabilities verified."""
 
     __slots__ = ("clock", "keyring", "known", "known_before", "revocations")
 
@@ -62,7 +61,10 @@ class MachineTrust:
 
 
 class Authorizer:
-    """Authorizer of all servers of a simulation. Without ``clock_of(machine)`` all clocks show true time."""
+    """Authorizes calls for all servers of a simulation.
+
+    If ``clock_of(machine)`` is not given, all clocks show true time.
+    """
 
     def __init__(
         self,
@@ -127,16 +129,16 @@ class Authorizer:
             reported(holder)
 
     def know(self, machine: str, credential: Any) -> None:
-        """A machine has verified the capabilities of this credential before time 0."""
+        """Mark a credential's initial capabilities as verified by ``machine`` before time 0."""
         self.trust(machine).known_before[credential.subject] = None
 
     def login(self, credential: Any, nonce: bytes) -> tuple[bytes, int]:
-        """The proof that the subject holds its key, and its CPU cost."""
+        """Answer a login challenge; return the proof of key ownership and its CPU cost."""
         self.cpu_ns += self._config.sign_cpu
         return answer(self.signatures, credential.key, credential.subject, nonce), self._config.sign_cpu
 
     def authenticate(self, subject: str, nonce: bytes, proof: bytes) -> Verdict:
-        """Whether the proof is the subject's, for this challenge."""
+        """Verify that ``proof`` is the subject's answer to the login challenge ``nonce``."""
         self.logins += 1
         self.cpu_ns += self._config.verify_cpu
         right = answers(self.signatures, self._issuer.key_of(subject).public, subject, nonce, proof)
@@ -146,12 +148,12 @@ class Authorizer:
         return Verdict(Reason.NOT_ANSWERED.value, self._config.verify_cpu)
 
     def present(self, credential: Any, need: Need, message: Any) -> Capability | None:
-        """The capability that a caller shows."""
+        """Return the capability that the caller presents with ``message``."""
         fitting: Capability | None = credential.fitting(need, message)
         return fitting
 
     def check(self, machine: str, subject: str, capability: Any, permission: str, resource: str) -> Verdict:
-        """Whether a server on ``machine`` lets the call through."""
+        """Decide whether a server on ``machine`` allows the call."""
         self.checked += 1
         if not permission:
             return self._for_anybody(machine, subject, resource)
@@ -217,7 +219,7 @@ class Authorizer:
         return Verdict("", cpu_ns)
 
     def _from_ns(self, capability: Capability) -> int:
-        """Start of the period in which a cached verification is valid; needed since a clock can be set back."""
+        """Return when a cached verification starts to be valid; needed because a clock can be set back."""
         starts_ns = max(link.grant.not_before_ns for link in capability.chain)
         return starts_ns - self._config.skew if starts_ns else _LONG_AGO_NS
 

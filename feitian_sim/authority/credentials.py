@@ -68,17 +68,20 @@ class Credential:
 
     @property
     def is_single(self) -> bool:
-        """Whether it holds one capability at most, and so shows the same with every message."""
+        """Whether the subject holds at most one capability, so every message carries the same capability."""
         return len(self.capabilities) < 2
 
     def renew(self, capabilities: tuple[Capability, ...]) -> None:
-        """Hold these capabilities from now on."""
+        """Replace the subject's capabilities with renewed ones."""
         self.capabilities = capabilities
         self.expires_ns = min((capability.grant.expires_ns for capability in capabilities), default=0)
         self.renewals += 1
 
     def fitting(self, need: Need, message: Any) -> Capability | None:
-        """A capability that covers the message; if none does, any capability: the server reports what is missing."""
+        """Return a capability that covers the message.
+
+        If none matches, return any capability, so that the server reports which permission is missing.
+        """
         if len(self.capabilities) == 1:
             return self.capabilities[0]
         resource = need.of(message)
@@ -89,10 +92,10 @@ class Credential:
 
 
 class CredentialIssuer:
-    """Makes keys and signs capabilities; the authority's servers and the beginning of a simulation use it.
+    """Creates keys and signs capabilities, at simulation start and for the authority's servers.
 
-    Modules and users may also use what ``subsystems`` hold: ``oss://cell/**`` of ``oss``. The operator has the
-    permission ``admin`` on what the ``administered`` ones hold.
+    Modules and users also get access to the resources of ``subsystems``, such as ``oss://cell/**`` for ``oss``. The
+    operator gets the ``admin`` permission on the resources of the ``administered`` subsystems.
     """
 
     def __init__(
@@ -117,7 +120,7 @@ class CredentialIssuer:
             sim.emit(KeyFounded(self.signing.key_id))
 
     def signing_key(self, number: int) -> KeyPair:
-        """Zhongkui's own key of this number."""
+        """Return Zhongkui's signing key with the given sequence number."""
         return self.key_of(f"zhongkui#{number}")
 
     def key_of(self, subject: str) -> KeyPair:
@@ -146,9 +149,9 @@ class CredentialIssuer:
         return self._signed(self._next_serial(), subject, grant, 0, self.signing, cell)
 
     def delegated(self, above: Capability, signer: str, subject: str, grant: Grant) -> Capability:
-        """A link below ``above`` for ``subject``, signed with the key of the subject ``signer``.
+        """Derive a capability for ``subject`` from ``above``, signed with the key of ``signer``.
 
-        Nothing is checked. The signature is emitted, so checkers can distinguish the link from a forged one.
+        The delegation is not validated. The signature is emitted as a fact, so checkers can tell it from a forgery.
         """
         key = self.key_of(signer)
         return self._reported(
@@ -177,7 +180,7 @@ class CredentialIssuer:
     # Initial credentials
 
     def module(self, role: str, machine: str) -> Credential:
-        """The credential of a module on a machine, the same through all its incarnations."""
+        """Return the credential of a module on a machine, which stays the same across restarts."""
         return self._credential(f"module:{role}@{machine}", (*MODULE_RESOURCES, *self._more), MODULE_PERMISSIONS)
 
     def user(self, name: str) -> Credential:

@@ -18,7 +18,7 @@ class Denied(Fact):
 
 @fact("zhongkui.allowed", canonical=False, detail=True)
 class Allowed(Fact):
-    """A server let a call through."""
+    """A server allowed a call."""
 
     machine: str
     subject: str
@@ -48,7 +48,7 @@ class Issued(Fact):
 
 @fact("zhongkui.renewal_due", canonical=False, detail=True)
 class RenewalDue(Fact):
-    """At an inspection: a live process is overdue to renew. ``retry_ns``: the maximum retry interval."""
+    """An inspection found a live process overdue for renewal. ``retry_ns``: the maximum retry interval."""
 
     machine: str
     subject: str
@@ -66,7 +66,7 @@ class NewsHeard(Fact):
 
 @fact("zhongkui.key_rotated")
 class KeyRotated(Fact):
-    """Zhongkui signs with another key from now on."""
+    """Zhongkui switched to a new signing key."""
 
     key: str
 
@@ -88,7 +88,10 @@ class KeyFounded(Fact):
 
 @fact("zhongkui.key_proposed", canonical=False, detail=True)
 class KeyProposed(Fact):
-    """An authority requests that Nuwa store a new key in place of ``before``; ``version``: of that update."""
+    """An authority asked Nuwa to store a new key that replaces the key ``before``.
+
+    ``version`` is the version of the update that announces the new key.
+    """
 
     key: str
     before: str
@@ -98,7 +101,10 @@ class KeyProposed(Fact):
 
 @fact("zhongkui.looked_at", canonical=False, detail=True)
 class CapabilityLookedAt(Fact):
-    """A server verified a capability for the first time since its last update; ``reason``: why invalid, or empty."""
+    """A server verified a capability for the first time since its last key or revocation update.
+
+    ``reason`` says why the capability is invalid, and is empty if it is valid.
+    """
 
     machine: str
     subject: str
@@ -120,7 +126,10 @@ class RulesSet(Fact):
 
 @fact("zhongkui.signed", canonical=False, detail=True)
 class CapabilitySigned(Fact):
-    """The key with the id ``signer`` has signed the last link of a capability, which is given in its text form."""
+    """The key ``signer`` signed the last link of a capability's delegation chain.
+
+    ``capability`` is the capability in text form.
+    """
 
     capability: str
     signer: str

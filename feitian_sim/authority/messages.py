@@ -39,9 +39,9 @@ class Rotate:
 
 @dataclass(frozen=True, slots=True)
 class Revoke:
-    """Operator to authority: revoke all capabilities of a subject, or the one called ``serial``.
+    """Operator to authority: revoke all capabilities of ``subject``, or the capability ``serial``.
 
-    ``bar``: and give the subject no new ones.
+    With ``bar``, the subject is also denied new capabilities.
     """
 
     subject: str = ""
@@ -51,7 +51,7 @@ class Revoke:
 
 @dataclass(frozen=True, slots=True)
 class Done:
-    """A change is in force at the authority; ``version``: of the update that contains it."""
+    """Reply that a change is in force. ``version`` identifies the update that contains the change."""
 
     version: int
 
@@ -63,7 +63,7 @@ class AskNews:
 
 @dataclass(frozen=True, slots=True)
 class News:
-    """Authority to trust agent: the keys that verify, and the revocations. ``version`` grows with each change."""
+    """Authority to trust agent: verification keys and revocations. ``version`` grows with each change."""
 
     version: int
     keyring: Keyring

@@ -21,7 +21,7 @@ _DEADLINE_NS = 5 * SECOND
 
 
 class Renewals:
-    """All renewals of a simulation that ends at ``until_ns``; later ones are not scheduled."""
+    """Schedules the capability renewals of all processes, up to the end of the run at ``until_ns``."""
 
     def __init__(
         self,
@@ -58,7 +58,7 @@ class Renewals:
 
 
 class Renewal:
-    """The renewals of one process."""
+    """Renews the capabilities of one process."""
 
     __slots__ = ("_all", "_caller", "_credential", "_endpoint", "_seen")
 

@@ -39,7 +39,10 @@ NOT_SERVING = "not the elected authority"
 
 
 class AuthorityServer(ElectedServer[AuthorityState]):
-    """Server of the authority, through all its restarts; its ``term`` is the state that it serves with."""
+    """One authority server, across all its restarts.
+
+    While the server is the leader, ``term`` holds the keys and revocations.
+    """
 
     def __init__(
         self,
@@ -67,7 +70,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self.serve(Revoke, self._revoke, NEEDS[Revoke], once=True)
 
     def elected(self) -> None:
-        """Read the state, then serve."""
+        """Load the state from Nuwa after winning the election, then start serving."""
         self._is_changing = False
         self._file = VersionedFile(self.client, STATE_PATH, version=0)
         if self._sim.now:

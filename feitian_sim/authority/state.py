@@ -10,7 +10,7 @@ from feitian_sim.zhongkui.encoding import decode, encode
 
 @dataclass(frozen=True, slots=True)
 class AuthorityState:
-    """The keys and the revocations of the cell. ``barred``: subjects that get no capabilities any more."""
+    """The keys and revocations of the cell. ``barred``: subjects that are denied new capabilities."""
 
     keyring: Keyring
     revocations: Revocations
@@ -37,7 +37,7 @@ class AuthorityState:
 
 
 def to_bytes(state: AuthorityState) -> bytes:
-    """The state as the content of its file."""
+    """Serialize the state for its file in Nuwa."""
     ring, revocations = state.keyring, state.revocations
     keys = tuple((key.key_id, key.public, key.from_ns, key.signs_until_ns, key.good_until_ns) for key in ring.keys)
     return encode(
@@ -50,7 +50,10 @@ def to_bytes(state: AuthorityState) -> bytes:
 
 
 def from_bytes(content: bytes) -> AuthorityState:
-    """The state from its file. Raises :class:`~feitian_sim.zhongkui.encoding.NotCanonical` for other content."""
+    """Deserialize the state from its file in Nuwa.
+
+    Raises :class:`~feitian_sim.zhongkui.encoding.NotCanonical` for malformed content.
+    """
     (ring_version, keys), (version, epochs, serials), barred = decode(content)
     return AuthorityState(
         Keyring(tuple(SigningKey(*key) for key in keys), ring_version),

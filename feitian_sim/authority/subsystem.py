@@ -1,4 +1,4 @@
-"""Zhongkui's authority in the table of subsystems: it runs wherever Nuwa does."""
+"""Registers Zhongkui's authority as a subsystem, which runs in every scenario that has Nuwa."""
 
 from __future__ import annotations
 

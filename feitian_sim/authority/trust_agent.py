@@ -31,7 +31,7 @@ _CHECK_EVERY_NS = SECOND
 
 
 class KeyUpdateAgent:
-    """The trust agent of one machine through all its restarts. ``authorities``: addresses of the authority."""
+    """The trust agent of one machine, across restarts. ``authorities``: the authority servers' addresses."""
 
     def __init__(
         self,

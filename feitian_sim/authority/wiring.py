@@ -1,4 +1,4 @@
-"""Zhongkui on a data centre: the authority's servers, and an agent on each machine."""
+"""Deploys Zhongkui in a data centre: the authority's servers, and an agent on each machine."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ from feitian_sim.kernel import FactBus
 
 
 class Checker:
-    """The oracles of one run."""
+    """Subscribes the invariants of one run to its facts, and collects their evaluation counts."""
 
     def __init__(
         self, config: CheckConfig, facts: FactBus, parts: Collection[str], invariants: Iterable[Invariant]
@@ -37,7 +37,7 @@ class Checker:
 
     @contextmanager
     def watching(self, now: Callable[[], int]) -> Iterator[None]:
-        """Guards the host's clock and randomness while the block runs (:mod:`.determinism_guard`)."""
+        """Forbid use of the host's clock and randomness inside the block (:mod:`.determinism_guard`)."""
         with ExitStack() as guards:
             for invariant in self.invariants:
                 if isinstance(invariant, DeterminismGuard):
@@ -45,13 +45,13 @@ class Checker:
             yield
 
     def finish(self, now_ns: int) -> None:
-        """The run is over. Raises InvariantViolated."""
+        """Run the end-of-run checks of all enabled invariants. Raises InvariantViolated."""
         for invariant in self.invariants:
             if invariant.is_evaluating:
                 invariant.at_end(now_ns)
 
     def settled(self, now_ns: int) -> bool:
-        """Whether no invariant needs the run to continue."""
+        """Whether all invariants allow the run to end early."""
         return all(invariant.settled(now_ns) for invariant in self.invariants)
 
     @property
@@ -83,5 +83,5 @@ class Checker:
 
     @property
     def probed(self) -> Mapping[str, int]:
-        """How often each probe was hit."""
+        """The number of times that each coverage probe was hit."""
         return self._probes.counts

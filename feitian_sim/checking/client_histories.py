@@ -50,14 +50,14 @@ class Linearizable(Invariant, ABC):
 
     @abstractmethod
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
-        """The object of the operation, and its argument."""
+        """Return the key that the operation acts on, and the operation's argument."""
 
     @abstractmethod
     def answered(self, op: str, text: str) -> Any:
-        """The operation's result."""
+        """Parse the result of an operation from its text form."""
 
     def at_end(self, now_ns: int) -> None:
-        """Check each key."""
+        """Check that the history of each key is linearizable."""
         for verdict in check_all(self.history, lambda _: self.model()):
             self.evaluated += 1
             if verdict.legal:

@@ -42,12 +42,12 @@ class BudgetConfig(StrictModel):
     )
 
     def down_of(self, members: int) -> int:
-        """Number of members of a replicated log that may be down at one time, of this many."""
+        """Return how many of a replicated log's ``members`` may be down at the same time."""
         return min(2, (members - 1) // 2) if self.servers_down is None else self.servers_down
 
 
 class LivenessConfig(StrictModel):
-    """The second phase of a check: a core of machines is healthy from a time on, and all others stay as they are."""
+    """The liveness phase of a check: a set of machines (the core) is healed; all others stay as they are."""
 
     after: Duration = Field(gt=0, description="When the core is healed.")
     core: tuple[str, ...] = Field(min_length=1, description="The machines of the core.")
@@ -65,7 +65,7 @@ class LivenessConfig(StrictModel):
 
 
 class EndEarlyConfig(StrictModel):
-    """When a run may end early in the second phase, because all invariants have been evaluated."""
+    """Conditions for ending a run early in the liveness phase, once all invariants have been evaluated."""
 
     quiet: Duration = Field(
         gt=0,

@@ -81,7 +81,7 @@ class DeterminismGuard(Invariant):
 
 
 def _is_library(module: str, file: str) -> bool:
-    """Whether the caller is a library: a compiler that times itself, a module that is imported late."""
+    """Whether the caller is library code, such as a compiler timing itself or a lazily imported module."""
     if module.startswith("feitian_sim"):
         return False
     return "site-packages" in file or file.startswith(_STANDARD_LIBRARY)
@@ -89,7 +89,7 @@ def _is_library(module: str, file: str) -> bool:
 
 @lru_cache(maxsize=1)
 def _places() -> tuple[tuple[Any, str, str, Any], ...]:
-    """All names of the guarded functions: in their own modules and in the platform's modules."""
+    """Return every binding of a guarded function, in its own module and in the platform's modules."""
     found: list[tuple[Any, str, str, Any]] = []
     # Compared by identity, not by hash: no two of them are the same object.
     doors: list[tuple[str, Any]] = []

@@ -1,8 +1,8 @@
-"""Base class of liveness ("eventually") invariants evaluated at inspections, and the health of the core.
+"""Base class of liveness ("eventually") invariants, and a health tracker for the healed machines.
 
-At each inspection an invariant lists its pending conditions. A condition is violated when it was pending at every
-inspection for the whole bound. So a process that restarts, or a partition that moves, raises no alarm. Long-running work
-has its progress in its key: each step starts a new condition.
+At each periodic inspection, an invariant lists its pending conditions. A condition is violated if it was pending at every
+inspection for the whole time bound, so a restarting process or a moving partition raises no false alarm. Long-running
+work includes its progress in the condition's key, so each step starts a new condition.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.checking.liveness import Recoverable
 
 
 class Open(NamedTuple):
-    """A pending condition. ``grace_ns``: the time beyond the bound that the timers of its mechanism may take."""
+    """A pending liveness condition. ``grace_ns`` extends the time bound to allow for protocol timers."""
 
     key: Hashable
     text: str
@@ -26,7 +26,10 @@ class Open(NamedTuple):
 
 
 class Core(Invariant):
-    """The core at the last inspection: its machines, and the status of each role; used by other invariants."""
+    """Tracks the core (the machines healed for the liveness phase) and each role's last inspected status.
+
+    Other invariants use this state.
+    """
 
     id = "core"
     name = "check.core-healthy"
@@ -58,7 +61,7 @@ class Core(Invariant):
 
     @property
     def is_missing_data(self) -> bool:
-        """Whether damage, which is beyond the budget, has left a chunk without a good copy within reach."""
+        """Whether disk damage, which is beyond the fault budget, has left a chunk with no reachable good copy."""
         return any(self._is_unreadable.values())
 
     @on("runtime.role_status")
@@ -69,7 +72,7 @@ class Core(Invariant):
             self._recoverable.note_core(fact.role, len(fact.installed.split()), len(self.among(fact.installed)))
 
     def among(self, machines: str) -> list[str]:
-        """The machines of the core among these, which are separated by spaces."""
+        """Return the names in the space-separated ``machines`` that belong to the core."""
         return [machine for machine in machines.split() if machine in self.machines]
 
     def running(self, role: str) -> list[str]:
@@ -77,7 +80,7 @@ class Core(Invariant):
         return self.among(self.roles[role].running) if role in self.roles else []
 
     def can_lead(self, *roles: str) -> bool:
-        """Whether each of these roles that the platform has runs in the core."""
+        """Whether every given role runs on a core machine; roles that are not deployed are ignored."""
         return all(self.running(role) for role in roles if role in self.roles)
 
     def has_racks(self, count: int) -> bool:
@@ -105,7 +108,7 @@ class EventualInvariant(Invariant, ABC):
 
     @abstractmethod
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The conditions that are pending now. Adds the items that it checked to ``evaluated``."""
+        """Yield the conditions that are still pending, and add the number of items checked to ``evaluated``."""
 
     def overdue(self, now_ns: int, promise: Open, text: str) -> None:
         """Report a condition that has been pending for too long."""

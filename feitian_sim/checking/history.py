@@ -23,7 +23,7 @@ MULTI = "multi"
 
 
 class Nothing(Enum):
-    """The type of :data:`UNKNOWN`. ``None`` would not do: it is an ordinary result."""
+    """The type of the :data:`UNKNOWN` sentinel, which is needed because ``None`` is a valid result."""
 
     UNKNOWN = "unknown"
 
@@ -36,7 +36,7 @@ UNKNOWN: Final = Nothing.UNKNOWN
 
 
 class Part(NamedTuple):
-    """The part of one key in an operation on several."""
+    """The single-key part of a multi-key operation."""
 
     key: str
     op: str
@@ -63,7 +63,7 @@ class Operation:
 
     @property
     def parts(self) -> tuple[Part, ...]:
-        """Its part for each key: one part, or several of an operation ``multi``."""
+        """The operation split by key: one part, or several parts for a ``multi`` operation."""
         if self.op != MULTI:
             return (Part(self.key, self.op, self.argument),)
         assert isinstance(self.argument, tuple), f"the argument of a multi is a tuple of parts, not {self.argument!r}"
@@ -83,7 +83,7 @@ class Group(NamedTuple):
 
 
 class History:
-    """Collects operations at their call and their return. It does not affect the simulation."""
+    """Records the calls and returns of client operations, without affecting the simulation."""
 
     __slots__ = ("_numbers", "operations")
 
@@ -93,7 +93,7 @@ class History:
         self._numbers: dict[str, int] = {}
 
     def invoke(self, client: str, key: str, op: str, argument: object, now: int) -> Operation:
-        """A client calls at ``now`` (ns). The outcome is unknown until the operation ends."""
+        """Record a client's call at ``now`` (ns). The outcome is unknown until the operation ends."""
         assert not self.operations or now >= self.operations[-1].called_ns, f"called at {now} ns, before the last call"
         number = self._numbers.get(client, 0)
         self._numbers[client] = number + 1
@@ -102,17 +102,17 @@ class History:
         return operation
 
     def ok(self, operation: Operation, result: object, now: int) -> None:
-        """The operation took effect and returned ``result``; also for an answer after the client had given up."""
+        """Record that the operation took effect and returned ``result``, even if the client had given up."""
         self._return(operation, now)
         operation.outcome, operation.result = "ok", result
 
     def fail(self, operation: Operation, now: int) -> None:
-        """The operation certainly had no effect and never will."""
+        """Record that the operation certainly had no effect and never will."""
         self._return(operation, now)
         operation.outcome = "fail"
 
     def unknown(self, operation: Operation) -> None:
-        """The client gave up: the operation may take effect later, or never. It has no time of return."""
+        """Record that the client gave up: the operation has no return time and may still take effect."""
         assert operation.returned_ns is None, f"{operation} has returned"
         operation.outcome = "unknown"
 
@@ -123,7 +123,7 @@ class History:
         operation.returned_ns = now
 
     def groups(self) -> list[Group]:
-        """The parts that are checked separately, in order of first use."""
+        """Split the history into groups of keys that can be checked separately, in order of first use."""
         joined = _Joined()
         for operation in self.operations:
             # An operation without effect joins no keys: smaller groups are checked faster.

@@ -31,7 +31,7 @@ def on(*kinds: str) -> Callable[[Method], Method]:
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """One invariant that did not hold: when, and what was seen."""
+    """An invariant violation: which invariant failed, when, and a description of the failure."""
 
     invariant: str
     name: str
@@ -92,15 +92,15 @@ class Invariant:
         self.is_evaluating = True
 
     def subscriptions(self) -> Mapping[str, Handler]:
-        """The kinds of facts that it needs, each with its handler."""
+        """Return the handler for each kind of fact that this invariant subscribes to."""
         return {kind: getattr(self, name) for kind, name in self._handlers.items()}
 
     def is_among(self, keys: Collection[str]) -> bool:
-        """Whether ``keys`` contains its id or its name."""
+        """Whether ``keys`` contains this invariant's id or name."""
         return self.id in keys or self.name in keys
 
     def advice(self) -> str:
-        """How to get it evaluated, as part of a sentence."""
+        """Return a hint on how to change a scenario so that this invariant is evaluated."""
         if self.remedy:
             return self.remedy
         of = f" of {' or '.join(self.needs)}" if self.needs else ""
@@ -112,9 +112,10 @@ class Invariant:
         """Do the checks that are possible only at the end of the run."""
 
     def settled(self, now_ns: int) -> bool:
-        """Whether a run whose core was healed may end early, as far as this invariant is concerned.
+        """Whether this invariant allows the run to end early in the liveness phase.
 
-        Safety properties say yes. Liveness properties wait for their bound, unless they know that all has happened.
+        Safety invariants always do. Liveness invariants wait for their time bound, unless all their conditions are
+        already met.
         """
         return self.when != "liveness"
 

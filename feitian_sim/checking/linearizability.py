@@ -48,11 +48,11 @@ BUDGET_STEPS = 2_000_000
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The verdict on the operations of a key or a group of keys; ``steps`` is the number of steps of the model.
+    """The linearizability verdict for a key or a group of keys; ``steps`` counts the model steps taken.
 
-    ``order``: the longest order found that explains its operations. If legal, it has the whole history, unless the zones
-    gave the verdict and the search for the order used up its budget. ``failed``: the operation whose return no order
-    passes (illegal), or had passed when the budget was used up (unknown).
+    ``order`` is the longest valid order found. For a legal history it contains all operations, unless the zone check gave
+    the verdict and the search for an order ran out of budget. ``failed`` is the operation whose return the search could
+    not get past, either in any order (illegal) or within the budget (unknown).
     """
 
     verdict: Literal["legal", "illegal", "unknown"]
@@ -78,7 +78,10 @@ def check(operations: Sequence[Operation], model: Model, budget_steps: int = BUD
 
 
 def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: int) -> Verdict | None:
-    """The verdict on a register by its zones, None if they do not apply; the search only finds the longest order."""
+    """Decide a register's history with the zone algorithm; return None if the algorithm does not apply.
+
+    The backtracking search is used only to find the longest valid order.
+    """
     initial, _ = model.initial()
     spans = spans_of(operations, initial)
     if spans is None:
@@ -122,7 +125,7 @@ def _check_group(group: Group, model_of_key: Callable[[str], Deterministic], bud
 
 
 def _shared_entry(operation: Operation, models: dict[str, Deterministic]) -> _Entry:
-    """An operation in the form of one on several keys."""
+    """Convert an operation to a search entry in multi-key form."""
     parts, result = operation.parts, operation.result
     observes = all(models[part.key].observes(part.op, result) for part in parts)
     if operation.op != MULTI and result is not UNKNOWN and not isinstance(result, Rejection):
@@ -141,7 +144,7 @@ class _Entry(NamedTuple):
 
 
 def _evaluate(entries: list[_Entry], model: Model, budget_steps: int) -> Verdict:
-    """Search. Failed operations are left out, and unknown ones that change no state."""
+    """Search for a linearization, omitting failed operations and reads whose outcome is unknown."""
     known = [entry for entry in entries if entry.operation.outcome == "ok"]
     maybe = [entry for entry in entries if entry.operation.outcome == "unknown" and not entry.observes]
     known.sort(key=lambda entry: (entry.operation.called_ns, entry.operation.number))
@@ -161,7 +164,10 @@ class _Move(NamedTuple):
 
 
 class _Search:
-    """Depth-first search, not recursive. Place i of the list is the call of known operation i, n + i its return."""
+    """Iterative depth-first search for a linearization.
+
+    In the linked list of events, index i is the call of known operation i, and index n + i is its return.
+    """
 
     def __init__(self, known: list[_Entry], maybe: list[_Entry], model: Model, budget_steps: int) -> None:
         self.known, self.maybe, self.step = known, maybe, model.step
@@ -189,7 +195,10 @@ class _Search:
         self.longest: list[_Move] = []
 
     def _linked(self) -> tuple[list[int], list[int], list[int]]:
-        """The list by time, at one instant calls first: of each place the rank, the next and the previous."""
+        """Build a doubly linked list of call and return events in time order; calls sort first on ties.
+
+        Returns the rank, next and previous arrays, indexed by event.
+        """
         count, known = self.count, self.known
         times: list[tuple[int, int, int]] = []
         for number, entry in enumerate(known):
@@ -246,7 +255,7 @@ class _Search:
         )
 
     def _note(self) -> None:
-        """Remember this point if it is the furthest."""
+        """Record the current search position if it is the furthest reached so far."""
         place = self.next[self.head]
         while place < self.count:
             place = self.next[place]
@@ -286,7 +295,10 @@ class _Search:
         return self._assume(0 if certain else resume - self.maybes + 1, self.returns_ns[place - count])
 
     def _assume(self, number: int, until_ns: int) -> bool:
-        """Order the first legal unknown operation from ``number`` on, called by ``until_ns``; False if none."""
+        """Linearize the first legal unknown-outcome operation; return False if there is none.
+
+        Candidates start at index ``number`` and must have been called by ``until_ns``.
+        """
         state, happened = self.state, self.happened
         for candidate in range(number, bisect_right(self.maybe_called_ns, until_ns)):
             entry = self.maybe[candidate]
@@ -304,11 +316,11 @@ class _Search:
         return False
 
     def _is_free(self, before: tuple[int, ...]) -> bool:
-        """Whether all these known operations are ordered."""
+        """Whether all the known operations in ``before`` are already linearized."""
         return not before or all(place < self.first or self.mask >> place - self.first & 1 for place in before)
 
     def _lift(self, place: int, after: State) -> None:
-        """Order a known operation: take its call and its return out of the list."""
+        """Linearize a known operation, and unlink its call and return events from the list."""
         following, previous = self.next, self.previous
         self.moves.append(_Move(place, self.known[place].observes, self.state, self.first, self.mask))
         for entry in (place, place + self.count):
@@ -322,7 +334,7 @@ class _Search:
         self.mask >>= ones
 
     def _back(self) -> int:
-        """Undo moves up to the last one that was a choice. Returns its place, or -1 if no choice is left."""
+        """Backtrack to the last choice point; return its list index, or -1 if no choice is left."""
         following, previous = self.next, self.previous
         while self.moves:
             move = self.moves.pop()
@@ -340,7 +352,7 @@ class _Search:
 
 
 def _own_before(known: list[_Entry], maybe: list[_Entry]) -> list[tuple[int, ...]]:
-    """For each operation: the known earlier ones of its client that returned at the instant of its call."""
+    """For each operation, list the same client's earlier operations that returned just as it was called."""
     returned: dict[tuple[str, int | None], list[int]] = {}
     for place, entry in enumerate(known):
         returned.setdefault((entry.operation.client, entry.operation.returned_ns), []).append(place)
@@ -353,7 +365,7 @@ def _own_before(known: list[_Entry], maybe: list[_Entry]) -> list[tuple[int, ...
 
 
 def _same_before(maybe: list[_Entry], before: list[tuple[int, ...]]) -> list[int]:
-    """For each unknown operation: the number of the last equal one before it; -1 for none."""
+    """For each unknown-outcome operation, return the index of the previous equal operation, or -1."""
     same: list[int] = []
     for number, entry in enumerate(maybe):
         found = -1

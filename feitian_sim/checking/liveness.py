@@ -1,7 +1,7 @@
-"""Liveness invariants: once the core is healed, everything works again within a bound.
+"""Liveness invariants: once a set of machines (the core) is healed, service resumes within a bound.
 
-Everything outside the core stays as it is. If too many members lose their disks, no protocol could recover. This is
-determined from the disk losses, independently of the protocol, and nothing is required then.
+Machines outside the core stay as they are. If too many members lose their disks, no protocol could recover, and liveness
+is not required. That case is determined from the disk losses, independently of the protocol.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from feitian_sim.checking.memberships import KnowsMembers
 
 
 class Recoverable(KnowsMembers):
-    """Whether the core can recover, by the members that lost their disks; used by other invariants."""
+    """Tracks disk losses to tell other invariants whether the replicated groups can still recover."""
 
     id = "recoverable"
     name = "check.core-recoverable"
@@ -30,7 +30,7 @@ class Recoverable(KnowsMembers):
         self._outside: dict[str, str] = {}
 
     def note_core(self, role: str, members: int, in_core: int) -> None:
-        """Note how many members of a group are in the core: a member that is replaced may move out of it."""
+        """Record how many members of a group are in the core; a replacement member may be outside the core."""
         self._outside[role] = "" if 2 * in_core > members else f"{in_core} of {members} of {role} are in the core"
 
     @on("replog.members")
@@ -51,12 +51,12 @@ class Recoverable(KnowsMembers):
         return next(filter(None, self._outside.values()), "")
 
     def settled(self, now_ns: int) -> bool:
-        """It never needs the run to continue."""
+        """Return True: this invariant never prevents an early end of the run."""
         return True
 
 
 class AnsweredAgain(Invariant):
-    """Base class: with a healthy core, every operation in the history of a service ends, and its effect is known."""
+    """Base class that checks that a service's operations succeed again once the core is healthy."""
 
     when: ClassVar[When] = "liveness"
     #: The service whose histories it checks.
@@ -100,7 +100,7 @@ class AnsweredAgain(Invariant):
         return self._is_served and not self._open
 
     def at_end(self, now_ns: int) -> None:
-        """Check the open operations: those open for longer than the bound are stuck."""
+        """Report operations that have been pending for longer than the time bound."""
         for (client, _), (started_ns, requested) in self._open.items():
             since_ns = max(started_ns, self._from_ns - self._bound_ns)
             if now_ns - since_ns < self._bound_ns:

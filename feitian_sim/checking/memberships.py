@@ -23,7 +23,7 @@ class KnowsMembers(Invariant):
         self.memberships[fact.group].setdefault(fact.slot, members_in(fact))
 
     def members_for(self, group: str, slot: float = float("inf")) -> frozenset[int]:
-        """The members that choose a slot; by default the latest members."""
+        """Return the members that vote on a log slot; by default, the latest members."""
         known = self.memberships[group]
         return known[max((since for since in known if since < slot), default=0)]
 

@@ -28,7 +28,7 @@ State = Hashable
 
 
 class Rejection(Enum):
-    """The error code with which a service rejected an operation; by value: ``Rejection("no-node")``."""
+    """An error code with which a service rejects an operation, such as ``Rejection("no-node")``."""
 
     NO_NODE = "no-node"
     EXISTS = "exists"
@@ -42,7 +42,7 @@ class Rejection(Enum):
 
 
 class Model(Protocol):
-    """The interface of a model. It has no memory of its own: everything is in the state."""
+    """The interface of a sequential model. A model is stateless: the caller passes in the state."""
 
     def initial(self) -> State:
         """The state before the first operation."""
@@ -75,15 +75,15 @@ class Deterministic(ABC):
 
     @abstractmethod
     def apply(self, state: Any, op: str, argument: Any) -> tuple[object, State]:
-        """The result, and the state afterwards."""
+        """Apply an operation; return its result and the next state."""
 
     def step(self, state: Any, op: str, argument: Any, result: Any) -> tuple[bool, State]:
-        """Whether this is the result, and the state afterwards."""
+        """Return whether ``result`` is the expected result, and the next state."""
         right, after = self.apply(state, op, argument)
         return result is UNKNOWN or result == right, after
 
     def observes(self, op: str, result: object) -> bool:
-        """Reads and rejected operations change nothing."""
+        """Whether the operation leaves the state unchanged, as reads and rejected operations do."""
         return op in self.reads or isinstance(result, Rejection)
 
 
@@ -96,11 +96,11 @@ class Register(Deterministic):
         self._value = value
 
     def initial(self) -> tuple[Hashable, int]:
-        """The first value, version 0."""
+        """Return the initial value with version 0."""
         return self._value, 0
 
     def apply(self, state: tuple[Hashable, int], op: str, argument: Any) -> tuple[object, State]:
-        """See the table above."""
+        """Apply an operation as listed in the module docstring; return the result and the next state."""
         value, version = state
         match op:
             case "get":
@@ -123,11 +123,11 @@ class Directory(Deterministic):
     reads = frozenset({"names"})
 
     def initial(self) -> State:
-        """No names."""
+        """Return the state of an empty directory."""
         return ()
 
     def apply(self, state: tuple[str, ...], op: str, argument: Any) -> tuple[object, State]:
-        """See the table above."""
+        """Apply an operation as listed in the module docstring; return the result and the next state."""
         if op == "names":
             return state, state
         at = bisect_left(state, argument)
@@ -140,23 +140,26 @@ class Directory(Deterministic):
         raise ValueError(f"a directory has no operation {op}")
 
     def step(self, state: tuple[str, ...], op: str, argument: Any, result: Any) -> tuple[bool, State]:
-        """Whether this is the result. "not-empty" is accepted for any name that exists: its content is unknown."""
+        """Return whether ``result`` is legal, and the next state.
+
+        "not-empty" is accepted for any existing name, because the model does not track the contents of entries.
+        """
         if op == "delete" and result is Rejection.NOT_EMPTY:
             return argument in state, state
         return super().step(state, op, argument, result)
 
 
 class TokenFile(Deterministic):
-    """A file to which unique tokens are appended. State: the tuple of them, or None where there is no file."""
+    """Models a file of unique appended tokens. State: a tuple of tokens, or None if the file is absent."""
 
     reads = frozenset({"read"})
 
     def initial(self) -> State:
-        """There is no file."""
+        """Return None: the file does not exist at first."""
         return None
 
     def apply(self, state: tuple[Hashable, ...] | None, op: str, argument: Any) -> tuple[object, State]:
-        """See the table above."""
+        """Apply an operation as listed in the module docstring; return the result and the next state."""
         match op:
             case "append":
                 return (Rejection.NO_NODE, None) if state is None else (len(state), (*state, argument))
@@ -169,14 +172,17 @@ class TokenFile(Deterministic):
         raise ValueError(f"a file has no operation {op}")
 
     def step(self, state: tuple[Hashable, ...] | None, op: str, argument: Any, result: Any) -> tuple[bool, State]:
-        """Whether this is the result. A wrong position is found without building the longer file."""
+        """Return whether ``result`` is legal, and the next state.
+
+        An append with a wrong position is rejected without building the new state.
+        """
         if op == "append" and state is not None and result is not UNKNOWN and result != len(state):
             return False, state
         return super().step(state, op, argument, result)
 
 
 class Together(Deterministic):
-    """Several keys, with operations on several at once. State: the tuple of their states, in the order of the keys."""
+    """Models atomic operations on several keys. State: a tuple of the per-key states, in key order."""
 
     def __init__(self, keys: Iterable[str], model_of_key: Callable[[str], Deterministic]) -> None:
         self._models = {key: model_of_key(key) for key in keys}
@@ -187,7 +193,7 @@ class Together(Deterministic):
         return tuple(model.initial() for model in self._models.values())
 
     def apply(self, state: tuple[State, ...], op: str, argument: tuple[Part, ...]) -> tuple[object, State]:
-        """The results of all parts, applied in order; or only the first error code, and no change."""
+        """Apply all parts in order; if a part is rejected, return its error code and the unchanged state."""
         results: list[object] = []
         after = list(state)
         for key, part, detail in argument:
@@ -199,7 +205,10 @@ class Together(Deterministic):
         return tuple(results), tuple(after)
 
     def step(self, state: tuple[State, ...], op: str, argument: tuple[Part, ...], result: Any) -> tuple[bool, State]:
-        """Whether this is the result. Checked part by part, since a model may accept more results than it returns."""
+        """Return whether ``result`` is legal, and the next state.
+
+        Each part is checked separately, because a model may accept more results than ``apply`` returns.
+        """
         if result is UNKNOWN:
             return True, self.apply(state, op, argument)[1]
         if isinstance(result, Rejection):

@@ -64,19 +64,19 @@ class _Duel:
         self._leading: dict[tuple[str, int], int] = {}
 
     def elected(self, fact: Any) -> bool:
-        """Whether another member leads already."""
+        """Record a new leader; return whether another member of its group still acts as leader."""
         others = [leader for leader in self._leading if leader[0] == fact.group and leader[1] != fact.member]
         self._leading[fact.group, fact.member] = fact.ballot
         return bool(others)
 
     def deposed(self, fact: Any) -> bool:
-        """The member leads no longer."""
+        """Record that a member is no longer the leader."""
         self._leading.pop((fact.group, fact.member), None)
         return False
 
 
 class _Changes:
-    """Tracks elections, and the operations that started before the last one."""
+    """Tracks leader elections, to detect watches and operations that span a leader change."""
 
     def __init__(self) -> None:
         self._elections = 0
@@ -85,12 +85,12 @@ class _Changes:
         self._writes: dict[tuple[str, int], None] = {}
 
     def elected(self, _: Any) -> bool:
-        """A leader was elected."""
+        """Count a leader election."""
         self._elections += 1
         return False
 
     def set_watch(self, fact: Any) -> bool:
-        """A client set a watch."""
+        """Record the election count at which a client set a watch."""
         self._watches[fact.owner, fact.number] = self._elections
         return False
 
@@ -99,7 +99,7 @@ class _Changes:
         return self._watches.pop((fact.owner, fact.number), self._elections) < self._elections
 
     def invoked(self, fact: Any) -> bool:
-        """An operation started."""
+        """Record the start of a fresh read or a write."""
         if fact.op == "fresh":
             self._reads[fact.client, fact.number] = self._elections
         elif fact.op in _WRITES:
@@ -107,7 +107,7 @@ class _Changes:
         return False
 
     def returned(self, fact: Any) -> bool:
-        """Whether it was a fresh read called under an earlier leader, whose lease has ended since."""
+        """Whether the operation is a successful fresh read that was invoked under an earlier leader."""
         key = (fact.client, fact.number)
         self._writes.pop(key, None)
         return self._reads.pop(key, self._elections) < self._elections and fact.outcome == "ok"
@@ -118,13 +118,13 @@ class _Changes:
 
 
 class _Keys:
-    """The authority's keys."""
+    """Tracks the authority's newest signing key."""
 
     def __init__(self) -> None:
         self._newest = ""
 
     def rotated(self, fact: Any) -> bool:
-        """A new key signs from now on."""
+        """Record the new signing key after a rotation."""
         self._newest = fact.key
         return False
 
@@ -134,13 +134,13 @@ class _Keys:
 
 
 class _Writers:
-    """The chunks to which clients sent each content."""
+    """Tracks the first chunk to which each piece of content was sent."""
 
     def __init__(self) -> None:
         self._chunks: dict[str, int] = {}
 
     def moved(self, fact: Any) -> bool:
-        """Whether content that was sent to one chunk, and failed, was sent to another."""
+        """Whether a failed write was retried on a different chunk."""
         first = self._chunks.setdefault(fact.content, fact.chunk)
         return bool(fact.chunk != first)
 
@@ -153,7 +153,7 @@ class _Owners:
         self._owners: dict[str, str] = {}
 
     def has_changed(self, fact: Any) -> bool:
-        """Whether another client had the file before."""
+        """Record the file's owner; return whether it differs from the previous owner."""
         owner = self._owner_of(fact)
         before = self._owners.get(fact.path, owner)
         self._owners[fact.path] = owner
@@ -161,7 +161,7 @@ class _Owners:
 
 
 class _Orders:
-    """The commands that Tubos have accepted for each worker."""
+    """Tracks the first command that a Tubo (machine agent) accepted for each worker."""
 
     def __init__(self) -> None:
         self._started_with_stop: dict[tuple[str, str, int], bool] = {}

@@ -1,4 +1,4 @@
-"""The fields that invariants read of facts from higher layers, whose classes they must not import.
+"""Protocols that type the facts of higher layers, whose classes invariants must not import.
 
 A protocol that only one module outside this package needs is defined in that module.
 """

@@ -23,7 +23,7 @@ _Event = tuple[int, int, Operation]
 
 
 class Span(NamedTuple):
-    """An operation of a register between the ranks of its call and its return in time."""
+    """A register operation, with the positions of its call and its return in time order."""
 
     operation: Operation
     called: int
@@ -32,15 +32,16 @@ class Span(NamedTuple):
 
     @property
     def writes(self) -> bool:
-        """Whether it is a write; else it is a read."""
+        """True for a write, False for a read."""
         return self.operation.op == "write"
 
 
 def spans_of(operations: Iterable[Operation], initial: Hashable) -> list[Span] | None:
-    """The reads and writes of a register, or None if the rule does not apply.
+    """Return the spans of a register's reads and writes, or None if the zone algorithm does not apply.
 
-    It does not apply with operations other than "get" and "write", with two writes of the same value or one of the
-    initial value, and if operations of two clients meet at an instant at which one of them returns and calls again.
+    The algorithm does not apply if there are operations other than "get" and "write", if a value is written twice or the
+    initial value is written, or if a client returns and calls again at an instant at which another client also has an
+    event.
     """
     taking = [operation for operation in operations if operation.outcome != "fail"]
     if any(operation.op not in ("get", "write") for operation in taking):
@@ -83,7 +84,7 @@ def _ranks(operations: Iterable[Operation]) -> tuple[dict[Operation, int], dict[
 
 
 def _follow(event: _Event, other: _Event) -> bool:
-    """Whether at one instant a client's operation returns and its next one is called."""
+    """Whether ``event`` is a return and ``other`` is a later call by the same client."""
     ends, starts = event[1] == 1, other[1] == 0
     return ends and starts and event[2].client == other[2].client and event[2].number < other[2].number
 
@@ -105,7 +106,7 @@ def first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:
 
 
 def _explained(spans: Sequence[Span], initial: Hashable, until: int) -> bool:
-    """Whether the history up to this rank is linearizable; operations that had not returned by then are unknown."""
+    """Whether the history up to rank ``until`` is linearizable; operations still open count as unknown."""
     #: By value: the call of its write and its return. The initial value was written before all.
     written: dict[Hashable, tuple[int, int]] = {initial: (-2, -1)}
     for span in spans:

@@ -1,4 +1,4 @@
-"""Invariants of every simulation: time, dead processes, and the ends of operations."""
+"""Invariants of every simulation: time advances, dead processes do nothing, operations end once."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from feitian_sim.kernel import simulation as kernel_simulation
 
 
 class TimeNeverGoesBack(Invariant):
-    """G1: time."""
+    """G1: simulated time never goes backwards."""
 
     id = "G1"
     name = "sim.monotonic-time"
@@ -29,7 +29,7 @@ class TimeNeverGoesBack(Invariant):
 
 
 class TimeAdvances(Invariant):
-    """G8: a livelock without any delay would keep a check in one seed for ever."""
+    """G8: no event loop spins without advancing time, which would hang the check on one seed."""
 
     id = "G8"
     name = "sim.no-livelock"
@@ -43,12 +43,12 @@ class TimeAdvances(Invariant):
         self.violate(now_ns, f"{fact.events:,} events have run at this instant, and time does not advance")
 
     def at_end(self, now_ns: int) -> None:
-        """The run has come to its end."""
+        """Count one evaluation: the run ended without a livelock."""
         self.evaluated += 1
 
 
 class DeadIsDead(Invariant):
-    """G4: a dead incarnation sends, applies and writes nothing."""
+    """G4: a process that has died sends, applies and writes nothing."""
 
     id = "G4"
     name = "sim.no-effects-after-crash"
@@ -94,7 +94,7 @@ class DeadIsDead(Invariant):
 
 
 class EverythingEnds(Invariant):
-    """G6: ends of operations."""
+    """G6: an operation ends at most once, and its outcome is unknown only after a fault or during startup."""
 
     id = "G6"
     name = "sim.operations-end-once"

@@ -126,7 +126,7 @@ def check_command(
 
 
 def _scenarios(paths: tuple[Path, ...]) -> list[Path]:
-    """The files, and the scenarios in the folders. Raises click.BadParameter for a folder without any."""
+    """Expand folders to their scenario files. Raises click.BadParameter for a folder without scenarios."""
     files: list[Path] = []
     for path in paths:
         inside = sorted(filter(Path.is_file, path.glob("*.yaml"))) if path.is_dir() else [path]
@@ -137,7 +137,7 @@ def _scenarios(paths: tuple[Path, ...]) -> list[Path]:
 
 
 def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None:
-    """Print what concerns all scenarios together."""
+    """Print the combined results and coverage of all checked scenarios."""
     from feitian_sim.experiments.check.coverage import Coverage
 
     coverage = Coverage()
@@ -192,7 +192,7 @@ def _unevaluated(found: Hunt) -> tuple[str, ...]:
 
 
 def _leaks(generator: TrialGenerator, first: int, double: int, found: Hunt) -> list[str]:
-    """Seeds whose repetition gives another digest."""
+    """Rerun the first ``double`` seeds, and describe each rerun that yields a different digest."""
     from feitian_sim.experiments.check.repeatability import repeated
 
     return [

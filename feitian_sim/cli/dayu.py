@@ -44,7 +44,7 @@ def dayu_command(ctx: click.Context) -> None:
 
 
 def _of_scenario(command: Command) -> Command:
-    """The options that select the scenario."""
+    """Add the options that all scenario commands share: ``--json``, ``--data`` and ``--set``."""
     for option in (
         click.option("--json", "as_json", is_flag=True, help="Print one JSON document."),
         click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces."),
@@ -103,7 +103,7 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: Path | None, as_j
 
 
 def _print_plan(rollout: PlannedRollout) -> None:
-    """Print a plan with one row for each role. Batches that only bring packages are left out."""
+    """Print a rollout plan with one row per role, omitting batches that only deliver packages."""
     from feitian_sim.dayu.plan import PACKAGE, rack_of
 
     processes = [batch for batch in rollout.batches if not batch.role.endswith(PACKAGE)]
@@ -122,7 +122,7 @@ def _print_plan(rollout: PlannedRollout) -> None:
 
 
 def _batches(batches: Sequence[Batch]) -> str:
-    """``6 x up to 4 machines, 30 s each``."""
+    """Summarize batches as text, such as ``6 x up to 4 machines, 30 s each``."""
     if not batches:
         return ""
     maximum = max(batch.count for batch in batches)
@@ -184,7 +184,7 @@ def apply_command(
 
 
 def _requested() -> str:
-    """The operator's answer on the terminal."""
+    """Prompt the operator for an answer at the open gate."""
     return str(click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go"))
 
 
@@ -348,7 +348,10 @@ def _outcome(rollout: RolloutHistory) -> str:
 
 
 def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
-    """Rows of a rollout, one for all batches of a role with the same outcome. Delivered packages are omitted."""
+    """Yield a rollout's table rows, merging consecutive batches with the same role and outcome.
+
+    Successful package deliveries are omitted.
+    """
     from feitian_sim.dayu.plan import PACKAGE
     from feitian_sim.experiments.results.rollout_history import reached
 

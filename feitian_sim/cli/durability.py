@@ -1,4 +1,4 @@
-"""``feitian durability``: years of failures; policies and codes by durability, repair traffic and cost."""
+"""``feitian durability``: compares policies and erasure codes by durability, repair traffic and cost."""
 
 from __future__ import annotations
 

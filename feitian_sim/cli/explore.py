@@ -14,7 +14,7 @@ from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
 def run_and_span(what: str) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
-    """The options that choose a run of a results folder and a part of its time, for ``what``."""
+    """Return a decorator that adds ``--run``, ``--from`` and ``--to``; ``what`` goes into the help text."""
 
     def decorate(command: Callable[..., Any]) -> Callable[..., Any]:
         for option in (
@@ -46,7 +46,7 @@ def _seconds(_: click.Context, option: click.Parameter, text: str | None) -> flo
 
 
 def open_in_browser(address: str) -> None:
-    """Open a page for a person at a terminal. A script that reads the output gets no window."""
+    """Open ``address`` in a browser, but only if stdout is a terminal."""
     import webbrowser
 
     if sys.stdout.isatty() and not webbrowser.open(address):

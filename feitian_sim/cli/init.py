@@ -41,8 +41,11 @@ def _described() -> str:
     "-t", "--template", type=click.Choice(list(TEMPLATES)), default="quickstart", show_default=True, help="Template."
 )
 def init_command(place: Path, template: str) -> None:
-    """Write the files of a template into DIR (by default the current folder), or its scenario as FILE.yaml with its
-    other files beside it. Existing files are never overwritten."""
+    """Write the files of a template into DIR (by default the current folder).
+
+    Given FILE.yaml, write the scenario under that name and the other files beside it. Existing files are never
+    overwritten.
+    """
     files, _ = TEMPLATES[template]
     paths = _paths(place, files)
     there = next((path for path in paths if path.exists()), None)

@@ -20,7 +20,10 @@ def print_json(document: object) -> None:
 
 
 def one_for_json(directories: Sequence[object], as_json: bool) -> None:
-    """Reject several folders with --json, which prints one document: a pattern may match more than expected."""
+    """Raise a usage error if --json, which prints one document, is combined with several folders.
+
+    This can happen when a shell pattern matches more folders than expected.
+    """
     if as_json and len(directories) > 1:
         raise click.UsageError(f"--json works with one folder, but {len(directories)} are given: name only one")
 
@@ -58,12 +61,18 @@ def _escaped(cell: str) -> str:
 
 
 def number(value: float | None) -> str:
-    """:func:`~feitian_sim.kernel.number_format.format_number`, imported on use: ``--help`` must not load numpy."""
+    """Call :func:`~feitian_sim.kernel.number_format.format_number`, importing it lazily.
+
+    The lazy import keeps ``--help`` from loading numpy.
+    """
     return quantity(value, "")
 
 
 def quantity(value: float | None, unit: str) -> str:
-    """:func:`~feitian_sim.kernel.number_format.format_quantity`, imported on use: ``--help`` must not load numpy."""
+    """Call :func:`~feitian_sim.kernel.number_format.format_quantity`, importing it lazily.
+
+    The lazy import keeps ``--help`` from loading numpy.
+    """
     from feitian_sim.kernel.number_format import format_quantity
 
     return format_quantity(value, unit)

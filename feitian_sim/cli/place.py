@@ -90,7 +90,7 @@ def _print(found: list[Placed]) -> None:
 
 
 def _answer(question: str, best: list[str], values: dict[str, str]) -> str:
-    """A sentence that names a winner only if ``best`` has a single one."""
+    """Return a sentence that answers ``question`` with the winner, or reports a tie among ``best``."""
     if len(values) == 1:
         return f"{question}: {values[best[0]]}."
     if len(best) == 1:

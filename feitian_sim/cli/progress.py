@@ -49,7 +49,10 @@ def run_progress_listener(quiet: bool) -> Iterator[Callable[[StudyProgress], Non
 
 @contextmanager
 def bar_or_lines(quiet: bool) -> Iterator[Callable[[float, str, float], None] | None]:
-    """A function that shows the share done, a text and the seconds since the start, as a bar or as lines."""
+    """Yield a progress callback that takes the fraction done, a label and the elapsed seconds.
+
+    It draws a bar on a terminal and prints lines otherwise. With ``quiet``, None is yielded instead.
+    """
     if quiet:
         yield None
     elif sys.stderr.isatty():

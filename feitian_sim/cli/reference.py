@@ -81,8 +81,11 @@ def _first_line(text: str | None) -> str:
 @click.argument("key")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def explain_command(key: str, as_json: bool) -> None:
-    """Explain KEY: a key of the scenario (pangu.placement), a metric (pangu.read_latency_s.p95), a table of facts
-    (pangu.repair), or the id of a fault, a load, a policy or a scenario (disk-fail, copyset, quickstart)."""
+    """Explain KEY: a scenario key, a metric, a table of facts, or an id.
+
+    Examples: pangu.placement (a scenario key), pangu.read_latency_s.p95 (a metric), pangu.repair (a table of facts), and
+    disk-fail, copyset or quickstart (the id of a fault, a load, a policy or a scenario).
+    """
     from dataclasses import asdict
 
     found = _found(key)

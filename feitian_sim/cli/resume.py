@@ -1,4 +1,4 @@
-"""``feitian resume`` and ``feitian status``: for sweeps and comparisons that were stopped or are running."""
+"""``feitian resume`` and ``feitian status``: continue or inspect an unfinished sweep or comparison."""
 
 from __future__ import annotations
 

@@ -82,7 +82,7 @@ def run_command(
 
 
 def _dropping(file: Path, overrides: tuple[str, ...], data: Path | None) -> list[str]:
-    """The settings for ``--keep-going``: traces of jobs and of failures drop rows that do not parse."""
+    """Return the overrides for ``--keep-going``, which make job and failure traces skip unparsable rows."""
     from feitian_sim.scenario import load
 
     scenario = load(file, overrides=overrides, data=[data] if data is not None else []).scenario

@@ -34,7 +34,7 @@ Lines = list[str]
 
 
 def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: bool = False) -> None:
-    """Print the answer; with the footer it takes at most ``max_lines`` lines unless ``everything`` is set."""
+    """Print the run summary; with the footer it fits in ``max_lines`` unless ``everything`` is set."""
     sections = {
         "question": [textwrap.wrap(done.answer.question, _WIDTH)],
         "verdict": _verdict(done),
@@ -60,7 +60,7 @@ def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: b
 
 
 def print_footer(done: Experiment) -> None:
-    """Print what was run, where the results are, and the command that fits them."""
+    """Print the run's parameters, the location of its results, and a suggested next command."""
     directory = shown_path(done.directory)
     runs = "1 run" if done.summary.runs == 1 else f"{done.summary.runs} runs"
     warmup_s = max((record.warmup_s for record in done.records), default=0.0)
@@ -104,7 +104,7 @@ def _aligned(rows: Sequence[Sequence[str]], width: int | None = _WIDTH - 2) -> L
 
 
 def _packed(label: str, items: Iterable[str]) -> Lines:
-    """Items separated by semicolons, on as few lines as hold them."""
+    """Join items with semicolons, wrapped onto as few lines as possible, with a label in the margin."""
     lines: Lines = []
     for item in items:
         if lines and len(lines[-1]) + len(item) + 2 <= _WIDTH - _MARGIN:
@@ -159,7 +159,10 @@ def _loads(done: Experiment) -> list[Lines]:
 
 
 def _headlines(done: Experiment) -> list[Lines]:
-    """A row for each value; then a line for each subsystem; then fewer and fewer of these lines."""
+    """Return alternative layouts of the headline metrics, from the most detailed to the shortest.
+
+    The first has a row per value, the second a line per subsystem, and the others drop more and more of those lines.
+    """
     estimates = {estimate.name: estimate for estimate in done.summary.metrics}
     shown = [(headline, estimates.get(headline.name)) for headline in done.answer.headlines]
     if not shown:
@@ -189,7 +192,7 @@ def _all_metrics(done: Experiment) -> Lines:
 
 
 def _query_answers(done: Experiment) -> list[Lines]:
-    """The answers of queries in the first run, below the names of their files; those that failed come first."""
+    """Return the long and short layouts of the first run's query results, with failed queries first."""
     answers = {path: text.splitlines() for path, text in done.query_answers.items()}
     failed = [path for path, rows in answers.items() if rows and rows[0].startswith(_FAILED)]
     lines: Lines = []

@@ -117,7 +117,7 @@ def _which(runs: list[int]) -> str:
 
 
 def print_run_warnings(done: Swept) -> None:
-    """Print the warnings of the runs of a study; one that several runs of a point share is printed once."""
+    """Print the warnings of a study's runs, merging duplicates within each sweep point."""
     runs: dict[tuple[str, str], list[int]] = {}
     for point, record in done.records:
         for warning in record.warnings:
@@ -154,7 +154,10 @@ def sweep_figures(folder: Path) -> list[Path]:
 
 
 def dry_run_of(file: Path, options: SweepOptions, jobs: int, min_runs: int = 1) -> ExitCode:
-    """Print the plan and its estimated cost; ``min_runs`` per point if neither file nor command gives a number."""
+    """Print the planned runs and their estimated cost, without running the sweep.
+
+    ``min_runs`` is the number of runs per point if neither the file nor the command line sets it.
+    """
     from dataclasses import replace
 
     from feitian_sim.experiments.estimate.estimate import PILOT_S, estimate
@@ -220,7 +223,7 @@ def _document(done: Swept) -> dict[str, Any]:
 
 
 def _print(done: Swept) -> None:
-    """Print the question, where each expectation holds, and the scenario's first metrics of interest."""
+    """Print a sweep's question, expectation results, and a table of its leading metrics."""
     from feitian_sim.experiments.results.summary import units_of
     from feitian_sim.experiments.studies.sweep import verdicts_of
     from feitian_sim.scenario.metrics import library
@@ -249,7 +252,10 @@ def _print(done: Swept) -> None:
 
 
 def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]:
-    """For each expectation the points at which it does not hold, with the value and the runs; missed ones first."""
+    """Return a line per expectation that lists the sweep points where it failed, with values and runs.
+
+    Failed expectations come first.
+    """
     from feitian_sim.experiments.results.summary import expectation_row
     from feitian_sim.experiments.studies.comparison_table import expectation_label, verdict_cell
     from feitian_sim.scenario.metrics import library
@@ -274,7 +280,7 @@ def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]
 
 
 def _cell(name: str, unit: str, records: Sequence[RunRecord], verdicts: Sequence[Verdict]) -> str:
-    """The mean over the runs of a point, after the result of the expectations about it."""
+    """Format a metric's mean at one sweep point, prefixed with the verdict of any expectations on it."""
     from feitian_sim.experiments.results.statistics import mean
 
     values = [record.metrics[name] for record in records if name in record.metrics]

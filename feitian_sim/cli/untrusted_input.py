@@ -1,4 +1,4 @@
-"""Handling of text and files from other people: terminal control characters, and damaged results folders."""
+"""Handles untrusted input: terminal control characters in text, and damaged results folders."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def printable(text: str) -> str:
 
 
 def print_message(text: str) -> None:
-    """Print a line that may quote a file on stderr, with its control characters escaped."""
+    """Print a message on stderr with control characters escaped, since it may quote an untrusted file."""
     click.echo(printable(text), err=True)
 
 

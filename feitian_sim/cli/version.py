@@ -4,7 +4,7 @@ from __future__ import annotations
 
 
 def plain_version() -> str:
-    """``feitian-sim 0.1.0``."""
+    """Return the package name and version, such as ``feitian-sim 0.1.0``."""
     from importlib import metadata
 
     try:

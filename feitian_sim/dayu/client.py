@@ -18,7 +18,7 @@ _PAUSE_NS = SECOND
 
 
 class DayuClient:
-    """The client of one process."""
+    """Sends one process's requests to the leader of Dayu's masters."""
 
     def __init__(self, endpoint: Endpoint, masters: Sequence[str]) -> None:
         self._endpoint = endpoint
@@ -26,7 +26,7 @@ class DayuClient:
         self._address = self._masters[0]
 
     def query_leader(self, message: object, done: Callable[[Any], object], *, is_redirected: bool = False) -> None:
-        """Send a command or query, retrying until the leader has answered it; ``done(reply)``.
+        """Send a command or query, retrying until the leader answers; then call ``done(reply)``.
 
         Only one redirect in a row is followed without a pause: during an election, masters may redirect to each other.
         """

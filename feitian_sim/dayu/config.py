@@ -17,7 +17,7 @@ Answer = Literal["go", "pause", "rollback", "stop"]
 
 
 class PackageConfig(ReleaseConfig):
-    """Release package of a module: what it needs, how it is installed, and how its processes behave."""
+    """A module's release package: its dependencies, installation settings and runtime behaviour."""
 
     needs: dict[str, Version] = Field(
         default={},
@@ -40,7 +40,7 @@ class PackageConfig(ReleaseConfig):
 
     @property
     def file_name(self) -> str:
-        """The name of its package."""
+        """The package's file name, ``<module>-<version>``."""
         return f"{self.module}-{self.version}"
 
 
@@ -152,7 +152,7 @@ class DayuConfig(StrictModel):
     log: ReplogConfig = Field(default_factory=ReplogConfig, description="The replicated log of the database.")
 
     def packages(self, modules: Iterable[str]) -> tuple[PackageConfig, ...]:
-        """The releases of these modules in the database, the initial ones first."""
+        """Return the initial release of each of ``modules``, followed by all other configured releases."""
         given = {(release.module, release.version): release for release in self.releases}
         first = {(module, self.version): PackageConfig(module=module, version=self.version) for module in modules}
         return tuple((first | given).values())

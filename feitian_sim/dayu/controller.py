@@ -1,8 +1,9 @@
-"""The rollout controller: executes the rollout in the database while its master is the leader.
+"""The rollout controller: runs on the leading master and executes the rollout stored in the database.
 
-It decides by the database alone, so after a failover the next controller resumes where this one ended. Each change is
-committed to the log before any machine is notified. Every outdated machine is reconciled until it has its versions: one
-role at a time, with retries when it does not answer. So machines that were offline catch up when they return.
+All decisions depend only on the database, so after a failover the next controller resumes where this one stopped. Each
+change is committed to the log before any machine is notified. Every outdated machine is reconciled until it runs its
+desired versions: one role at a time, with retries when it does not answer. Machines that were offline therefore catch up
+when they return.
 """
 
 from __future__ import annotations
@@ -48,17 +49,20 @@ _SILENT = ProcessState(serves=False, leads=False)
 
 
 class Log(Protocol):
-    """Log of the database, as the controller uses it."""
+    """The controller's interface to the database's replicated log."""
 
     epoch: int
 
     def propose(self, command: Command, then: Callable[[str], object]) -> None:
-        """Write a command to the log; ``then(result)`` once it is applied, or never if another master leads."""
+        """Append a command to the log, and call ``then(result)`` once it is applied.
+
+        ``then`` is never called if another master takes over.
+        """
         ...
 
 
 class Controller:
-    """Controller of one epoch. It ends with :meth:`end`, or with its process."""
+    """The rollout controller for one leader epoch. It runs until :meth:`end` or until its process dies."""
 
     def __init__(
         self,
@@ -95,7 +99,7 @@ class Controller:
         self.check()
 
     def end(self) -> None:
-        """End the term: another master leads, or may."""
+        """Stop this controller because its master has lost, or may have lost, leadership."""
         self._is_over = True
         self._moves.end()
 
@@ -121,17 +125,17 @@ class Controller:
             start(rollout)
 
     def _is_at(self, rollout: Rollout, place: int) -> bool:
-        """Whether the rollout is still at this batch, and this is still the controller."""
+        """Whether this controller is still active and the rollout is still at batch number ``place``."""
         now = self._database.rollout
         return not self._is_over and now is not None and (now.number, now.place) == (rollout.number, place)
 
     # The next batch
 
     def _choose(self, rollout: Rollout) -> None:
-        """Choose the machines of the batch and start it.
+        """Choose the machines of the next batch and start it.
 
-        In a group, the leader comes last. A server that does not serve comes first, but a canary must answer and be in
-        service.
+        In a role that elects a leader, the leader is upgraded last. Servers that are not serving go first, but a canary
+        must answer and be in service.
         """
         batch, place, database = rollout.batch, rollout.place, self._database
         if batch.count == len(batch.machines):
@@ -210,7 +214,10 @@ class Controller:
             self._install_next(machine, self._sim.now)
 
     def _install_next(self, machine: str, since_ns: int) -> None:
-        """Install the next outdated role on a machine. ``since_ns``: its last reply, or the first attempt."""
+        """Install the next outdated role on a machine.
+
+        ``since_ns`` is the time of the machine's last reply, or of the first attempt to reach it.
+        """
         if self._is_over:
             return
         if self._database.is_off(machine) and machine not in self._joining:
@@ -249,7 +256,7 @@ class Controller:
         return role.endswith(PACKAGE) or not self._database.installed(machine, role)
 
     def _may_stop(self, machine: str, name: str) -> None:
-        """Install on a machine that holds a slot. A group's server is stopped only if a majority serves without it."""
+        """Install a role on a machine that holds a disruption budget slot, unless that would break a quorum."""
         if self._is_over:
             return
         role = self._database.role(name)
@@ -329,7 +336,10 @@ class Controller:
     # Gates
 
     def _soak(self, rollout: Rollout) -> None:
-        """The batch is done. If it has a gate, poll its processes and Shennong until there is evidence either way."""
+        """Start the soak of an installed batch: poll its processes and Shennong to decide if it is healthy.
+
+        A batch without a soak time, or in a rollback, passes its gate immediately.
+        """
         batch, place, database = rollout.batch, rollout.place, self._database
         if not batch.soak_ns or rollout.rollback_reason:
             self._pass(rollout, place, requested=False)
@@ -351,9 +361,10 @@ class Controller:
         return self._is_at(rollout, place) and now is not None and not now.rollback_reason
 
     def _poll(self, rollout: Rollout, place: int, soak: Soak, reported: str) -> None:
-        """Poll throughout the soak, since an alarm may clear early: a failing server gets little traffic.
+        """Poll Shennong's alarms and the batch's processes once during the soak.
 
-        ``reported``: the reason of the last :class:`GateBlocked` of this gate.
+        Polling continues throughout the soak, because an alarm may clear early when a failing server gets little traffic.
+        ``reported`` is the reason in this gate's last :class:`GateBlocked`.
         """
         is_needed = partial(self._is_at_batch, rollout, place)
         if not is_needed():
@@ -392,7 +403,7 @@ class Controller:
             self._process.later(min(_ALARMS_NS, pause_ns), self._poll, rollout, place, soak, reported)
 
     def _batch_lost(self, rollout: Rollout, place: int) -> None:
-        """No machine of the batch can test the version. A canary is replaced; a later batch has no gate."""
+        """Handle a batch with no machine able to test the version: replace a canary, or skip a later gate."""
         database, role = self._database, rollout.batch.role
         if rollout.verified_role == role or all(machine in database.out for machine in database.role(role).machines):
             self._pass(rollout, place, requested=False)

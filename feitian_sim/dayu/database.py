@@ -35,7 +35,7 @@ class BeginRollout:
 
 @record
 class OrderBatch:
-    """Command: these machines get the version of the batch. ``place``: the number of the batch."""
+    """Command: assign the batch's version to ``machines``. ``place`` is the batch number."""
 
     rollout: int
     place: int
@@ -44,7 +44,7 @@ class OrderBatch:
 
 @record
 class NoteInstalled:
-    """Command: a machine runs this version of a role, or could not start it (``error``)."""
+    """Command: record that a machine runs this version of a role, or failed to start it (``error``)."""
 
     machine: str
     role: str
@@ -54,7 +54,7 @@ class NoteInstalled:
 
 @record
 class NoteAway:
-    """Command: a machine does not answer since ``since_ns``, or answers again (-1)."""
+    """Command: mark a machine as unreachable since ``since_ns``, or as reachable again if that is -1."""
 
     machine: str
     since_ns: int
@@ -62,7 +62,7 @@ class NoteAway:
 
 @record
 class PassGate:
-    """Command: the gate after a batch is passed. ``requested``: whether by manual approval."""
+    """Command: pass the health gate after a batch. ``requested`` is true for a manual approval."""
 
     rollout: int
     place: int
@@ -71,10 +71,11 @@ class PassGate:
 
 @record
 class ReplaceCanary:
-    """Command: ``spares``, machines of later batches, replace the ``lost`` machines of the current batch as canaries.
+    """Command: replace the current batch's ``lost`` canaries with ``spares`` from later batches.
 
-    If the batch has not started yet, the lost machines get the version after all others of the role. Otherwise its gate
-    is not passed, and the spares follow as a batch with the same soak time. In a group, the next batch is the spare.
+    If the batch has not started yet, the lost machines get the version after all other machines of the role. Otherwise
+    its gate is not passed, and the spares follow as a batch with the same soak time. In a role that elects a leader, the
+    next batch acts as the spare.
     """
 
     rollout: int
@@ -85,9 +86,10 @@ class ReplaceCanary:
 
 @record
 class Steer:
-    """Command: pause, resume, roll back or stop a rollout. ``place``: the batch if at its gate, else -1.
+    """Command: pause, resume, roll back or stop a rollout.
 
-    ``order``: the id of the operator's command, which is applied once; empty at a gate.
+    ``place`` is the batch number for a decision at a gate, and -1 otherwise. ``order`` is the id of the operator's
+    command, used for deduplication; it is empty for a decision at a gate.
     """
 
     rollout: int
@@ -109,7 +111,7 @@ class MoveMachines:
 
 @record
 class NoteMoved:
-    """Command: a machine has joined, is drained, or has left."""
+    """Command: record that a machine has finished joining, draining or leaving."""
 
     machine: str
     move: Move
@@ -117,7 +119,7 @@ class NoteMoved:
 
 @record
 class PlaceRole:
-    """Command: a server of a role is to run on one machine in place of another."""
+    """Command: move a role's server from the machine ``leaving`` to the machine ``joining``."""
 
     role: str
     leaving: str
@@ -163,13 +165,13 @@ class Rollout:
 
     @property
     def batch(self) -> Batch:
-        """The present batch."""
+        """The current batch."""
         return self.batches[self.place]
 
 
 @record
 class Ended:
-    """End of a rollout, and the reason if it was not done."""
+    """The outcome of a finished rollout, with the reason if it was stopped or rolled back."""
 
     number: int
     what: What
@@ -237,13 +239,13 @@ class Database:
         return next(role for role in self.roles if role.name == name)
 
     def version(self, module: str) -> str:
-        """The version of a module that no rollout is changing."""
+        """Return a module's version as of the last completed rollout."""
         return self.versions.get(module, self.initial)
 
     def missing(self, machine: str) -> tuple[str, ...]:
-        """The outdated roles of a machine, whose desired version it has not yet confirmed, in order.
+        """Return the roles whose desired version the machine has not yet confirmed, in installation order.
 
-        What it runs meanwhile is unknown: it may execute a command that has been superseded.
+        The running version of such a role is unknown, because the machine may be executing a superseded command.
         """
         return self._missing.get(machine, ())
 
@@ -253,7 +255,7 @@ class Database:
         return tuple(self._missing)
 
     def is_batch_done(self) -> bool:
-        """Whether every machine of the present batch that answers runs its version."""
+        """Whether every reachable machine of the current batch runs the batch's version."""
         rollout = self.rollout
         assert rollout is not None, "there is a rollout"
         role = rollout.batch.role
@@ -271,7 +273,7 @@ class Database:
         return machine not in self.away and machine not in self.out and machine not in self.moving
 
     def spare_canaries(self, count: int) -> tuple[str, ...]:
-        """Up to ``count`` machines in service that wait for the version of the present batch."""
+        """Return up to ``count`` in-service machines from later batches that can replace a canary."""
         rollout = self.rollout
         assert rollout is not None, "there is a rollout"
         role = rollout.batch.role
@@ -283,11 +285,11 @@ class Database:
 
     @property
     def machines_hit(self) -> int:
-        """Machines that have run a version of the present or last rollout."""
+        """The number of machines that have run a new version from the current or last rollout."""
         return len(self._hit)
 
     def is_settled(self, module: str) -> bool:
-        """Whether all machines should run the same version of a module: not after a rollout that was stopped."""
+        """Whether a module has the same desired version on all machines; a stopped rollout can leave a mix."""
         settled = self.version(module)
         return all(version == settled for (_, role), version in self._wanted.items() if role.startswith(f"{module}."))
 
@@ -495,6 +497,6 @@ class Database:
         return held, _ENTRY_BYTES * (len(self._installed) + len(self._wanted) + len(self.roles) + 1)
 
     def restore(self, image: Any) -> None:
-        """Replace the state by an image."""
+        """Restore the state from a snapshot."""
         vars(self).update({name: dict(value) if isinstance(value, dict) else value for name, value in image.items()})
         self.rollout = copy(self.rollout)

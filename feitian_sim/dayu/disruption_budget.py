@@ -1,6 +1,6 @@
-"""Disruption budget: how many processes of a role may be down at one time, for whatever restart. Pure.
+"""Disruption budget: limits how many processes of a role are down for restarts at once. Pure logic.
 
-The batches of a rollout keep these limits by themselves. But a machine that was offline gets its versions when it
+Rollout batches already respect these limits. The budget is needed because a machine that was offline is upgraded when it
 returns, which may be in the middle of a batch.
 """
 
@@ -12,7 +12,10 @@ from feitian_sim.dayu.plan import rack_of
 
 
 class DisruptionBudget:
-    """One controller's disruption budget. ``maximum(role)``: maximum slots at once, in one rack; None: no limit."""
+    """Limits concurrent restarts by granting slots to machines.
+
+    ``maximum(role)`` returns the number of slots, which must all be held within one rack, or None for no limit.
+    """
 
     def __init__(self, maximum: Callable[[str], int | None]) -> None:
         self._maximum = maximum
@@ -20,7 +23,7 @@ class DisruptionBudget:
         self._waiting: dict[str, dict[str, Callable[[], object]]] = {}
 
     def take(self, role: str, machine: str, start: Callable[[], object]) -> None:
-        """Call ``start()`` as soon as the machine gets a slot. :meth:`end` must follow."""
+        """Call ``start()`` as soon as the machine gets a slot. The caller must release it with :meth:`end`."""
         self._waiting.setdefault(role, {})[machine] = start
         self._advance(role)
 

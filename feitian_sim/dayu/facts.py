@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("dayu.role_listed")
 class RoleListed(Fact):
-    """A role in the database at the start: its number of processes, and its version (empty if not installed)."""
+    """A role's initial database entry: its process count and version (empty if not installed)."""
 
     role: str
     version: str
@@ -59,7 +59,7 @@ class BatchOrdered(Fact):
 
 @fact("dayu.batch_waits")
 class BatchWaits(Fact):
-    """A server of a group cannot be restarted yet: of the others only ``serving`` serve, and ``majority`` must."""
+    """A server's restart waits for quorum: ``serving`` other servers are up, but ``majority`` are needed."""
 
     rollout: int
     place: int
@@ -70,7 +70,7 @@ class BatchWaits(Fact):
 
 @fact("dayu.installed")
 class Installed(Fact):
-    """A process runs another version, or could not be started in it (``error``).
+    """A process was restarted in another version, or failed to start in that version (``error``).
 
     ``started_ns``: when its machine received the command. ``down_s``: how long the process did not serve.
     """
@@ -95,7 +95,7 @@ class GateJudged(Fact):
 
 @fact("dayu.gate_blocked")
 class GateBlocked(Fact):
-    """The soak time of a batch has passed, but its gate stays closed: the evidence is insufficient."""
+    """A batch's soak time has passed, but its gate stays closed for lack of evidence that it is healthy."""
 
     rollout: int
     place: int
@@ -130,7 +130,7 @@ class NodeAway(Fact):
 
 @fact("dayu.node_back")
 class NodeBack(Fact):
-    """A machine that was offline runs its desired versions."""
+    """A machine that was offline is back and runs its desired versions."""
 
     machine: str
     away_ns: int
@@ -177,7 +177,7 @@ class PackageFetched(Fact):
 
 @fact("dayu.piece_stored", canonical=False, detail=True)
 class PieceStored(Fact):
-    """A piece of a package is on a disk."""
+    """A piece of a package was written to a disk."""
 
     machine: str
     disk: str
@@ -209,7 +209,7 @@ class PieceHandedOn(Fact):
 
 @fact("dayu.care_taken", canonical=False, detail=True)
 class CareTaken(Fact):
-    """The rollout strategy. ``version``: the initial version; ``batch``: maximum share of a role at one time."""
+    """The rollout strategy. ``version``: the initial version; ``batch``: a role's maximum share per batch."""
 
     version: str
     canary_ns: int
@@ -219,9 +219,10 @@ class CareTaken(Fact):
 
 @fact("dayu.role_known", canonical=False, detail=True)
 class RoleKnown(Fact):
-    """A role of the platform and its machines, separated by spaces. ``at_once``: its own limit, 0 for none.
+    """A platform role and its machines (space-separated).
 
-    ``has_log``: whether a majority of a group must run, and not only one.
+    ``at_once`` is the role's own limit on concurrent restarts, or 0 if it has none. ``has_log`` is true if a majority of
+    the group must run, and false if one server is enough.
     """
 
     role: str
@@ -234,7 +235,7 @@ class RoleKnown(Fact):
 
 @fact("dayu.release_needs", canonical=False, detail=True)
 class ReleaseNeeds(Fact):
-    """A release of a module needs at least the version ``oldest`` of another."""
+    """A release of ``module`` requires version ``oldest`` or newer of the module ``other``."""
 
     module: str
     version: str
@@ -244,7 +245,10 @@ class ReleaseNeeds(Fact):
 
 @fact("dayu.process_stopped", canonical=False, detail=True)
 class ProcessStopped(Fact):
-    """A node daemon stops a process to install ``version``, on a command of this epoch received at ``notified_ns``."""
+    """A node daemon stopped a process to install ``version``.
+
+    The command came from the controller of ``epoch`` and arrived at ``notified_ns``.
+    """
 
     machine: str
     role: str

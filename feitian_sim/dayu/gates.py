@@ -1,10 +1,10 @@
-"""Health gates: before a rollout continues, the controller queries Shennong for alarms on what it changed.
+"""Health gates: before a rollout continues, the controller asks Shennong (monitoring) for alarms.
 
-An alarm counts if it fired after the rollout started, and is about a touched machine, a part of one, or the role that was
-changed. Other trouble in the cluster does not stop a rollout.
+An alarm counts if it fired after the rollout started, and concerns an upgraded machine, a component of that machine, or
+the role that was changed. Other problems in the cluster do not stop a rollout.
 
 The absence of alarms is not enough: a gate opens only on evidence that the batch has run the version (:class:`Soak`). In
-a cell without Shennong, only whether the processes serve counts.
+a cell without Shennong, the gate checks only that the processes serve.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ def _is_about(subject: str, role: str, machines: Collection[str]) -> bool:
 
 
 class Gate:
-    """The gate of one controller. ``finder`` finds the monitor of Shennong; None where there is none."""
+    """Queries Shennong for alarms on behalf of a controller. ``finder`` is None in a cell without Shennong."""
 
     def __init__(self, finder: LeaderFinder | None, retry_ns: int) -> None:
         self._finder = finder
@@ -52,8 +52,10 @@ class Gate:
         done: Callable[[AlarmsFiring], object],
         is_needed: Callable[[], bool],
     ) -> None:
-        """``done(reply)``: all firing alarms, and which of ``machines`` are not monitored. It waits until Shennong
-        answers; if it had to retry, none of them was monitored."""
+        """Fetch all firing alarms and the unmonitored ``machines`` from Shennong, then call ``done(reply)``.
+
+        The query is retried until Shennong answers. After a retry, all of ``machines`` count as unmonitored.
+        """
         finder = self._finder
         if finder is None:
             done(AlarmsFiring(()))
@@ -73,7 +75,7 @@ class Gate:
 
 @record
 class Evidence:
-    """What the polls of a batch show so far, and why if it is not ``healthy``.
+    """A batch's health according to the polls so far, with a reason unless it is ``healthy``.
 
     ``failed``: a process does not keep serving. ``lost``: no machine of the batch answers. ``pending``: poll again.
     """
@@ -83,10 +85,10 @@ class Evidence:
 
 
 class Soak:
-    """The soak of one batch, which starts at ``now_ns``. Pure.
+    """Tracks the health of one batch during its soak period, which starts at ``now_ns``. Pure logic.
 
-    The batch is healthy when each process that answers has served for ``soak_ns`` without interruption, and one of them
-    was monitored for that long. ``timeout_ns``: how long a machine may be silent, or a process may not serve.
+    The batch is healthy when each process that answers has served for ``soak_ns`` without interruption, and at least one
+    was monitored for that long. ``timeout_ns`` is how long a machine may be unreachable or a process may fail to serve.
     """
 
     def __init__(self, machines: Iterable[str], soak_ns: int, timeout_ns: int, now_ns: int) -> None:
@@ -102,7 +104,7 @@ class Soak:
         self._interruptions: Counter[str] = Counter()
 
     def observe(self, now_ns: int, states: Mapping[str, ProcessState], unmonitored: Collection[str]) -> Evidence:
-        """Add a poll. ``states``: of the machines that have answered."""
+        """Record a poll and return the batch's health. ``states`` covers only the machines that answered."""
         before, self._serving_ns = self._serving_ns, {}
         for machine, state in states.items():
             if machine in before and (not state.serves or state.started_ns > before[machine]):

@@ -1,6 +1,6 @@
-"""The history of the database: its changes as facts, each published once, when the first master learns of it.
+"""Emits each change of the configuration database as a fact, once, when the first master applies it.
 
-Controllers succeed each other, and one may die between a change and the next word. So none of them tells.
+Controllers do not emit these facts, because a controller may die between committing a change and reporting it.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from feitian_sim.kernel import Simulation
 
 
 class DatabaseHistory:
-    """The history that all masters share."""
+    """Emits each database change once, on behalf of all masters."""
 
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim
@@ -29,7 +29,7 @@ class DatabaseHistory:
         self._open: int | None = None
 
     def check(self, database: Database) -> None:
-        """Publish what a master's last command has changed. After a restart a master reads old ones again."""
+        """Emit facts for the command that a master just applied, ignoring commands replayed after a restart."""
         if database.revision <= self._revision:
             return
         self._revision = database.revision
@@ -69,5 +69,5 @@ class DatabaseHistory:
 
 
 def format_text(versions: Mapping[str, str]) -> str:
-    """``nuwa 1.1, pangu 1.1``."""
+    """Format module versions as text, such as ``nuwa 1.1, pangu 1.1``."""
     return ", ".join(f"{module} {version}" for module, version in versions.items())

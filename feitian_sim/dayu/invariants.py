@@ -45,7 +45,10 @@ def _quorum(role: facts.RoleKnown) -> int:
 
 
 class VersionsAreInstalled(Invariant):
-    """DY4: installs on machines. Other invariants use its record of the processes."""
+    """DY4: a process changes version only on the newest controller's command.
+
+    Other invariants use this invariant's record of process versions.
+    """
 
     id = "DY4"
     name = "dayu.no-unplanned-version-changes"
@@ -76,13 +79,13 @@ class VersionsAreInstalled(Invariant):
         self._epochs: dict[str, int] = {}
 
     def version(self, process: Process) -> str:
-        """The version that a process runs, or has run last; empty for one that has never run."""
+        """Return the version that a process runs or last ran; empty if it has never run."""
         if process not in self.running:
             return ""
         return self.running[process] or (self.care.version if self.care is not None else "")
 
     def processes(self, modules: Any) -> list[Process]:
-        """The processes of these modules that Dayu deploys and that have ever run, on machines that answer."""
+        """Return the Dayu-deployed processes of ``modules`` that have ever run, omitting offline machines."""
         deployed = [(machine, name) for name in self.roles if _module(name) in modules for machine in self.machines(name)]
         return [process for process in deployed if process in self.running and not self.is_excused(process[0])]
 
@@ -163,7 +166,7 @@ class VersionsAreInstalled(Invariant):
 
 
 class EnoughStayUp(Invariant):
-    """DY2: limits of batches, and majorities."""
+    """DY2: a rollout respects the batch size limits and preserves every group's majority."""
 
     id = "DY2"
     name = "dayu.disruption-budget"
@@ -218,7 +221,10 @@ class EnoughStayUp(Invariant):
 
 
 class GatesAreKept(Invariant):
-    """DY5: the gates between batches. A chunk server counts as serving once its report reaches a Pangu master."""
+    """DY5: a batch starts only after the previous batch has served for its whole soak time.
+
+    A chunk server counts as serving once its report reaches a Pangu master.
+    """
 
     id = "DY5"
     name = "dayu.gates-respected"
@@ -290,7 +296,7 @@ class GatesAreKept(Invariant):
 
 
 class NeedsAreThere(Invariant):
-    """DY3: dependencies of modules."""
+    """DY3: a rollout never breaks the version dependencies between modules."""
 
     id = "DY3"
     name = "dayu.version-compatibility"
@@ -339,7 +345,7 @@ class NeedsAreThere(Invariant):
 
 
 class RolloutsLeaveOneVersion(Invariant):
-    """DY3R: the end of a rollout."""
+    """DY3R: after a rollout, reachable machines run the new versions, or the old ones if it rolled back."""
 
     id = "DY3R"
     name = "dayu.versions-converge"
@@ -377,7 +383,7 @@ class RolloutsLeaveOneVersion(Invariant):
 
 
 class RolloutsEnd(Invariant):
-    """DY1: the final versions of every machine."""
+    """DY1: rollouts eventually finish, and every healthy machine reaches its desired versions."""
 
     id = "DY1"
     name = "dayu.rollouts-finish"

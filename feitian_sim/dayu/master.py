@@ -54,7 +54,7 @@ class MasterContext:
 
 
 class DayuMaster:
-    """A master through all its restarts."""
+    """One Dayu master, across all its restarts."""
 
     def __init__(self, parts: MasterContext, machine: Machine, number: int) -> None:
         self._parts = parts
@@ -99,7 +99,7 @@ class DayuMaster:
 
     @property
     def leads(self) -> bool:
-        """Whether it is the controller."""
+        """Whether this master is the leader, and therefore runs the rollout controller."""
         return self.controller is not None
 
     def _leads(self, epoch: int) -> None:

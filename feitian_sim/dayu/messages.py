@@ -19,9 +19,10 @@ Action = Literal["pause", "resume", "rollback", "stop"]
 
 @record
 class Install:
-    """Controller to node daemon: run this version of a role. The answer comes when its process serves, or cannot.
+    """Controller to node daemon: run this version of a role.
 
-    ``epoch`` grows with every controller. Without a version the process is stopped and removed.
+    The daemon replies when the process serves or has failed to start. ``epoch`` increases with each new controller. An
+    empty ``version`` stops and removes the process.
     """
 
     epoch: int
@@ -32,7 +33,7 @@ class Install:
 
 @record
 class InstallEnded:
-    """Node daemon to controller: the process serves in that version, or ``error`` says why it does not."""
+    """Node daemon to controller: the install succeeded, or failed with ``error``."""
 
     error: str = ""
 
@@ -47,8 +48,11 @@ class AskProcess:
 
 @record
 class ProcessState:
-    """Node daemon to controller: whether the process serves and will not be stopped, whether it leads its group, and
-    when it was last started."""
+    """Node daemon to controller: the state of a process.
+
+    ``serves``: the process is serving and no install is pending. ``leads``: it is its group's leader. ``started_ns``:
+    when it last started.
+    """
 
     serves: bool
     leads: bool
@@ -101,7 +105,10 @@ class Elsewhere:
 
 @record
 class ReadRole:
-    """Any process to any master: on which machines does a role run? ``since``: the newest revision that it has seen."""
+    """Any process to any master: list the machines of a role.
+
+    ``since`` is the newest database revision that the caller has seen.
+    """
 
     role: str
     since: int

@@ -18,7 +18,7 @@ _INSTALLED = "dayu.installed"
 
 
 def _down_s(tables: Tables) -> Durations | None:
-    """A process whose new version does not serve stays down until an install succeeds."""
+    """Return process downtimes; after a failed install, the downtime lasts until an install succeeds."""
     new_roles = {role for role, version in tables.lookup("dayu.role_listed", "role", "version").items() if not version}
     found: list[Interval] = []
     down_since_s: dict[tuple[str, str], float] = {}
@@ -38,7 +38,7 @@ def _down_s(tables: Tables) -> Durations | None:
 
 
 def _away_s(tables: Tables) -> Durations | None:
-    """Machines that are still offline count until the end of the run."""
+    """Return how long machines were offline, counting those still offline up to the end of the run."""
     left = tables.columns("dayu.node_away")
     if not left:
         return None
@@ -53,7 +53,7 @@ def _away_s(tables: Tables) -> Durations | None:
 
 
 def _hit(tables: Tables) -> float | None:
-    """Machines that ran a version that was rolled back or stopped, or a defective release that was kept."""
+    """Count the machines that ran a rolled-back, stopped or defective release."""
     started, ended = tables.columns("dayu.rollout_begun"), tables.columns(_ENDED)
     if not started and not ended:
         return None
@@ -88,7 +88,7 @@ def _tuples(columns: Mapping[str, Column], *names: str) -> list[tuple[Any, ...]]
 
 
 def _by_module(tables: Tables) -> dict[str, Tables]:
-    """The tables for each module that rollouts have changed, with the facts about its roles alone."""
+    """Split the tables by upgraded module, keeping only the facts about each module's own roles."""
 
     def of(module: str) -> Tables:
         def read(kind: str) -> Mapping[str, Column]:
@@ -116,7 +116,10 @@ def _phase_s(tables: Tables) -> float | None:
 
 
 def _first_file_s(tables: Tables) -> float | None:
-    """None without a deployment; a lower bound where no file was written."""
+    """Return the time from the start of the deployment to the first file written.
+
+    The result is None without a deployment, and a lower bound if no file was written.
+    """
     ordered = rows(tables.columns("dayu.rollout_begun"), what="deploy")
     if not ordered or not len(ordered["time_s"]):
         return None
@@ -128,7 +131,7 @@ def _first_file_s(tables: Tables) -> float | None:
 
 
 def _spread_ratio(tables: Tables) -> float | None:
-    """The largest ratio of all packages that have come to more than one machine."""
+    """Return the worst ratio of actual to optimal distribution time, over packages sent to several machines."""
     fetched, listed = tables.columns("dayu.package_fetched"), tables.columns("dayu.package_listed")
     found: list[float] = []
     is_open = False

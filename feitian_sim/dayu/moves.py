@@ -1,8 +1,9 @@
-"""Moves: machines are added to the cluster, drained, or decommissioned while it serves.
+"""Moves: adding, draining and decommissioning machines while the cluster serves.
 
-A joining machine gets the software of the cluster first, and then its share of data and work. A leaving machine hands its
-Nuwa membership over to another machine, then drains its work, and its data last, since the others need that. Each part of
-the platform is driven through its own operator client. All commands are idempotent, so the next controller resends them.
+A joining machine first gets the cluster's software, and then its share of data and work. A leaving machine hands its Nuwa
+membership over to another machine, then drains its work, and drains its data last, because the earlier steps need the
+data. Each subsystem is driven through its own operator client. All commands are idempotent, so the next controller can
+resend them.
 """
 
 from __future__ import annotations
@@ -19,34 +20,34 @@ Step = Callable[[str, Callable[[], object]], object]
 
 
 class Operators(Protocol):
-    """The operators of the platform's parts, in one process."""
+    """The admin clients through which the controller adds and drains machines in each subsystem."""
 
     def end(self) -> None:
-        """Cancel all unanswered commands: retried later, they could undo those of the next controller."""
+        """Cancel all unanswered commands, so that late retries cannot undo the next controller's work."""
         ...
 
     def steps(self, move: Move) -> Iterable[Step]:
-        """The steps of a move that the parts execute, in order."""
+        """Return the ordered steps that the subsystems execute to add, drain or decommission a machine."""
         ...
 
     def vacate(self, machine: str, role: str, done: Callable[[], object], *, is_back: bool = False) -> None:
-        """Drain user workloads from a process that is about to be stopped; ``is_back``: it serves again."""
+        """Drain user workloads from a process before it is stopped; with ``is_back``, return it to service."""
         ...
 
     def successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
-        """The machine that replaces the Nuwa server on ``machine``; empty if there is no server on it.
+        """Choose a machine to take over the Nuwa server on ``machine``; empty if it hosts no such server.
 
-        ``servers``: the machines that run a Nuwa server; ``avoided``: those that must not be chosen.
+        ``servers``: the machines that run a Nuwa server; ``avoided``: machines that must not be chosen.
         """
         ...
 
     def replace(self, machine: str, successor: str, done: Callable[[], object]) -> None:
-        """Replace a server of Nuwa by its successor, which runs; ``done()`` when the old one may be stopped."""
+        """Replace a Nuwa server with its running successor; call ``done()`` when the old server may be stopped."""
         ...
 
 
 class MachineMoves:
-    """The moves of one controller. ``propose`` writes a command into the log."""
+    """Adds, drains and decommissions machines for one controller. ``propose`` appends a command to the log."""
 
     def __init__(
         self,
@@ -65,7 +66,7 @@ class MachineMoves:
         self._is_over = False
 
     def end(self) -> None:
-        """Take no further step: another controller may lead."""
+        """Stop all moves, because another controller may have taken over."""
         self._is_over = True
         self._operators.end()
 
@@ -91,7 +92,7 @@ class MachineMoves:
             self._propose(NoteMoved(machine, move), lambda _: self._started.pop(machine, None))
 
     def _hand_over(self, machine: str, done: Callable[[], object]) -> None:
-        """Have another machine take over the place of a server of Nuwa."""
+        """Move the Nuwa server on ``machine``, if there is one, to another machine; then call ``done()``."""
         database = self._database
         servers = database.role(NUWA_ROLE).machines
         successor = self._operators.successor(machine, servers, (*database.out, *database.moving))

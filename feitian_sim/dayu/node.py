@@ -58,7 +58,7 @@ class _Work:
 
 
 class NodeDaemon:
-    """The node daemon of one machine, through all its restarts."""
+    """The node daemon of one machine, across all its restarts."""
 
     def __init__(self, parts: NodeContext, machine: Machine) -> None:
         self._parts = parts
@@ -132,7 +132,7 @@ class NodeDaemon:
         return self._parts.packages()[role.partition(".")[0], version]
 
     def _fetched(self, role: str, work: _Work, reason: str) -> None:
-        """Answer the commands for a package alone. If the fetch failed, the machine is treated as offline."""
+        """Answer the commands of a package-only install. If the fetch failed, the machine counts as offline."""
         del self._works[role]
         for call in work.calls:
             if reason:
@@ -176,7 +176,7 @@ class NodeDaemon:
         return (yield fetched)
 
     def _replace(self, role: str, daemon: Daemon, package: PackageConfig) -> Steps:
-        """Stop a process and start it in another version. Meanwhile it has no release, so nothing else starts it."""
+        """Restart a process in another version, clearing its release meanwhile so that nothing else starts it."""
         self._stopped[role], daemon.release = daemon.release, None
         daemon.kill()
         if package.convert:
@@ -192,7 +192,7 @@ class NodeDaemon:
         daemon.start()
 
     def _replace_itself(self, daemon: Daemon, package: PackageConfig) -> None:
-        """Restart as the new version. The command is answered when it is retried."""
+        """Restart the node daemon itself in the new version; the controller's retry gets the reply."""
         self._sim.emit(Installed(self._machine.name, daemon.role, package.version, self._sim.now, 0.0, ""))
         daemon.release = package.release_of(daemon.role)
         self._sim.call_later(0, partial(_restart, daemon))

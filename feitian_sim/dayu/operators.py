@@ -1,7 +1,7 @@
-"""Operator clients of the platform's parts, which the controller uses to add and remove machines.
+"""Admin clients for each subsystem, which the controller uses to add and remove machines.
 
-They are created on first use, since most rollouts move no machine. They have the operator's permissions, which the master
-itself does not.
+The clients are created on first use, since most rollouts move no machine. They hold the operator's permissions, which the
+master itself lacks.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 
 class PlatformOperators:
-    """The operators of one term of a master, as a part of its process."""
+    """The subsystem admin clients that run inside a master's process for one leader term."""
 
     def __init__(self, context: CellContext, process: ServerProcess) -> None:
         self._context = context

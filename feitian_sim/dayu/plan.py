@@ -41,7 +41,7 @@ class Role:
 
     @property
     def module(self) -> str:
-        """The module whose releases it runs."""
+        """The module that this role belongs to."""
         return self.name.partition(".")[0]
 
     @property
@@ -52,9 +52,10 @@ class Role:
 
 @record
 class Batch:
-    """Batch of a rollout: ``count`` of these machines get a version of a role at one time.
+    """One batch of a rollout: ``count`` of ``machines`` get a new version of a role at the same time.
 
-    Of a group's servers, the controller chooses which is next. ``soak_ns``: time from the last restart to the gate.
+    For a role that elects a leader, the controller chooses which servers go next. ``soak_ns`` is the time from the last
+    restart to the health gate.
     """
 
     role: str
@@ -66,9 +67,10 @@ class Batch:
 
 
 class PlanRejected(ValueError):
-    """A plan that is unsafe or cannot be executed.
+    """Raised for a plan that is unsafe or cannot be executed.
 
-    ``key``: the offending setting: the requested versions, or a key in the section ``dayu``; perhaps with a module.
+    ``key`` is the path of the offending setting: the requested versions or a key in the ``dayu`` section, optionally
+    followed by a module name.
     """
 
     def __init__(self, key: tuple[str, ...], text: str) -> None:
@@ -79,10 +81,10 @@ class PlanRejected(ValueError):
 def platform_roles(
     found: Mapping[str, Sequence[str]], modules: Iterable[str], groups: Collection[str], logs: Collection[str]
 ) -> tuple[Role, ...]:
-    """The roles of the platform in the order in which they get new versions, if no release says otherwise.
+    """Return the platform's roles in default upgrade order; release dependencies can override it.
 
-    ``found``: the machines of each role; ``modules``: in the order in which they are built; ``groups``: the roles that
-    elect a leader; ``logs``: those with a replicated log.
+    ``found``: the machines of each role; ``modules``: the modules in build order; ``groups``: the roles that elect a
+    leader; ``logs``: the roles with a replicated log.
     """
     order = {module: place for place, module in enumerate((OWN, "kuafu", *modules))}
     roles = [
@@ -101,10 +103,10 @@ def rollout_plan(
     packages: Sequence[PackageConfig],
     care: CareConfig,
 ) -> tuple[Batch, ...]:
-    """The batches by which modules get ``versions``, in their order.
+    """Return the ordered batches that upgrade modules to ``versions``.
 
-    ``installed``: the versions before; ``roles``: all of the platform, in the order in which the subsystems are built.
-    Raises :class:`PlanRejected`.
+    ``installed``: the current versions; ``roles``: all roles of the platform, in subsystem build order. Raises
+    :class:`PlanRejected`.
     """
     known = {(package.module, package.version): package for package in packages}
     modules = tuple(dict.fromkeys(role.module for role in roles))
@@ -164,7 +166,10 @@ def package_batch(module: str, version: str, roles: Iterable[Role]) -> Batch:
 def in_order(
     modules: Sequence[str], known: Mapping[tuple[str, str], PackageConfig], versions: Mapping[str, str]
 ) -> list[str]:
-    """Modules after those that their releases need, otherwise as given; Dayu itself first. Raises PlanRejected."""
+    """Sort modules so that dependencies come first; otherwise Dayu leads and the given order is kept.
+
+    Raises PlanRejected for a dependency cycle.
+    """
     first = sorted(modules, key=lambda module: module != OWN)
     graph = {
         module: [dependency for dependency in known[module, versions[module]].needs if dependency in versions]
@@ -191,12 +196,12 @@ def max_concurrent(role: Role, care: CareConfig) -> int:
 
 
 def rack_of(machine: str) -> str:
-    """``r3`` for ``r3/m1``."""
+    """Return the rack of a machine, such as ``r3`` for ``r3/m1``."""
     return machine.partition("/")[0]
 
 
 def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[str] = frozenset()) -> Iterator[Batch]:
-    """The batches of one role. ``busy``: machines that are canaries only if there are no others."""
+    """Yield the upgrade batches of one role. ``busy`` machines become canaries only as a last resort."""
     count, at_once = len(role.machines), max_concurrent(role, care)
     if role.is_group:
         if count - at_once < role.quorum and not care.allow_outage:

@@ -1,4 +1,4 @@
-"""The roster of a process, from Dayu's configuration database.
+"""The roster: a process's cached view of each role's machines, read from Dayu's configuration database.
 
 Each read returns the cached list and starts a refresh. The request carries the latest revision seen, so reads are
 monotonic, whichever master answers.

@@ -9,7 +9,7 @@ from feitian_sim.kernel.metric import Tables
 
 
 def stalled(tables: Tables) -> Iterator[Stalled]:
-    """The rollout that has long been stuck at a blocked gate."""
+    """Yield a stall if a rollout has been blocked at a health gate for a long time."""
     blocked = tables.columns("dayu.gate_blocked")
     if not blocked:
         return

@@ -1,6 +1,7 @@
 """Wiring of Dayu: the masters, a node daemon on every machine with servers, and the operator.
 
-It is built last, so it finds all processes of the platform on their machines. At time 0 it has known them for a while.
+Dayu is built last, so it can discover all platform processes on their machines. At time 0 they are already in its
+database.
 """
 
 from __future__ import annotations
@@ -108,7 +109,7 @@ class DayuCell:
 
     @cached_property
     def roles(self) -> tuple[Role, ...]:
-        """The roles of the platform in the order of its modules, as the machines have them."""
+        """The platform's roles in upgrade order, discovered from the daemons on the machines."""
         found: dict[str, list[str]] = {}
         for machine in self._context.datacenter.machines:
             for daemon in machine.daemons:
@@ -130,7 +131,7 @@ class DayuCell:
         return process
 
     def _source_of(self, endpoint: Endpoint) -> MachineSource | None:
-        """Source of packages of a node daemon; None on the machine that has them all."""
+        """Return a node daemon's client for the package source; None on the source machine itself."""
         if endpoint.machine is self._source.machine:
             return None
         return MachineSource(endpoint, self._source.address, _CALL_NS)

@@ -19,9 +19,10 @@ _BUSY = 0.5
 
 @dataclass(frozen=True, slots=True)
 class Bottleneck:
-    """A limiting resource, and the scenario key that sets it.
+    """A limiting resource, and the scenario key that configures it.
 
-    ``share``, in [0, 1]: of repair, the share of the time in which the limit was binding; of the load, the utilisation.
+    ``share`` is in [0, 1]. For repair, it is the fraction of the time in which the limit was binding; for the load, it is
+    the utilisation.
     """
 
     resource: str
@@ -32,7 +33,10 @@ class Bottleneck:
 
     @property
     def text(self) -> str:
-        """At most 80 characters: ``server slots, 92 % of the time (pangu.repair.per_server)``."""
+        """A description of at most 80 characters.
+
+        Example: ``server slots, 92 % of the time (pangu.repair.per_server)``.
+        """
         percent = f"{100 * self.share:.0f}" if self.share >= 0.005 else "< 1"
         rest = f", {percent} % {self.measure} ({self.key})"
         room = _MAX_WIDTH - len(rest)
@@ -40,14 +44,14 @@ class Bottleneck:
 
 
 def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """The limit that was binding for the longest time. None without repairs, or if they waited for no limit."""
+    """Return the limit that throttled repair for the longest time, or None if no repair was throttled."""
     limit = max(LIMITS, key=lambda limit: values.get(pangu.metric_id(limit), 0.0))
     share = values.get(pangu.metric_id(limit), 0.0)
     return Bottleneck(limit.label, share, limit.key) if share > 0 and limit.key else None
 
 
 def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """Failure detection, if it takes over half of the time at risk."""
+    """Return failure detection as the bottleneck if it accounts for over half of the time at risk."""
     at_risk_s, detection_s = values.get("pangu.time_at_risk_s", 0.0), values.get("pangu.detection_s.max", 0.0)
     if not at_risk_s or detection_s <= at_risk_s / 2:
         return None
@@ -55,7 +59,10 @@ def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
 
 
 def load_bottleneck(values: Mapping[str, float], tables: Tables | None = None) -> Bottleneck | None:
-    """The busiest resource, however low its utilisation; with ``tables``, by its name. None if none was measured."""
+    """Return the busiest resource, however low its utilisation, or None if none was measured.
+
+    If ``tables`` is given, the result includes the name of the specific resource.
+    """
     busiest = max(RESOURCE_TYPES, key=lambda resource_type: values.get(hardware.metric_id(resource_type), 0.0))
     share = values.get(hardware.metric_id(busiest), 0.0)
     if not share > 0:
@@ -68,7 +75,10 @@ def load_bottleneck(values: Mapping[str, float], tables: Tables | None = None) -
 
 
 def describe_bottlenecks(values: Mapping[str, float], tables: Tables, *, has_load: bool) -> tuple[tuple[str, str], ...]:
-    """What limits a run, as pairs of what is limited (``time at risk``, ``repair``, ``load``) and a description."""
+    """Return a run's bottlenecks as (subject, description) pairs.
+
+    The subject is ``time at risk``, ``repair`` or ``load``.
+    """
     found = []
     if detection := detection_bottleneck(values):
         found.append(("time at risk", detection.text))
@@ -82,7 +92,7 @@ def describe_bottlenecks(values: Mapping[str, float], tables: Tables, *, has_loa
 
 
 def compare_bottlenecks(values: Mapping[str, Mapping[str, float]]) -> list[str]:
-    """Sentences on what limits each variant; ``values`` are the mean metrics by variant."""
+    """Describe each variant's bottlenecks in sentences; ``values`` holds the mean metrics by variant."""
     sentences = []
     subjects = ("Time at risk", detection_bottleneck), ("Repair", repair_bottleneck), ("The load", load_bottleneck)
     for subject, find in subjects:

@@ -29,7 +29,7 @@ class Check:
 
 
 def examine(results: Path, data_dirs: Iterable[Path]) -> list[Check]:
-    """All checks, in the order in which problems should be corrected."""
+    """Run all environment checks; return the results in the order in which problems should be fixed."""
     return [
         _python(),
         *_packages(),

@@ -1,9 +1,9 @@
-"""Rules that the metrics of every run obey, by each metric's declared category. They need no expected values.
+"""Sanity rules for the metrics of every run, based on each metric's category, not on expected values.
 
 - No value is NaN.
 - A ``loss`` or ``failure`` is 0 or absent, unless the scenario causes it (:func:`caused_by`).
 - A ``balance`` is 0.
-- A ``share`` is in [0, 1]. Nothing but a ``level`` is negative.
+- A ``share`` is in [0, 1]. Only a ``level`` may be negative.
 - ``sample_every`` changes no value by more than 1 %, except those of metrics that are declared as ``sampled``.
 """
 

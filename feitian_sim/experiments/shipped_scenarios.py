@@ -28,7 +28,10 @@ class ShippedScenario:
 
     @property
     def question(self) -> str:
-        """The question of the scenario. Nothing else is parsed, so this is fast and a broken scenario is still listed."""
+        """The scenario's ``question`` text.
+
+        The rest of the file is not parsed, so this is fast and a broken scenario is still listed.
+        """
         try:
             text = "".join(_SUMMARY_KEYS.findall(self.path.read_text(encoding="utf-8-sig") + "\n"))
             keys = YAML(typ="safe", pure=True).load(text) or {}

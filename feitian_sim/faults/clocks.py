@@ -83,7 +83,7 @@ class ClockDrift(Fault):
         return self
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Change the rate of the readings; the true rate again at the end."""
+        """Change the rate of the selected clocks, and restore it when the fault ends."""
         removes: list[tuple[str, Undo]] = []
         for reading in _readings(self.which):
             removes.append((reading, context.clock_drifts.add(_key(reading, target), self.ppm)))
@@ -113,7 +113,7 @@ class ClockStrobe(Fault):
         return Constant[Duration].model_construct(value=self.duration)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Jump forwards, and back or forwards after each interval; be right at the end."""
+        """Toggle the wall clock between the wrong and the correct time each interval; correct it at the end."""
         return _Strobing(context, self, _clock(context, target)).stop
 
 
@@ -134,7 +134,7 @@ class _Strobing:
         self._is_off = not self._is_off
 
     def stop(self) -> None:
-        """The end of the fault."""
+        """Stop the jumps and restore the correct time."""
         self._next.cancel()
         if self._is_off:
             self._clock.step_wall(-self._fault.by)
@@ -154,7 +154,7 @@ class ClockFreeze(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Stop the clocks. They resume when the last freeze ends, which determines whether they jump."""
+        """Freeze the clocks until the last freeze fault ends; that fault decides whether they jump ahead."""
         for reading in _readings(self.which):
             if context.holds.take("clock", _key(reading, target)):
                 context.clocks_stood_ns[_key(reading, target)] = context.sim.now

@@ -54,12 +54,12 @@ def rack_of(name: str) -> str:
 
 
 def machine_of(disk: str) -> str:
-    """The machine in which a disk is."""
+    """Return the name of the machine that contains ``disk``."""
     return disk.rsplit("/", 1)[0]
 
 
 def process_name(role: str, machine: str) -> str:
-    """The name of a process in facts."""
+    """Return the name that identifies a process in facts: ``role@machine``."""
     return f"{role}@{machine}"
 
 
@@ -87,7 +87,7 @@ def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places
 
 @dataclass(frozen=True, slots=True)
 class _PlannedMachine:
-    """A machine that is not built yet: the attributes that the topology reads."""
+    """A placeholder for a machine that is not built yet, with only the attributes that the topology reads."""
 
     name: str
     index: int

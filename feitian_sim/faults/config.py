@@ -1,4 +1,7 @@
-"""The table of faults: each class is one kind, with its keys in a scenario and its effect. The design fixes the ids."""
+"""The registry of fault kinds: each class defines one kind's scenario keys and effect.
+
+The ids of the kinds are fixed by the design.
+"""
 
 from __future__ import annotations
 

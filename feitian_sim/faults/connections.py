@@ -17,20 +17,20 @@ from feitian_sim.hardware.topology import Station
 
 
 class NetworkReset(Fault):
-    """All connections between machines whose messages pass a link are reset, as by a middlebox; it ends at once."""
+    """An instantaneous fault that resets all connections across a link, as a middlebox might."""
 
     unit: ClassVar[Unit] = "link"
     kind: Literal["network-reset"]
     target: Target = Field(description=LINKS)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """Where no connection is open there is none to reset."""
+        """Return a reason to skip the fault if no connection is open over the link, otherwise ""."""
         over = self._crosses(context, target)
         keepers = context.datacenter.network.connection_owners
         return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open over the link"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Reset them, and both ends notice. Calls in flight are lost, but may have been executed."""
+        """Reset the link's connections; both ends notice. Calls in flight are lost but may have been executed."""
         for keeper in context.datacenter.network.connection_owners:
             keeper.break_connections(self._crosses(context, target))
 
@@ -40,7 +40,7 @@ class NetworkReset(Fault):
 
 
 class NetworkHalfOpen(Fault):
-    """A machine forgets its connections without notifying its peers; it ends at once."""
+    """An instantaneous fault in which a machine drops its connections without notifying its peers."""
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["network-half-open"]
@@ -50,7 +50,7 @@ class NetworkHalfOpen(Fault):
     )
 
     def problems(self, where: Places) -> list[str]:
-        """Peers that do not exist."""
+        """Return an error message for each ``peer`` pattern that matches no machine."""
         return [
             unknown("machine", name, where.machines)
             for name in self.peer or ()
@@ -58,7 +58,7 @@ class NetworkHalfOpen(Fault):
         ]
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A machine without connections has none to forget."""
+        """Return a reason to skip the fault if the machine has no matching connection, otherwise ""."""
         machine = context.datacenter.machine(target)
 
         def over(station: Station, other: Station) -> bool:
@@ -68,7 +68,7 @@ class NetworkHalfOpen(Fault):
         return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open to forget"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Forget them. The peers notice when they next send or probe."""
+        """Silently drop the machine's connections. The peers notice when they next send or probe."""
         for keeper in context.datacenter.network.connection_owners:
             keeper.forget_connections(context.datacenter.machine(target), self._is_peer)
 

@@ -21,7 +21,7 @@ class ChunkFault(DiskFault):
     """A fault of the chunk replicas on a disk."""
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """An empty disk has nothing to damage."""
+        """Return a reason to skip the fault if the disk is empty or has failed, otherwise ""."""
         return super().absorbs(context, target) or (
             "" if _has_chunks(context.datacenter.disk(target)) else "nothing is stored on the disk"
         )
@@ -37,7 +37,7 @@ class DiskSectorError(ChunkFault):
     kind: Literal["disk-sector-error"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Damage the data at a drawn quantile of what is stored."""
+        """Make a randomly chosen piece of stored data unreadable."""
         context.datacenter.disk(target).sector_error(streams(target, "what is damaged").uniform())
 
 
@@ -47,12 +47,12 @@ class DiskBitrot(ChunkFault):
     kind: Literal["disk-bitrot"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Change the data at a drawn quantile of what is stored."""
+        """Silently corrupt a randomly chosen piece of stored data."""
         context.datacenter.disk(target).rot(streams(target, "what is damaged").uniform())
 
 
 class DiskTorn(DiskFault):
-    """While it lasts, a crash of the machine leaves a drawn part of what was not synced: torn, lost or whole records."""
+    """While active, a machine crash keeps a random part of the unsynced data: records may be torn or lost."""
 
     kind: Literal["disk-torn"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -75,7 +75,7 @@ class DiskLostWrite(DiskFault):
     )
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """Nothing can be lost that was not written."""
+        """Return a reason to skip the fault if the disk has failed or holds no matching data, otherwise ""."""
         return super().absorbs(context, target) or (
             "" if self._stored(context.datacenter.disk(target)) else "nothing of the kind is stored on the disk"
         )
@@ -92,7 +92,7 @@ class DiskLostWrite(DiskFault):
             disk.damaged("lost-write", disk.contents.lose_write(uniform))
 
     def _stored(self, disk: Disk) -> list[str]:
-        """Kinds of data on the disk of which a write can be lost."""
+        """Return the kinds of data on the disk ("journal", "chunk") from which this fault can lose a write."""
         found = ["journal"] if disk.durable_records() else []
         if _has_chunks(disk):
             found.append("chunk")
@@ -100,12 +100,12 @@ class DiskLostWrite(DiskFault):
 
 
 class DiskMisdirect(ChunkFault):
-    """A well-formed write to one chunk replica landed on another of the same disk: neither matches its checksum."""
+    """A write meant for one chunk replica lands on another on the same disk; both fail their checksums."""
 
     kind: Literal["disk-misdirect"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Write into another replica. The intended location keeps its old data."""
+        """Redirect a write to the wrong replica. The intended location keeps its old data."""
         disk = context.datacenter.disk(target)
         draws = streams(target, "what is misdirected")
         meant, hit = draws.uniform(), draws.uniform()
@@ -114,17 +114,17 @@ class DiskMisdirect(ChunkFault):
 
 
 class DiskStaleRead(ChunkFault):
-    """While it lasts, reads of one chunk replica serve its bytes as they were before its latest writes.
+    """While the fault lasts, reads of one chunk replica return the data from before its latest writes.
 
-    Version and checksum are kept apart from the bytes, with the server's metadata, and are not stale: the version
-    agrees, and the checksum finds it.
+    The version and checksum are stored separately, in the server's metadata, and stay current. So the version check
+    passes, and the checksum detects the stale data.
     """
 
     kind: Literal["disk-stale-read"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Serve the earlier bytes; the right ones again at the end, unless a repair came before."""
+        """Serve stale data from one replica until the fault ends or the replica is repaired."""
         disk = context.datacenter.disk(target)
         draws = streams(target, "what is stale")
         assert disk.contents is not None, f"nothing is stored on {target}"
@@ -134,11 +134,11 @@ class DiskStaleRead(ChunkFault):
 
 
 class DiskWiped(DiskFault):
-    """All that a disk held is gone, at once if its machine is down, else at its next crash; the disk works."""
+    """A disk loses all its data but keeps working: now if its machine is down, otherwise at the next crash."""
 
     loses_replicas: ClassVar[bool] = True
     kind: Literal["disk-wiped"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Empty it at once if its machine is down, else at its next crash."""
+        """Wipe the disk now if its machine is down, otherwise at the machine's next crash."""
         context.datacenter.disk(target).wipe()

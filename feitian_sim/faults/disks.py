@@ -16,17 +16,17 @@ from feitian_sim.kernel import DurationDistribution, Ratio, Size, written
 
 
 class DiskFault(Traced):
-    """A fault of a disk that has not failed."""
+    """Base class for faults that affect only disks that have not already failed."""
 
     unit: ClassVar[Unit] = "disk"
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A fault has no effect on a failed disk until it is replaced."""
+        """Return a reason to skip the fault if the disk has already failed, otherwise ""."""
         return "the disk had failed already" if context.datacenter.disk(target).failed else ""
 
 
 class DiskFail(DiskFault):
-    """A disk fails for good with all it held; an empty one takes its place after ``replace_after``."""
+    """A disk fails permanently and loses its data; an empty disk replaces it after ``replace_after``."""
 
     loses_replicas: ClassVar[bool] = True
     kind: Literal["disk-fail"]
@@ -43,11 +43,11 @@ class DiskFail(DiskFault):
 
     @property
     def ends(self) -> bool:
-        """With the new disk."""
+        """Always true: the fault ends when the disk is replaced."""
         return True
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Fail for good; a new, empty disk at the end."""
+        """Fail the disk permanently; replace it with an empty disk when the fault ends."""
         disk = context.datacenter.disk(target)
         disk.fail(self.kind)
 
@@ -68,7 +68,7 @@ class DiskSlow(Traced):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Slow it down."""
+        """Slow the disk down by ``factor``."""
         return context.slow_down(context.datacenter.disk(target), target, self.factor)
 
 
@@ -82,12 +82,12 @@ class DiskFull(DiskFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A disk that has less left is full already."""
+        """Return a reason to skip the fault if the disk has failed or has at most ``free`` bytes left."""
         is_full = context.datacenter.disk(target).free_bytes <= self.free
         return super().absorbs(context, target) or ("the disk had less left already" if is_full else "")
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Occupy the space; free it at the end. Of several such faults, the one with the least free space applies."""
+        """Fill the disk until the fault ends. If such faults overlap, the smallest ``free`` applies."""
         disk = context.datacenter.disk(target)
         taken_bytes = disk.free_bytes - self.free
         disk.trouble.occupied_bytes += taken_bytes
@@ -99,7 +99,7 @@ class DiskFull(DiskFault):
 
 
 class DiskHang(DiskFault):
-    """While it lasts, IO neither ends nor fails."""
+    """While the fault lasts, disk IO hangs: it neither completes nor fails."""
 
     kind: Literal["disk-hang"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -111,7 +111,7 @@ class DiskHang(DiskFault):
 
 
 class DiskReadonly(DiskFault):
-    """While it lasts, the disk takes no writes; what is on it can be read."""
+    """While the fault lasts, the disk rejects writes but still serves reads."""
 
     kind: Literal["disk-readonly"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -135,10 +135,10 @@ class DiskIoError(DiskFault):
 
 
 class DiskFsyncFail(DiskFault):
-    """The next sync fails with an error; what it would have made durable counts as clean and is lost."""
+    """The next sync fails with an error; the unsynced data is marked clean and is lost."""
 
     kind: Literal["disk-fsync-fail"]
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Let the next sync fail, of whichever process."""
+        """Make the next sync on the disk fail, whichever process issues it."""
         context.datacenter.disk(target).trouble.failing_syncs += 1

@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("faults.started", is_root=True)
 class FaultStarted(Fact):
-    """A fault was injected on ``target``. It lasts, or ended at once (bit rot)."""
+    """A fault was injected on ``target``. Instantaneous faults, such as bit rot, end immediately."""
 
     fault: str
     fault_kind: str

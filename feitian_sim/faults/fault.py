@@ -1,4 +1,7 @@
-"""What all faults share: a trigger (``at``, ``every``, ``rate``, ``distribution`` or ``trace``), a target, an effect."""
+"""The base classes for faults, each of which has a trigger, a target and an effect.
+
+The trigger is ``at``, ``every``, ``rate``, ``distribution`` or ``trace``.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +54,7 @@ def _read_amount(value: Any) -> Any:
 
 
 class Target(StrictModel):
-    """Which of the cluster's parts: all conditions that are given must hold; ``mode`` picks among several."""
+    """Selects parts of the cluster: all given conditions must hold, and ``mode`` picks among the matches."""
 
     role: str | None = Field(default=None, description="Those that run this role: pangu.master, pangu.chunkserver.")
     leader: str | None = Field(default=None, description="The leader of this role when the fault is injected.")
@@ -169,7 +172,7 @@ class Fault(StrictModel):
 
     @property
     def affects_messages(self) -> bool:
-        """Whether it targets single messages, so that all messages of the run must be explicit and numbered."""
+        """Whether the fault targets individual messages, so that every message must be simulated and numbered."""
         return False
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
@@ -177,15 +180,15 @@ class Fault(StrictModel):
         return select(getattr(self, "target", None), names, stream)
 
     def problems(self, where: Places) -> list[str]:
-        """The problems of the fault in this cluster beyond those of its ``target``, each with its remedy."""
+        """Return configuration errors for this cluster, each with a suggested fix; ``target`` is checked elsewhere."""
         return []
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """The reason why an injection on ``target`` has no effect now; empty if it has one, which is the default."""
+        """Return why an injection on ``target`` would have no effect now, or "" (the default) if it would have one."""
         return ""
 
     def severity(self, target: str, streams: Streams) -> dict[str, float]:
-        """The options that are drawn for each injection on ``target``, with their values (:mod:`.severity`)."""
+        """Draw the randomised options for one injection on ``target``; return them by name (:mod:`.severity`)."""
         drawn = ((name, getattr(self, name)) for name in type(self).model_fields)
         return {
             name: value.at(streams(target, f"severity {name}").uniform())

@@ -1,4 +1,4 @@
-"""What a fault acts on: the simulated hardware and its processes, and the effects of all faults that last now."""
+"""The context that faults act on: the simulated hardware, its processes, and the active fault effects."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class FaultContext:
         self._places = places(self.datacenter.config, {})
 
     def places(self) -> Places:
-        """Names of everything, with the roles as the machines host them now."""
+        """Return the names of all cluster parts, with the current assignment of roles to machines."""
         roles: dict[str, dict[str, None]] = {}
         for daemon in self.daemons:
             roles.setdefault(daemon.role, {})[daemon.machine.name] = None
@@ -66,7 +66,7 @@ class FaultContext:
         return next((daemon for daemon in self.daemons if daemon.role == role and daemon.machine.name == machine), None)
 
     def leader(self, role: str) -> str | None:
-        """The machine of the leader of ``role``; of a role that elects none, the first process of it that runs."""
+        """Return the machine of the leader of ``role``, or of its first live process if it elects no leader."""
         if role in self.leaders:
             return self.leaders[role]()
         return next((daemon.machine.name for daemon in self.daemons if daemon.role == role and daemon.alive), None)
@@ -94,5 +94,5 @@ class FaultContext:
         return undo
 
     def slow_factor(self, name: str) -> float:
-        """How many times slower all faults together make ``name``; 1.0 without any, and at most 10^12."""
+        """Return the combined slowdown factor of all faults on ``name``: 1.0 if there are none, at most 10^12."""
         return min(prod(self.slow_factors.of(name), start=1.0), _MAX_SLOW_FACTOR)

@@ -63,7 +63,7 @@ class FaultSampler:
         return self.stream.uniform() < probability
 
     def between(self, low: float, high: float) -> float:
-        """A number between two positive ones, uniform in its logarithm."""
+        """Return a log-uniform random number between the positive bounds ``low`` and ``high``."""
         # Square roots have the same bits on every CPU, powers do not. Five halvings are fine enough.
         ratio, factor, draw = high / low, 1.0, self.stream.uniform()
         for _ in range(5):
@@ -73,35 +73,35 @@ class FaultSampler:
         return low * factor
 
     def when(self, longest_ms: float, shortest_ms: float = 5.0, *, hasty: bool = True) -> Line:
-        """``at`` and ``duration`` of a fault that ends before the phase does."""
+        """Draw ``at`` and ``duration`` for a fault that ends within the fault-injection phase."""
         at_us = int(self.stream.uniform() * self._until_ns * 0.9) // _US
         left_us = self._until_ns // _US - at_us
         lasts_us = min(int(self.between(shortest_ms, longest_ms) * (self._haste if hasty else 1.0) * 1000), left_us)
         return {"at": f"{at_us}us", "duration": f"{lasts_us}us"}
 
     def much_of_the_phase(self) -> Line:
-        """``at`` and ``duration`` of a fault that lasts for half of the phase or more, and ends before it does."""
+        """Draw ``at`` and ``duration`` for a fault that covers at least half of the fault phase and ends within it."""
         until_us = self._until_ns // _US
         lasts_us = int((0.5 + 0.4 * self.stream.uniform()) * until_us)
         return {"at": f"{int(self.stream.uniform() * (until_us - lasts_us))}us", "duration": f"{lasts_us}us"}
 
     @property
     def until(self) -> str:
-        """The end of the phase."""
+        """The end time of the fault-injection phase, as a scenario duration string."""
         return f"{self._until_ns // _US}us"
 
     def message_number(self) -> int:
-        """The number of a message between two machines, up to about as many as busy members exchange in the phase."""
+        """Draw a message sequence number, up to roughly the count that two busy members exchange in the phase."""
         timeouts = self._until_ns / 1_000_000 / self.targets.timeout_ms
         return int(self.between(1, 2 + 5 * timeouts)) - 1
 
     def left(self, when: Line) -> str:
-        """The rest of the phase after a fault with the times ``when`` has ended; a microsecond at least."""
+        """Return the time left in the fault phase after the fault timed by ``when`` ends; at least 1 microsecond."""
         at_us, lasts_us = (int(str(when[key]).removesuffix("us")) for key in ("at", "duration"))
         return f"{max(1, self._until_ns // _US - at_us - lasts_us)}us"
 
     def again(self) -> Line:
-        """Times of a periodic fault, with intervals of the order of the election timeout."""
+        """Draw the timing of a periodic fault whose interval is on the order of the election timeout."""
         # The first injection comes after one interval, and must be over before the phase is.
         longest_ms = min(8 * self.targets.timeout_ms, self._until_ns / 1_000_000 / 2.5)
         every_us = int(self.between(min(self.targets.timeout_ms, 0.9 * longest_ms), longest_ms) * 1000)
@@ -116,18 +116,18 @@ class FaultSampler:
         }
 
     def every(self, every_ms: float) -> Line:
-        """Times of an instantaneous fault that repeats every ``every_ms``, from a drawn instant to the phase's end."""
+        """Draw the timing of an instantaneous fault that repeats every ``every_ms`` until the fault phase ends."""
         every_us, until_us = int(every_ms * 1000), self._until_ns // _US
         start_us = int(self.stream.uniform() * 0.5 * until_us)
         return {"every": f"{every_us}us", "start": f"{start_us}us", "until": f"{until_us}us"}
 
     def machine(self) -> str:
-        """A machine of the platform, mostly one of a group."""
+        """Pick a random server, usually a member of a group that elects a leader."""
         groups = [member for role in self.targets.groups for member in self.targets.roles[role]]
         return str(self.of(groups if groups and self.chance(0.7) else self.targets.servers))
 
     def process(self) -> Line:
-        """The target of a process fault: mostly a member of a group, often its leader."""
+        """Pick a random target for a process fault: usually a member of a group, often its leader."""
         groups, crowds = self.targets.groups, self.targets.crowds
         if crowds and self.chance(0.5):
             role = self.of(crowds)
@@ -144,5 +144,5 @@ class FaultSampler:
         return {"machine": self.machine()}
 
     def disk(self) -> Line:
-        """The target of a disk fault: one disk of a drawn machine."""
+        """Pick a target for a disk fault: one disk of a random machine."""
         return {"machine": self.machine(), "mode": "one"}

@@ -11,7 +11,7 @@ from feitian_sim.faults.fault_sampler import FaultSampler, Line
 def chairs(draw: FaultSampler) -> Line:
     """Leader churn: cut off, clog or pause each leader in turn for longer than the election timeout.
 
-    So two members that both believe they lead meet, and each knows of writes that the other does not.
+    This produces two members that both believe they are the leader, each with writes that the other lacks.
     """
     role = draw.of(draw.targets.groups)
     line: Line = {"kind": draw.of(("network-partition", "network-partition", "network-clog", "process-pause"))}
@@ -30,7 +30,7 @@ def chairs(draw: FaultSampler) -> Line:
 
 
 def crash_when_requested(draw: FaultSampler) -> Line:
-    """Crash a member at its first write from a drawn time on: often its promise to a new leader."""
+    """Crash a member at its first write after a random time, which is often its promise to a new leader."""
     role = draw.of(draw.targets.groups)
     when = draw.when(200, 1)
     return {
@@ -45,7 +45,7 @@ def crash_when_requested(draw: FaultSampler) -> Line:
 
 
 def bridge(draw: FaultSampler) -> Line:
-    """Cut a group into two halves that only one member reaches: it alone can prevent a second leader."""
+    """Split a group into two halves bridged by one member; only that member can prevent a second leader."""
     return {
         "kind": "network-partition",
         **draw.when(1500, 500, hasty=False),

@@ -21,7 +21,7 @@ from feitian_sim.kernel.distributions import Constant
 
 
 class NetworkClog(Fault):
-    """Nothing moves over a link while it lasts, and nothing is lost: at the end all held traffic is released."""
+    """A link holds back all traffic without losing any, and releases it when the fault ends."""
 
     unit: ClassVar[Unit] = "link"
     kind: Literal["network-clog"]
@@ -35,7 +35,7 @@ class NetworkClog(Fault):
 
 
 class NetworkSwizzle(Fault):
-    """Links are clogged one by one and released in another order: the first half of the time, and the second."""
+    """Links are clogged one by one in the first half of the fault, then released in a different order."""
 
     unit: ClassVar[Unit] = "link"
     kind: Literal["network-swizzle"]
@@ -52,11 +52,14 @@ class NetworkSwizzle(Fault):
         return (",".join(super().injection_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """Without links there is nothing to clog."""
+        """Return a reason to skip the fault if no link was selected, otherwise ""."""
         return "" if target else "no link was drawn"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Clog one of n links after each 2n-th part of the time, then release one after each, both in a drawn order."""
+        """Clog the links at even intervals over the first half of ``duration``; release them over the second half.
+
+        Both orders are random.
+        """
         links = target.split(",")
         count = len(links)
         clogged = streams("", "clog order").permutation(count).tolist()
@@ -113,7 +116,7 @@ class _Flapping:
         self._raise = None
 
     def stop(self) -> None:
-        """The end of the fault."""
+        """Stop flapping and bring the link back up."""
         self._next.cancel()
         if self._raise is not None:
             self._raise()

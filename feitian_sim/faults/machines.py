@@ -25,13 +25,13 @@ class MachineCrash(Traced):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Crash. The machine restarts when the last fault that holds it down ends."""
+        """Crash the machine. It restarts when the last fault that holds it down ends."""
         machine = context.datacenter.machine(target)
         return context.hold("machine", target, partial(machine.crash, self.kind), machine.restart)
 
 
 class MachineLoss(Traced):
-    """The machine is gone for good with all its disks; an empty one takes its place after ``replace_after``, if ever."""
+    """A machine and its disks are lost permanently; an empty machine replaces it after ``replace_after``, if set."""
 
     unit: ClassVar[Unit] = "machine"
     loses_replicas: ClassVar[bool] = True
@@ -46,7 +46,7 @@ class MachineLoss(Traced):
         return self.replace_after
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A machine is lost once."""
+        """Return a reason to skip the fault if the machine is already lost, otherwise ""."""
         return "the machine was lost already" if is_lost(context.datacenter.machine(target)) else ""
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
@@ -55,12 +55,12 @@ class MachineLoss(Traced):
 
 
 def is_lost(machine: Machine) -> bool:
-    """Whether a machine has nothing left to lose: all its disks have failed."""
+    """Return whether the machine is lost, meaning that all its disks have failed."""
     return bool(machine.disks) and all(disk.failed for disk in machine.disks)
 
 
 def lose(context: FaultContext, machine: Machine, cause: str) -> Undo:
-    """Crash a machine and fail its disks. No other fault's end brings it back; the result replaces it."""
+    """Crash a machine and fail its disks; it stays down until the returned function is called to replace it."""
     restart = context.hold("machine", machine.name, partial(machine.crash, cause), machine.restart)
     for disk in machine.disks:
         disk.fail(cause)
@@ -83,7 +83,7 @@ class MachineSlow(Traced):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Slow the cores down. A machine that is down is slow when it comes up."""
+        """Slow the machine's cores down. If the machine is down, the slowdown applies once it restarts."""
         return context.slow_down(context.datacenter.machine(target), target, self.factor)
 
 
@@ -100,7 +100,7 @@ class ProcessLaunchFail(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Let every launch fail. On a machine that is down they fail when it comes up."""
+        """Make every process launch on the machine fail. If the machine is down, this applies once it restarts."""
         machine = context.datacenter.machine(target)
         set_failure = partial(setattr, machine, "launch_fails")
         return context.hold("launch", target, partial(set_failure, "corrupted disk"), partial(set_failure, ""))

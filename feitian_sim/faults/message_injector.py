@@ -1,8 +1,8 @@
-"""The injector of message faults: it hits single messages, drawn at random or named in the scenario.
+"""Injects faults into individual messages, chosen at random or listed in the scenario.
 
-The messages from one machine to another are numbered. Whether the n-th is hit, and how, is the n-th draw of a stream
-keyed by fault, machines and link: it depends on no other message. So each effect can be named (this message, that
-effect), and a run in which exactly these are named equals the run in which they were drawn.
+The messages from one machine to another are numbered. The fate of the n-th message is the n-th draw of a random stream
+keyed by fault, machine pair and link, so it depends on no other message. Each effect can therefore be listed explicitly
+as a message and an effect, and a run with exactly that list reproduces the random run.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class Effect(NamedTuple):
 
 
 class Injection:
-    """One fault in force on one link, with its draws: the n-th draw of a pair of machines is for their n-th message."""
+    """One active fault on one link. The n-th random draw for a machine pair applies to its n-th message."""
 
     def __init__(
         self, fault_id: str, link: str, streams: Streams, effect_on: Callable[[Injection, str, int], Effect | None]
@@ -45,11 +45,11 @@ class Injection:
         return self._effect_on(self, pair, number)
 
     def is_affected(self, pair: str, number: int, share: float) -> bool:
-        """Whether the message is one of a share of all."""
+        """Return whether this message is affected, which happens with probability ``share``."""
         return share >= 1.0 or self._draw(pair, number, "share") < share
 
     def is_in_burst(self, pair: str, number: int, loss: float, burst: float) -> bool:
-        """Whether the message is in a burst: of a share ``loss`` of all, in bursts of the mean length ``burst``."""
+        """Return whether this message is lost, given overall loss rate ``loss`` and mean burst length ``burst``."""
         uniform = self._draw(pair, number, "share")
         running = self._bursts.get(pair)
         if running is None:
@@ -86,15 +86,15 @@ class FaultyMessages:
         self._named: dict[tuple[str, str, int], list[Effect]] = {}
 
     def name(self, source: str, target: str, number: int, effect: Effect) -> Callable[[], None]:
-        """Apply an effect to one message when it is sent; call the result to cancel that if it is not sent yet."""
+        """Register ``effect`` for one message. Return a function that cancels it if the message is still unsent."""
         effects = self._named.setdefault((source, target, number), [])
         effects.append(effect)
         return lambda: effects.remove(effect)
 
     def inject(self, injection: Injection, links: Sequence[int]) -> Callable[[], None]:
-        """Inject into messages over these links from now on; call the result to end it.
+        """Apply ``injection`` to messages over ``links``, and return a function that ends it.
 
-        Injections of one fault that overlap on a link have the same draws, so they count as one.
+        Overlapping injections of one fault on a link share their random draws, so they count as one injection.
         """
         key = (injection.fault_id, injection.link)
         for link in links:
@@ -146,7 +146,7 @@ class FaultyMessages:
         return effects
 
     def _emit(self, source: str, target: str, number: int, effects: list[Effect], strongest: str) -> None:
-        """Emit a fact for each delay and for each effect that prevailed."""
+        """Emit a ``Deviation`` fact for each delay and for each effect of the kind ``strongest``."""
         for effect in effects:
             if effect.effect == strongest or (effect.effect == "delay" and effect.delay_ns):
                 self._sim.emit(Deviation(effect.fault, source, target, number, effect.effect, effect.delay_ns))

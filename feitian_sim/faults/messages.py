@@ -1,4 +1,4 @@
-"""Faults of single messages: loss, delay, duplication, reordering and corruption, random or named."""
+"""Faults of individual messages, random or listed: loss, delay, duplication, reordering and corruption."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ UpTo = Annotated[DurationDistribution, BeforeValidator(_as_uniform)]
 
 
 class MessageFault(Fault):
-    """A fault of a share of the messages over a link. Each message is drawn by its number."""
+    """A fault that affects a fraction of the messages on a link, chosen at random by message number."""
 
     unit: ClassVar[Unit] = "link"
 
@@ -45,7 +45,7 @@ class MessageFault(Fault):
 
     @abstractmethod
     def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
-        """The effect on the ``number``-th message of a pair of machines, drawn from ``injection``; None for none."""
+        """Return the effect that ``injection`` draws for message ``number`` of a machine pair, or None."""
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Inject into messages over the link until the fault ends."""
@@ -78,11 +78,11 @@ class NetworkLoss(MessageFault):
 
     @property
     def affects_messages(self) -> bool:
-        """Whether single messages are drawn by their numbers."""
+        """Whether this fault decides per message, which requires numbered messages."""
         return self.named or self.burst > 1
 
     def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
-        """Lose the message by itself, or in a burst."""
+        """Decide whether to drop the message, either independently or as part of a burst."""
         is_lost = (
             injection.is_affected(pair, number, self.loss)
             if self.burst == 1.0
@@ -91,7 +91,7 @@ class NetworkLoss(MessageFault):
         return Effect(injection.fault_id, "lose") if is_lost else None
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Lose messages by the state of the link or, in a run of numbered messages, one by one."""
+        """Set a loss rate on the link or, if the run numbers its messages, drop messages individually."""
         if context.injector is None:
             return impair(context, target, LinkEffect(loss=self.loss))
         return super().inject(context, target, streams)
@@ -116,7 +116,7 @@ class NetworkDelay(MessageFault):
 
     @property
     def affects_messages(self) -> bool:
-        """Whether single messages are drawn by their numbers."""
+        """Whether this fault decides per message, which requires numbered messages."""
         return self.named or self.share < 1 or self.delay_jitter is not None
 
     def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
@@ -127,7 +127,7 @@ class NetworkDelay(MessageFault):
         return Effect(injection.fault_id, "delay", self.delay + jitter_ns)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Delay messages by the state of the link or, in a run of numbered messages, one by one."""
+        """Set a delay on the link or, if the run numbers its messages, delay messages individually."""
         if context.injector is None:
             return impair(context, target, LinkEffect(delay_ns=self.delay))
         return super().inject(context, target, streams)
@@ -230,7 +230,7 @@ class NetworkMessage(Fault):
         return True
 
     def problems(self, where: Places) -> list[str]:
-        """Machines that do not exist."""
+        """Return an error message for each of ``source`` and ``target`` that is not a known machine."""
         ends = (self.source, self.target)
         return [unknown("machine", name, where.machines) for name in ends if name not in where.machines]
 

@@ -10,7 +10,7 @@ _READ = "faults.trace_read"
 
 
 def _of_traces(kind: str, tables: Tables) -> float:
-    """Facts of ``kind`` that belong to faults which read a trace."""
+    """Count the facts of ``kind`` that come from trace-driven faults."""
     traced = sorted({str(name) for name in tables.column(_READ, "fault")})
     return float(np.sum(np.isin(tables.column(kind, "fault").astype(str), traced)))
 

@@ -25,7 +25,7 @@ class SwitchLoss(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Switch it off, until the last such fault ends."""
+        """Turn the switch off until the last such fault ends."""
         set_switch = partial(context.datacenter.network.set_switch, target)
         return context.hold("switch", target, partial(set_switch, False), partial(set_switch, True))
 
@@ -58,7 +58,7 @@ class NetworkBandwidth(Fault):
 
 
 def impair(context: FaultContext, link: str, effect: LinkEffect) -> Undo:
-    """Add an effect to those on a link; call the result to remove it."""
+    """Add ``effect`` to the link's active effects, and return a function that removes it."""
     remove = context.link_effects.add(link, effect)
     _apply(context, link)
 

@@ -17,11 +17,12 @@ from feitian_sim.kernel import Duration, DurationDistribution, Stream, written
 
 
 class OperatorRollingRestart(ProcessFault):
-    """An operator restarts the processes of a role one after another, as for an upgrade, in machine order.
+    """An operator restarts the processes of a role one at a time, in machine order, as for an upgrade.
 
-    Each is stopped, started again after ``down``, and given ``pause`` until the next. After ``pause_after`` of them the
-    operator pauses to observe for ``pause_for``; with ``rollback`` those are then restarted once more, the last first,
-    and the rest is left alone. The operator does not wait until the group is healthy: that is what makes it a fault.
+    Each process is stopped and started again after ``down``; the next is stopped ``pause`` later. After ``pause_after``
+    processes, the operator waits for ``pause_for``. With ``rollback``, those processes are then restarted again in
+    reverse order, and the rest are left alone. This is a fault because the operator does not wait for the group to become
+    healthy.
     """
 
     kind: Literal["operator-rolling-restart"]
@@ -67,14 +68,14 @@ class OperatorRollingRestart(ProcessFault):
         return (",".join(super().injection_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """If no process runs, there is none to restart."""
+        """Return a reason to skip the fault if none of the processes is running, otherwise ""."""
         processes = [context.process(name) for name in target.split(",")]
         return (
             "" if any(process is not None and process.alive for process in processes) else "no process of the role runs"
         )
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Follow the plan; at the end, start what is still down and do no more."""
+        """Schedule the restarts. When the fault ends, start any stopped process and skip the remaining steps."""
         restart = _Restart(context)
         for step in plan(self, target.split(",")):
             context.sim.call_later(step.stop_ns, restart.stop, step.process)

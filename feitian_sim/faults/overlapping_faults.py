@@ -1,7 +1,7 @@
-"""Overlapping faults on one part: counts and stacks. Pure.
+"""Bookkeeping for overlapping faults on one part: reference counts and stacks of values. Pure.
 
-A machine that two faults hold down comes up when the last one ends. The factors of two faults that slow a disk down
-multiply until one ends.
+A machine that two faults hold down comes up when the last fault ends. The factors of two faults that slow a disk down
+multiply until one of the faults ends.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ class Holds:
         self._counts: dict[tuple[str, str], int] = {}
 
     def take(self, what: str, name: str) -> bool:
-        """Count one more fault on ``name``. Returns whether it is the first."""
+        """Increment the number of faults that hold ``name`` in state ``what``. Return whether this is the first."""
         count = self._counts.get((what, name), 0) + 1
         self._counts[what, name] = count
         return count == 1
 
     def release(self, what: str, name: str) -> bool:
-        """Count one fault less. Returns whether it was the last."""
+        """Decrement the number of faults that hold ``name`` in state ``what``. Return whether none remain."""
         count = self._counts.pop((what, name)) - 1
         if count:
             self._counts[what, name] = count
@@ -47,7 +47,7 @@ class Stack(Generic[V]):
         self._values: dict[str, dict[object, V]] = {}
 
     def add(self, name: str, value: V) -> Callable[[], None]:
-        """Put ``value`` in force; call the result to end it."""
+        """Add ``value`` to the active values for ``name``, and return a function that removes it."""
         token = object()
         self._values.setdefault(name, {})[token] = value
 

@@ -77,7 +77,7 @@ class NetworkPartition(Fault):
         return self
 
     def problems(self, where: Places) -> list[str]:
-        """Unknown names, groups that overlap or hold everything, and splits of too few machines."""
+        """Return errors for unknown names, overlapping or all-inclusive groups, and splits of too few machines."""
         if self.among is not None and self.among not in where.roles:
             return [unknown("role", self.among, tuple(where.roles))]
         if self.groups is not None:
@@ -89,7 +89,7 @@ class NetworkPartition(Fault):
         return []
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """The sides as one text: ``r0,r1/m3 | r2``; a drawn split draws from ``names``."""
+        """Return the partition's sides as one string, such as ``r0,r1/m3 | r2``; random splits use ``names``."""
         if self.groups is not None:
             return (_SIDES.join(",".join(group) for group in self.groups),)
         if self.split == "racks":
@@ -112,7 +112,7 @@ class NetworkPartition(Fault):
         return (",".join(names[position] for position in apart),)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Cut; heal at the end."""
+        """Partition the network, and heal it when the fault ends."""
         network = context.datacenter.network
         if self.split in ("ring", "bridge"):
             return partial(network.heal, network.limit_sight(_sight(context, target, is_ring=self.split == "ring")))
@@ -145,7 +145,7 @@ def _group_problems(groups: tuple[tuple[str, ...], ...], where: Places) -> list[
 
 
 def _sides_of(target: str, where: Places) -> list[tuple[str, ...]]:
-    """The machines of each side of a target; a machine that it does not name is on the last side."""
+    """Parse ``target`` into the machines on each side; unlisted machines go on the last side."""
     sides = [_members(side.split(","), where) for side in target.split(_SIDES)]
     named = {machine for side in sides for machine in side}
     rest = tuple(machine for machine in where.machines if machine not in named)
@@ -159,7 +159,10 @@ def _members(names: Sequence[str], where: Places) -> tuple[str, ...]:
 
 
 def _sight(context: FaultContext, target: str, *, is_ring: bool) -> dict[Station, list[Station]]:
-    """The machines that each still reaches, in a ring (in its order) or over a bridge (one half, bridge, other half)."""
+    """Map each machine to the machines that it can still reach in a ring or bridge partition.
+
+    ``target`` lists the ring in order, or one half, the bridge machine and the other half.
+    """
     sides: list[list[Station]] = [
         [context.datacenter.machine(name) for name in side.split(",")] for side in target.split(_SIDES)
     ]

@@ -46,7 +46,7 @@ class RackPowerLoss(Fault):
         return self
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """The racks that the mode draws, or those of the power domains that it draws."""
+        """Return the racks to cut: selected directly by the target's mode, or through their power domains."""
         if self.by == "rack":
             return super().injection_targets(names, where, stream)
         domains = select(self.target, tuple(dict.fromkeys(where.power_domain_of[rack] for rack in names)), stream)
@@ -90,7 +90,7 @@ class RackPdu(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Cut the power of machines drawn for each injection. A machine comes up when rack and strip have power."""
+        """Cut power to a random subset of the rack's machines; each restarts once its rack and strip have power."""
         machines = context.datacenter.rack(target).machines
         count = max(1, int(len(machines) * self.share + 0.5))
         chosen = sorted(streams(target, "strip").permutation(len(machines)).tolist()[:count])
@@ -135,7 +135,7 @@ class ClusterBrownout(Fault):
         return self
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Throttle the cores and, if it is drawn, cut the power, which returns after ``power_loss_duration``."""
+        """Throttle the cores and, with ``power_loss_probability``, cut the power for ``power_loss_duration``."""
         machine = context.datacenter.machine(target)
         speed_up = context.slow_down(machine, target, self.factor)
         restores: list[Undo] = []

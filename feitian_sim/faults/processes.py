@@ -18,7 +18,7 @@ from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Owner,
 
 
 class ProcessFault(Fault):
-    """A fault of single processes: of a role, or of its leader."""
+    """Base class for faults that target the processes of a role, or only its leader."""
 
     unit: ClassVar[Unit] = "role"
     loses_replicas: ClassVar[bool] = True
@@ -42,7 +42,7 @@ class ProcessFault(Fault):
         )
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A process that does not run can neither stop nor die."""
+        """Return a reason to skip the fault if the process is not running, otherwise ""."""
         process = context.process(target)
         return "" if process is not None and process.alive else "the process does not run"
 
@@ -68,7 +68,7 @@ class ProcessKill(ProcessFault):
         return self.restart_after
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Kill. The process starts again when the last fault on it ends and its machine is up, or with its machine."""
+        """Kill the process. It restarts with its machine, or when its last fault ends and the machine is up."""
         process = _process(context, target)
         context.holds.take("process", target)
         process.kill()
@@ -126,7 +126,7 @@ class ProcessCrashAt(ProcessFault):
     )
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Watch the disks of the process's machine, kill once at the chosen sync, and start again what died."""
+        """Kill the process or its machine at the chosen disk sync, and restart it after ``restart_after``."""
         process = _process(context, target)
         machine, watched = process.machine, process.owner
         left = [self.count]
@@ -177,11 +177,11 @@ class ProcessSlow(ProcessFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A process that is down is slow when it is started; only one that does not exist cannot be slow."""
+        """Return a reason to skip the fault if the process does not exist; a stopped process is slow on restart."""
         return "" if context.process(target) is not None else "the process does not exist"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Slow its computing down, beyond what slows its machine."""
+        """Slow the process down by ``factor``, on top of any slowdown of its machine."""
         return context.slow_down(_process(context, target), target, self.factor)
 
 
@@ -203,14 +203,17 @@ class ProcessRunaway(ProcessFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A process that is down computes when it is started; a machine with one core leaves it to others."""
+        """Return a reason to skip the fault if the process does not exist or its machine has only one core.
+
+        A stopped process starts spinning when it restarts.
+        """
         process = context.process(target)
         if process is None:
             return "the process does not exist"
         return "the machine has only one core" if process.machine.cpu.cores == 1 else ""
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Take the cores, beyond those of other such faults."""
+        """Occupy ``cores`` CPU cores, in addition to those occupied by other runaway faults."""
         process = _process(context, target)
         process.runaway_cores += self.cores
 
@@ -238,11 +241,11 @@ class MemoryLeak(ProcessFault):
     )
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A process that is down leaks when it is started."""
+        """Return a reason to skip the fault if the process does not exist; a stopped process leaks on restart."""
         return "" if context.process(target) is not None else "the process does not exist"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Leak, beside other such faults."""
+        """Start leaking memory at ``leak_rate``, in addition to any other leaks."""
         process = _process(context, target)
         return process.machine.memory.leak(process, self.leak_rate // 8)
 
@@ -265,7 +268,7 @@ class ProcessRestartStorm(ProcessFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Kill at once and at every interval. Only the supervisor restarts it, and not while another fault holds it."""
+        """Kill the process now and every ``interval``; its supervisor restarts it unless another fault holds it."""
         process = _process(context, target)
         lasts = [True]
 

@@ -11,7 +11,7 @@ _WATCHED = ("fuxi.worker", "fuxi.jobmaster")
 
 
 def absence(draw: FaultSampler) -> list[Line]:
-    """A chunk server is down for much of the phase. It returns after the repair, with surplus replicas to trim."""
+    """Stop a chunk server for much of the fault phase, so it returns after repair with surplus replicas."""
     machine, when = draw.of(draw.targets.roles[CHUNK_SERVERS]), draw.much_of_the_phase()
     process = {"role": CHUNK_SERVERS, "machine": machine}
     kill = _kill(when["at"], when["duration"], process)
@@ -19,7 +19,7 @@ def absence(draw: FaultSampler) -> list[Line]:
 
 
 def unwatched(draw: FaultSampler) -> list[Line]:
-    """Processes die unobserved: the Tubos of their machines are down, or their machine is cut off.
+    """Kill processes unobserved, while their machines' Tubo agents are down or their machine is cut off.
 
     Commands to start and to stop workers are retried until a Tubo is back, and then arrive in any order.
     """

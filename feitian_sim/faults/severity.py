@@ -27,13 +27,13 @@ class Between:
     high: float
 
     def at(self, uniform: float) -> float:
-        """The value for one uniform draw; whole where the bounds are whole numbers."""
+        """Map a uniform draw to a log-uniform value between the bounds; an integer if the bounds are integers."""
         found = self.low * steady.power(self.high / self.low, uniform)
         return int(found) if isinstance(self.low, int) else min(found, self.high)
 
 
 class _Drawn:
-    """The annotation: each bound is parsed, validated and serialised like the option itself."""
+    """Pydantic annotation that allows ``{between: [low, high]}``; each bound is handled like the option itself."""
 
     def __get_pydantic_core_schema__(self, source: Any, handler: GetCoreSchemaHandler) -> CoreSchema:
         return core_schema.no_info_wrap_validator_function(
@@ -71,5 +71,5 @@ def _write(value: Any, write: SerializerFunctionWrapHandler) -> Any:
 
 
 def highest(value: float) -> float:
-    """The value of an option, or the largest that can be drawn."""
+    """Return the upper bound if ``value`` is a ``Between`` range, otherwise ``value`` itself."""
     return value.high if isinstance(value, Between) else value

@@ -366,7 +366,7 @@ _DISK_LOSSES = ("disk-wiped", "disk-lost-write", "disk-fail")
 
 @dataclass(frozen=True, slots=True)
 class Profile:
-    """The probability of each family to be on, and the maximum number of injections of an enabled family."""
+    """The probability that each fault family is enabled, and the maximum injections per enabled family."""
 
     on: Mapping[str, float]
     injections: int
@@ -436,7 +436,7 @@ def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_
 
 
 def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Stream], until_ns: int) -> list[Line]:
-    """The faults of the first phase; ``stream(purpose)`` gives the seed's draws."""
+    """Draw the faults for the first phase of a check; ``stream(purpose)`` returns the seed's random streams."""
     chosen = PROFILES[profile]
     lines: list[Line] = []
     mood = stream("mood")
@@ -456,7 +456,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
 
 
 def _broken_for_good(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
-    """A fault that lasts to the end: the machine is down, cut off, or reachable for short moments only."""
+    """Draw a permanent fault that leaves the machine down, cut off, or only briefly reachable."""
     at = f"{after_ns // _US}us"
     draw, target = stream.uniform(), {"machine": machine}
     if draw < 0.3:
@@ -504,11 +504,11 @@ def draw_core(
     timeout_ns: int,
     max_outside: int | None = None,
 ) -> tuple[list[Line], tuple[str, ...]]:
-    """The faults that last to the end, from ``after_ns`` on, and the machines of the core.
+    """Draw permanent faults that start at ``after_ns``; return them and the machines that stay healthy.
 
-    ``down_of(members)``: how many members of a group of that size may be outside the core. ``timeout_ns``: the time
-    within which the core must have settled. Every timeout of the scenario is well below it. ``max_outside``: a limit for
-    all groups together.
+    The healthy machines are the core. ``down_of(members)`` is how many members of a group of that size may be outside the
+    core, and ``max_outside`` limits the total over all groups. ``timeout_ns`` is the time within which the core must
+    settle; every timeout in the scenario is well below it.
     """
     outside: dict[str, None] = {}
     for role in targets.groups:

@@ -35,7 +35,7 @@ _LISTED = 8
 
 
 def check_target(fault: Fault, cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> list[str]:
-    """The problems of the fault's target in this cluster, each with its remedy; empty when there are none.
+    """Return the errors in the fault's target for this cluster, each with a suggested fix.
 
     ``roles`` maps each role to the names of the machines that run it.
     """
@@ -58,7 +58,7 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
 
 
 def candidates(target: Target, unit: Unit, where: Places, leader: str | None = None) -> tuple[str, ...]:
-    """The names for which all conditions hold; ``leader`` is the machine that leads now, if it is known."""
+    """Return the names that match all conditions of ``target``; ``leader`` is the leader's machine, if known."""
     if unit == "rack":
         # The rack of the clients stands for many places and is in no power domain.
         return tuple(rack for rack in where.power_domain_of if _rack_fits(target, rack, where))
@@ -73,7 +73,7 @@ def candidates(target: Target, unit: Unit, where: Places, leader: str | None = N
 
 
 def select(target: Target | None, names: tuple[str, ...], stream: Stream) -> tuple[str, ...]:
-    """The names that ``mode`` selects, in their order. Spends as many draws as there are names, or none."""
+    """Return the names that ``mode`` selects, in order. Consumes either one random draw per name or none."""
     mode = target.mode if target is not None else "all"
     if mode in (None, "all") or len(names) <= 1:
         return names
@@ -168,7 +168,7 @@ def _name_problems(target: Target, where: Places) -> list[str]:
 
 
 def unknown(what: str, found: str, names: tuple[str, ...]) -> str:
-    """The message for a name that does not exist, with the nearest one that does."""
+    """Return an error message for an unknown name, suggesting the closest existing name."""
     if not names:
         return f"there is no {what.replace('_', ' ')} in this scenario, so not {found!r}"
     near = get_close_matches(found, names, n=1)
@@ -197,7 +197,7 @@ def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> lis
 
 
 def members_of(name: str, where: Places) -> tuple[str, ...]:
-    """The machines that a group's entry (a rack, a machine or a pattern) stands for."""
+    """Return the machines that match ``name``, which is a rack, a machine or a pattern."""
     return tuple(
         machine for machine in where.machines if fnmatchcase(machine, name) or fnmatchcase(rack_of(machine), name)
     )

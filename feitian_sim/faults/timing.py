@@ -37,9 +37,9 @@ def fixed_injection_ns(fault: Fault, number: int, streams: Streams) -> int | Non
 
 
 def time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: float | None = None) -> int:
-    """The time in service of ``target`` until its next failure by ``rate`` or ``distribution``. Spends one draw.
+    """Draw the time in service until ``target`` next fails, by ``rate`` or ``distribution``. Uses one draw.
 
-    ``survived``: for a target of the fault's ``age``, the share of the distribution that it has outlived.
+    ``survived`` is the fraction of the distribution that a target of the fault's ``age`` has already outlived.
     """
     stream = streams(target, "time in service")
     if fault.distribution is not None and survived is not None:

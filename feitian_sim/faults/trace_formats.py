@@ -30,7 +30,7 @@ TimeFormat = Literal["iso", "us", "seconds", "milliseconds", "microseconds"]
 
 
 class TraceColumns(StrictModel):
-    """Which columns of the CSV say when and where; the fault reads no others, and of these only what it needs."""
+    """The CSV columns that hold a failure's time and location. A fault reads only the columns that it needs."""
 
     time: str = Field(description="When it failed.")
     rack: Columns = Field(default=(), description="Columns that identify a rack. Default: all is one rack.")
@@ -141,7 +141,7 @@ FORMATS: Mapping[str, TraceFormat] = MappingProxyType(
 
 
 def resolved(config: TraceConfig) -> TraceFormat:
-    """The named format of ``config`` with the overrides of ``config``."""
+    """Return the trace format that ``config`` names, with the overrides in ``config`` applied."""
     known = FORMATS[config.format] if config.format is not None else None
     file = config.file or (known.file if known else None)
     columns = config.columns or (known.columns if known else None)

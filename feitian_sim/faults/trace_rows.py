@@ -50,7 +50,7 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class BadRow:
-    """A row that does not parse, or names something that is not there."""
+    """A row that cannot be parsed, or that names a machine or disk missing from the cluster."""
 
     line: int
     what: str
@@ -77,12 +77,12 @@ def rows(path: Path, known: TraceFormat) -> Iterator[Row | BadRow]:
 
 
 def instant_ns(text: str, time_format: TimeFormat) -> int:
-    """A time of the trace as integer nanoseconds of its clock. Raises ValueError."""
+    """Parse a trace timestamp into integer nanoseconds on the trace's clock. Raises ValueError."""
     return _instant(text, time_format)[0]
 
 
 def start_instant_ns(text: str, time_format: TimeFormat) -> int:
-    """A time in a scenario, written as in the trace or as in iso. Raises ValueError."""
+    """Parse a scenario's trace start time, in the trace's format or ISO format. Raises ValueError."""
     try:
         return instant_ns(text, time_format)
     except ValueError as error:
@@ -93,7 +93,10 @@ def start_instant_ns(text: str, time_format: TimeFormat) -> int:
 
 
 def _instant(text: str, time_format: TimeFormat) -> tuple[int, int]:
-    """A time and the midnight before it, in the trace's time zone; numbers count from a midnight."""
+    """Parse a timestamp; return it and the preceding midnight in the trace's time zone, in nanoseconds.
+
+    Numeric timestamps count from a midnight.
+    """
     unit = _UNITS.get(time_format)
     try:
         if unit is not None:

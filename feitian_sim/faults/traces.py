@@ -68,11 +68,11 @@ def read_trace(
     *,
     ends: bool = True,
 ) -> TraceReading:
-    """Read a trace for a cluster.
+    """Read a failure trace and map its rows to injections in ``cluster``.
 
-    ``end_ns`` is the end of the run: later rows are dropped, and counted. ``ends``: whether the fault has an end, which
-    the trace may give. Raises ScenarioError for a missing file, for bad rows unless they are dropped, and when no row is
-    injected.
+    ``end_ns`` is the end of the run: later rows are dropped and counted. ``ends`` says whether the fault has a duration,
+    which the trace may supply. Raises ScenarioError for a missing file, for bad rows unless they are dropped, and when no
+    row is injected.
     """
     known = _needed(resolved(config), unit, ends)
     path = find_data_file(known.file, base_dir, data_dirs, known.what_it_is)
@@ -119,7 +119,7 @@ def check_trace(config: TraceConfig, base_dir: Path | None, data_dirs: Sequence[
 
 
 def _needed(known: TraceFormat, unit: Unit, ends: bool) -> TraceFormat:
-    """The format without the columns that this fault does not read: they may be missing from the trace."""
+    """Return the format without the columns that this fault does not read, so the trace may omit them."""
     unread: dict[str, Any] = {} if unit == "disk" else {"disk": ()}
     if not ends:
         unread["down_minutes"] = None
@@ -134,7 +134,10 @@ def _nothing_to_inject(
     end_ns: int | None,
     dropped: Mapping[str, int],
 ) -> str:
-    """The message when no row is injected, with its remedy; ``affected``: rows for another window or a longer run."""
+    """Build the error message, with a suggested fix, for a trace from which no row is injected.
+
+    ``affected`` holds the rows that a different window or a longer run would inject.
+    """
     reasons = [f"{count} {reason}" for reason, count in sorted(dropped.items(), key=lambda entry: (-entry[1], entry[0]))]
     more = f", and {len(reasons) - _SHOWN} more reasons" if len(reasons) > _SHOWN else ""
     cause = f"{', '.join(reasons[:_SHOWN])}{more}"
@@ -209,7 +212,7 @@ class _FirstSeen:
 
 
 def _own_name(row: Row) -> str:
-    """The row's columns as one name; a column may repeat those before it: r3, r3/m12."""
+    """Join the row's location columns into one name; a column may include the earlier ones (r3, r3/m12)."""
     name = ""
     for part in (*row.rack, *row.machine, *row.disk):
         name = part if not name or part.startswith(f"{name}/") else f"{name}/{part}"
@@ -217,7 +220,7 @@ def _own_name(row: Row) -> str:
 
 
 def _unknown(read: Sequence[Row | BadRow], unit: Unit, cluster: ClusterConfig) -> dict[int, BadRow]:
-    """By line, the rows whose own names are not in the cluster."""
+    """Return a ``BadRow`` for each row that names a part missing from the cluster, keyed by line number."""
     where = places(cluster, {})
     names = where.disks if unit == "disk" else where.servers
     there = dict.fromkeys(names)
@@ -261,7 +264,7 @@ def _cut(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | 
 
 
 def _disk_counts(cluster: ClusterConfig) -> list[list[int]]:
-    """For each rack the number of disks of each machine."""
+    """Return the number of disks in each machine, grouped by rack."""
     return [[kind.machine.disk_count for kind in kinds] for kinds in cluster.inventory.by_rack()]
 
 

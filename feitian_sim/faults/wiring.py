@@ -34,9 +34,9 @@ def install(
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
     ``daemons`` is read again at each injection, so it may grow. ``duration_ns`` is the end of the run: later rows of a
-    trace are counted as dropped. ``leaders`` gives the leader's machine for each role that elects one.
-    ``explicit_until_ns``: faults of single messages prevent elision until this time, if they are all over by then. With
-    ``margin_ns`` they prevent it only while they last, and for that margin before and after.
+    trace are counted as dropped. ``leaders`` returns the leader's machine for each role that elects one. Per-message
+    faults need every message to be simulated, so they disable message elision until ``explicit_until_ns``, provided that
+    they all end by then. With ``margin_ns`` they disable it only while they last, plus that margin before and after.
     """
     context = FaultContext(sim, datacenter, daemons, leaders or {})
     if any(fault.affects_messages for fault in faults):
@@ -61,7 +61,7 @@ def install(
 
 
 def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
-    """The spans of time in which no message may be elided."""
+    """Return the time spans in which every message must be simulated rather than elided."""
     # Where there is an injector, it also applies the faults that affect all messages of a link.
     spans = [_span(fault) for fault in faults if fault.affects_messages or isinstance(fault, MessageFault)]
     if any(end_ns > until_ns for _, end_ns in spans):
@@ -78,7 +78,7 @@ def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | N
 
 
 def _span(fault: Fault) -> tuple[int, float]:
-    """The span of time within which a fault needs explicit messages. One that names its message takes any."""
+    """Return the time span in which ``fault`` needs every message simulated; empty if it names one message."""
     if fault.trigger == "message":
         return 0, 0
     lasting = fault.lasting

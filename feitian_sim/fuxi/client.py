@@ -29,7 +29,7 @@ class Refused(str):
 
 
 class FuxiClient:
-    """The client of one process, which acts for ``user``."""
+    """The Fuxi client of one process; it makes requests on behalf of ``user``."""
 
     def __init__(self, endpoint: Endpoint, directory: LeaderDirectory, user: str, config: FuxiConfig) -> None:
         self._endpoint = endpoint
@@ -40,7 +40,7 @@ class FuxiClient:
     def submit(
         self, app: str, kind: Kind, description: Any, done: Done, *, group: str = "", size_bytes: int = 4096
     ) -> None:
-        """Submit an application; ``done(Submitted)`` when the FuxiMaster has persisted it."""
+        """Submit an application, and call ``done(Submitted)`` once the FuxiMaster has persisted it."""
         self._request(Submit(app, kind, self.user, description, size_bytes, group), self._config.call, done)
 
     def stop(self, app: str, done: Done) -> None:
@@ -48,11 +48,11 @@ class FuxiClient:
         self._request(Stop(app), self._config.call, done)
 
     def status(self, app: str, done: Done) -> None:
-        """``done(Status)``: the present state of an application."""
+        """Fetch an application's current state, and pass it to ``done`` as a ``Status``."""
         self._request(AskStatus(app), self._config.call, done)
 
     def end_of(self, app: str, done: Done) -> None:
-        """``done(Status)`` when the application has ended, or if the FuxiMaster does not know it."""
+        """Call ``done(Status)`` once the application has ended, or if the FuxiMaster does not know it."""
 
         def reported(status: Status | Refused) -> None:
             if isinstance(status, Status) and status.state in ("waiting", "running"):
@@ -63,7 +63,7 @@ class FuxiClient:
         self._request(AskStatus(app, until_ended=True), self._config.watch, reported)
 
     def wait(self, operation: Callable[..., None], *args: Any, **options: Any) -> CallEvent:
-        """An operation as an event: ``status = yield client.wait(client.end_of, app)``."""
+        """Start ``operation`` and return an event to yield on: ``status = yield client.wait(client.end_of, app)``."""
         event = CallEvent(self._endpoint.sim)
         operation(*args, event.arrived, **options)
         return event

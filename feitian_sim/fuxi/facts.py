@@ -1,7 +1,7 @@
-"""Facts about applications, machines, masters and packages, and, if a checker subscribes, about every process.
+"""Facts about applications, machines, masters and packages, plus per-process facts for checkers.
 
-Canonical facts are few: an application has some, a machine has none unless it fails. Grants and processes are in the
-millions. Their facts are details, built only if there is a subscriber for their kind.
+Canonical facts are few: several per application, and none for a machine unless it fails. Grants and processes number in
+the millions, so their facts are detail facts, built only if their kind has a subscriber.
 """
 
 from __future__ import annotations
@@ -71,7 +71,10 @@ class MasterStopped(Fact):
 
 @fact("fuxi.machine_lost", due_to="no fuxi.heartbeat from {item.machine}")
 class MachineLost(Fact):
-    """The FuxiMaster counts a machine and everything that ran there as lost. ``silent_ns``: since its last message."""
+    """The FuxiMaster has declared a machine and all its processes lost.
+
+    ``silent_ns`` is the time since the machine's last message.
+    """
 
     machine: str
     silent_ns: int
@@ -102,7 +105,7 @@ class MachineEnabled(Fact):
 
 @fact("fuxi.machine_drained")
 class MachineDrained(Fact):
-    """The operator has learned that a drained machine is empty. ``start_ns``: when it requested the drain."""
+    """The operator has learned that a drained machine is empty; the drain was requested at ``start_ns``."""
 
     machine: str
     start_ns: int
@@ -119,10 +122,10 @@ class TuboAdopted(Fact):
 
 @fact("fuxi.decisions", canonical=False)
 class Decisions(Fact):
-    """The decisions of the FuxiMaster since the last sample: number of requests, and times from arrival to decision.
+    """The number of requests that the FuxiMaster decided since the last sample, and their latency.
 
-    ``expired``: requests whose callers had timed out before they were handled, and the sum of their waiting times.
-    ``longest_ns``: the longest time among both.
+    Latency runs from arrival to decision. ``expired`` counts requests whose callers timed out before they were handled,
+    and ``expired_ns`` sums their waiting times. ``longest_ns`` is the longest time among decided and expired requests.
     """
 
     count: int
@@ -151,14 +154,19 @@ class PackageFetched(Fact):
 
 @fact("fuxi.usage", canonical=False)
 class UsageSampled(Fact):
-    """One resource of the whole cell at an instant, in the units of resource vectors.
+    """A cell-wide usage sample for one resource, in the units of resource vectors.
 
-    ``capacity``: of all machines, also those that are down, without those that an operator has switched off (FM_total).
-    ``wanted``: granted and still waited for. ``planned``: granted by the FuxiMaster, without what was reported free
-    again, even if the FuxiMaster has not had the time to grant that again (FM_planned). ``obtained``: held by
-    applications as far as they know (AM_obtained). ``used``: by the processes of the Tubos (FA_planned). While no
-    FuxiMaster serves, ``planned`` and ``obtained`` are what the Tubos still allow applications, and ``wanted`` is as it
-    was before. The columns ``*_seconds`` are the integrals of these five over time since the start.
+    - ``capacity``: the total of all machines, including those that are down but not those that an operator has switched
+      off (FM_total).
+    - ``wanted``: the granted amount plus pending requests.
+    - ``planned``: granted by the FuxiMaster, minus the amount reported free again, even if not yet granted anew
+      (FM_planned).
+    - ``obtained``: the amount that applications believe they hold (AM_obtained).
+    - ``used``: the amount used by the Tubos' processes (FA_planned).
+
+    While no FuxiMaster serves, ``planned`` and ``obtained`` are the amount that the Tubos still allow applications, and
+    ``wanted`` keeps its last value. The ``*_seconds`` columns are the integrals of these five values over time since the
+    start.
     """
 
     resource: str
@@ -176,9 +184,10 @@ class UsageSampled(Fact):
 
 @fact("fuxi.units_wanted", canonical=False)
 class UnitsWanted(Fact):
-    """At the end of a run: an application waits for ``count`` of a unit (0: its master).
+    """At the end of a run, an application is still waiting for ``count`` grants of ``unit`` (0 is its master).
 
-    ``reason``: the request and the reason it is pending; ``for_ever``: it stays pending even if other applications end.
+    ``reason`` describes the request and why it is pending. ``for_ever`` means that it would stay pending even if other
+    applications ended.
     """
 
     app: str
@@ -201,8 +210,7 @@ class QueueSampled(Fact):
 
 @fact("fuxi.quota", canonical=False)
 class QuotaSampled(Fact):
-    """A quota group at an instant: its dominant share of the cell, its guaranteed share, and the share that it would
-    use."""
+    """A sample of a quota group's dominant share of the cell, its guaranteed share, and the share it wants."""
 
     group: str
     share_ratio: float
@@ -214,7 +222,7 @@ class QuotaSampled(Fact):
 class QuotaRestored(Fact):
     """A quota group has regained its guaranteed share, capped by its demand, to within 2 % of the cell.
 
-    It had less since ``start_ns``.
+    The group had been below that share since ``start_ns``.
     """
 
     group: str
@@ -223,7 +231,7 @@ class QuotaRestored(Fact):
 
 @fact("fuxi.asked_back", canonical=False)
 class UnitsAskedBack(Fact):
-    """An application above its fair share was requested to return units between two instances.
+    """An application above its fair share was asked to return units as their current instances finish.
 
     A negative count withdraws the request, since the units may be preempted for a request that takes precedence.
     """
@@ -262,7 +270,7 @@ class Decided(Fact):
 
 @fact("fuxi.allowed", canonical=False, detail=True)
 class Allowed(Fact):
-    """A Tubo has applied a change of how many processes of a unit may run on its machine."""
+    """A Tubo has changed by ``delta`` the number of processes of a unit that may run on its machine."""
 
     machine: str
     app: str
@@ -272,7 +280,7 @@ class Allowed(Fact):
 
 @fact("fuxi.process_started", canonical=False, detail=True)
 class ProcessStarted(Fact):
-    """A process holds its unit's resources from now on; worker 0 of unit 0 is an application master."""
+    """A process has started and holds its unit's resources; worker 0 of unit 0 is an application master."""
 
     machine: str
     app: str
@@ -295,8 +303,11 @@ class ProcessEnded(Fact):
 
 @fact("fuxi.worker_ready", canonical=False, detail=True)
 class WorkerReady(Fact):
-    """A worker is ready. ``start_ns``: since it was requested; of this, ``waiting_ns`` for an allowance and
-    ``package_ns`` for its package."""
+    """A worker is ready, ``start_ns`` after it was requested.
+
+    Of that time, it spent ``waiting_ns`` waiting for the FuxiMaster's permission to run and ``package_ns`` waiting for
+    its package.
+    """
 
     machine: str
     app: str

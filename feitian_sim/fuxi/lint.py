@@ -30,11 +30,11 @@ class RunsWorkers(Protocol):
     """The section of a service that gets its workers from Fuxi."""
 
     def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
-        """The resources of one worker: their key path within the section, and the amounts."""
+        """Return the key path of a worker's resources within this section, and the amounts by name."""
 
 
 def fuxi_is_possible(draft: LintContext) -> Iterator[Problem]:
-    """Machines offer resources, and there are enough for the FuxiMasters and for an application master."""
+    """Check that machines offer resources, and that the FuxiMasters and an application master fit."""
     fuxi, cluster = draft.config(FuxiConfig), draft.cluster
     if fuxi is None or not draft.is_valid(("fuxi",), ("cluster",), ("cluster", "machine"), ("pangu",)):
         return
@@ -60,7 +60,7 @@ def fuxi_is_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def jobs_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
-    """A worker of each task and of each role that the scenario describes fits on a machine."""
+    """Check that a worker of each task and role in the scenario fits on some machine."""
     fuxi, cluster = draft.config(FuxiConfig), draft.cluster
     if fuxi is None or not draft.is_valid(("fuxi",), ("cluster",), ("cluster", "machine")):
         return
@@ -89,7 +89,7 @@ def service_workers(draft: LintContext) -> Iterator[tuple[KeyPath, str, Mapping[
 
 
 def service_workers_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
-    """A worker of each service fits on a machine."""
+    """Check that a worker of each service fits on some machine."""
     fuxi, cluster = draft.config(FuxiConfig), draft.cluster
     if fuxi is None or not draft.is_valid(("fuxi",), ("cluster",)):
         return
@@ -103,19 +103,19 @@ def service_workers_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
 
 
 def amounts_of_shape(job: Any) -> dict[str, int]:
-    """The resources of each worker of a job that is described by its shape; empty for other jobs."""
+    """Return the per-worker resources of a benchmark job (wordcount, terasort, sort); empty for other jobs."""
     return {CPU: max(1, round(job.cpu * MILLICORES)), MEMORY: job.memory} if hasattr(job, "cpu") else {}
 
 
 def offers(fuxi: FuxiConfig, cluster: ClusterConfig) -> list[tuple[Vector, int]]:
-    """The resources of a machine of each kind, and the number of these machines. ``fuxi``: as it is in the cluster."""
+    """Return (capacity, machine count) for each machine kind. ``fuxi`` must come from ``in_cluster``."""
     return [(fuxi.resources.capacity(kind.machine), kind.count) for kind in cluster.kinds]
 
 
 def _too_large(
     requested: Mapping[str, int], there: Sequence[Vector], dimensions: Dimensions
 ) -> Iterator[tuple[str, str]]:
-    """The resources of which a worker needs more than any machine offers, each with a message."""
+    """Yield (resource, error message) for each requested resource that no machine can supply."""
     is_rejected = False
     requested = dimensions.with_known_models(requested)
     for resource, amount in requested.items():
@@ -135,7 +135,7 @@ def _too_large(
 
 
 def packages_are_somewhere(draft: LintContext) -> Iterator[Problem]:
-    """Each package that workers need is a package of the cell or a file of Pangu."""
+    """Check that each package that workers need is declared in the cell or is a Pangu file path."""
     fuxi = draft.config(FuxiConfig)
     if fuxi is None or not draft.is_valid(("fuxi",), ("pangu",)):
         return
@@ -167,7 +167,7 @@ def _written(draft: LintContext, number: KeyPath, below: KeyPath) -> KeyPath:
 
 
 def _key_of(resource: str) -> KeyPath:
-    """The key by which a worker's need of a resource is written."""
+    """Return the scenario key path under which a worker requests ``resource``."""
     if resource.startswith(gpu_of("")):
         return ("gpu_model",)
     return (resource,) if resource in (*PHYSICAL, GPU) else ("virtual", resource)

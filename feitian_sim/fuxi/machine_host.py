@@ -57,7 +57,7 @@ class MachineHost:
         return cores, memory, sum(unit.vector[self._gpu] * unit.held for unit in units) if self._gpu >= 0 else 0
 
     def _children(self, kind: type[Process]) -> list[tuple[int, Owner]]:
-        """Application masters or workers, each with its memory: what it was granted."""
+        """Return (granted memory, owner) for each live process of ``kind``: application masters or workers."""
         found: list[Process | None] = []
         for app in self.table.live:
             found += app.workers.values() if kind is WorkerProcess else (app.master,)
@@ -69,11 +69,11 @@ class MachineHost:
 
     @property
     def daemons(self) -> tuple[Daemon, ...]:
-        """The daemons that faults can reach."""
+        """The daemons on this machine that faults can target."""
         return (self.tubo.daemon, self.runtime.daemon, self._applications)
 
     def start(self) -> None:
-        """Start everything, in the order in which a machine does."""
+        """Start this machine's Fuxi daemons in boot order."""
         for daemon in (self._table_daemon, self.runtime.daemon, self._applications, self.tubo.daemon):
             daemon.start()
 

@@ -60,8 +60,10 @@ NOT_SERVING = "this FuxiMaster does not serve"
 
 @record
 class AskStatus:
-    """Client to FuxiMaster: what state is an application in? ``until_ended``: answer when it has ended, or shortly
-    before the call expires."""
+    """Client to FuxiMaster: request an application's status.
+
+    With ``until_ended``, the reply comes when the application has ended, or shortly before the call expires.
+    """
 
     app: str
     until_ended: bool = False
@@ -121,9 +123,9 @@ class AwaitDrain:
 
 @record
 class DrainStatus:
-    """FuxiMaster to operator: what a drain waits for; empty when the machine holds no work any more.
+    """FuxiMaster to operator: ``waits_for`` names the work that blocks a drain; empty if none is left.
 
-    ``is_drained``: whether the machine is still to be drained; it may have been returned to service.
+    ``is_drained`` says whether the machine is still marked for draining; it may have been returned to service.
     """
 
     waits_for: str = ""
@@ -135,9 +137,9 @@ class DrainStatus:
 
 @record
 class Running:
-    """Tubo to FuxiMaster: of one unit on its machine, ``allowed`` processes may run, and ``held`` exist.
+    """Tubo to FuxiMaster: the process counts for one unit; ``allowed`` may run and ``held`` exist.
 
-    ``returning``: processes beyond ``allowed`` whose units were taken back, and which have not ended yet.
+    ``returning`` counts the processes beyond ``allowed`` whose units were revoked and which have not exited yet.
     """
 
     app: str
@@ -208,7 +210,7 @@ class Beat:
 
 @record
 class Freed:
-    """``count`` processes of a unit have ended and their resources are free; ``reason`` they ended."""
+    """``count`` processes of a unit have ended for ``reason``, and their resources are free."""
 
     app: str
     unit: int
@@ -259,9 +261,9 @@ class Allowance:
 
 @record
 class Allow:
-    """FuxiMaster to Tubo: changed allowances. The Tubo enforces reduced ones: after ``grace_ns`` it kills processes.
+    """FuxiMaster to Tubo: changes to process allowances. Excess processes are killed after ``grace_ns``.
 
-    Within one epoch no number is used twice, and each is one more than the last that was applied or is void.
+    Within one epoch, ``seq`` is never reused, and is one more than the last number that was applied or is void.
     """
 
     epoch: int
@@ -299,8 +301,10 @@ class EndApp:
 
 @record
 class EndMaster:
-    """FuxiMaster to Tubo: masters of an application up to this attempt have a successor on another machine. End them,
-    but not the workers."""
+    """FuxiMaster to Tubo: stop the application's masters up to ``attempt``, but not its workers.
+
+    Those masters have a successor on another machine.
+    """
 
     epoch: int
     app: str
@@ -312,7 +316,10 @@ class EndMaster:
 
 @record
 class Preference:
-    """The number of units of a request that are preferred on a machine or rack; they are part of the whole request."""
+    """A request to place ``count`` of the requested units on a given machine or rack, if possible.
+
+    These units are part of the total request, not additional to it.
+    """
 
     level: Level
     name: str
@@ -321,11 +328,11 @@ class Preference:
 
 @record
 class UnitDemand:
-    """An application's demand for one unit from now on; ``wanted`` counts those that are not granted yet.
+    """An application's demand for one resource unit; ``wanted`` is the number not yet granted.
 
-    In a :class:`Demand` ``wanted`` and the counts of preferences are changes; in :class:`Register` they are totals. The
-    first message about a unit defines it: ``vector``, ``priority`` (larger is more urgent). ``avoid``: machines on
-    which the application wants no grants (its own blacklist); the whole list each time that it changes, else None.
+    In a :class:`Demand`, ``wanted`` and the preference counts are deltas; in :class:`Register` they are totals. The first
+    message about a unit defines its ``vector`` and ``priority`` (larger is more urgent). ``avoid`` is the application's
+    own blacklist of machines: the full list whenever it changes, otherwise None.
     """
 
     unit: int
@@ -369,10 +376,10 @@ class Register:
 
 @record
 class Registered:
-    """FuxiMaster to application master: it is registered. Contains its holdings as the Tubos report them, and the
-    disabled machines.
+    """FuxiMaster to application master: confirms registration, with its holdings and the disabled machines.
 
-    Grants with numbers up to ``settled`` are included in the holdings, or void.
+    The holdings are those that the Tubos report. Grants with numbers up to ``settled`` are included in the holdings, or
+    void.
     """
 
     epoch: int
@@ -404,13 +411,15 @@ class Demand:
 
 @record
 class Granted:
-    """FuxiMaster to application master: units granted; negative counts are taken back (preempted, or the machine is
-    lost).
+    """FuxiMaster to application master: grants, or revocations if negative (preemption or a lost machine).
 
-    ``lost``: machines that are lost with all that ran there; ``disabled``: machines on which nothing is granted any
-    more; ``enabled``: those on which units may be granted again; ``requested``: units to be given back for the sake of
-    fairness, each when its worker has ended its present instance (negative: no longer). Number 0 only announces that
-    there is a FuxiMaster of this epoch. Answered by :class:`Heard`.
+    - ``lost``: machines that were lost, with all their processes.
+    - ``disabled``: machines that get no more grants.
+    - ``enabled``: machines that may get grants again.
+    - ``requested``: units to return for fairness, each after its worker finishes its current instance; a negative count
+      withdraws the request.
+
+    Sequence number 0 only announces a FuxiMaster of this epoch. Answered by :class:`Heard`.
     """
 
     app: str

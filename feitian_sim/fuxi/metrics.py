@@ -20,7 +20,7 @@ _USAGE, _DECISIONS, _QUOTA = "fuxi.usage", "fuxi.decisions", "fuxi.quota"
 
 
 def _share(resource: str, column: str) -> Callable[[Tables], Measured]:
-    """Time average of a column over that of the capacity, after the warm-up."""
+    """Return a metric: the time average of ``column`` divided by that of the capacity, after the warm-up."""
 
     def measured(tables: Tables) -> Measured:
         part, whole = (tables.growth(_USAGE, f"{name}_seconds", resource=resource) for name in (column, "capacity"))
@@ -51,7 +51,7 @@ def _quota_wait(tables: Tables) -> Measured:
 
 
 def _decisions(tables: Tables) -> dict[str, Column]:
-    """The rows of fuxi.decisions after the warm-up; the one at its end counts what was decided before."""
+    """Return the fuxi.decisions rows after the warm-up, excluding the row that covers the warm-up itself."""
     columns = tables.settled(_DECISIONS)
     if not columns:
         return {}

@@ -1,7 +1,7 @@
 """The operator of Fuxi: drains machines, returns them to service, and learns when they are empty.
 
-It is a client of the FuxiMaster with its own permission. A drain in progress is in the list of unfinished work, with what
-it waits for.
+The operator is a client of the FuxiMaster with its own permission. Each drain in progress is listed as unfinished work,
+together with the work that blocks it.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class _Drain:
 
 
 class FuxiOperator:
-    """The operator's process with this endpoint. Commands are idempotent, so a successor may resend them."""
+    """The operator's client of the FuxiMaster. Commands are idempotent, so a successor may resend them."""
 
     def __init__(self, endpoint: Endpoint, directory: LeaderDirectory, config: FuxiConfig) -> None:
         self._sim = endpoint.sim
@@ -46,7 +46,7 @@ class FuxiOperator:
         self._drains: dict[str, _Drain] = {}
 
     def drain(self, machines: Sequence[str], done: Done) -> None:
-        """Drain machines; ``done(machine, "")`` for each when it holds no work any more."""
+        """Drain ``machines``, and call ``done(machine, "")`` for each once it has no work left."""
         for machine in machines:
             self._forget(machine)
             self._drains[machine] = drain = _Drain(self._sim.now, done)
@@ -54,7 +54,7 @@ class FuxiOperator:
         self._order(ChangeMachines(tuple(machines), "drain"), self._await, done)
 
     def return_to_service(self, machines: Sequence[str], done: Done) -> None:
-        """Return machines to service, drained or not yet; ``done(machine, "")`` for each once that is durable."""
+        """Return ``machines`` to service, even mid-drain, and call ``done(machine, "")`` once that is durable."""
         for machine in machines:
             self._forget(machine)
         self._order(ChangeMachines(tuple(machines), "return"), lambda machine: done(machine, ""), done)

@@ -1,7 +1,7 @@
-"""The permission that each message of Fuxi needs: one on an application, or being a module of Fuxi.
+"""The permission that each Fuxi message requires: a right on an application, or being a Fuxi module.
 
 A user may submit, query and stop applications; the FuxiMaster also rejects a user who submits in another user's name.
-Messages between FuxiMasters, Tubos, workers and application masters are for modules of the platform alone.
+Only platform modules may send the messages between FuxiMasters, Tubos, workers and application masters.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ def _application(message: Any) -> str:
 
 
 def _in_service(message: Any) -> str:
-    """Resource of a request to a partition: the one that its body names, otherwise the service."""
+    """Return the resource to authorise for a partition request: the one in its body, otherwise the service."""
     resource: Callable[[str], str] | None = getattr(message.body, "resource", None)
     return _application(message) if resource is None else resource(message.app)
 

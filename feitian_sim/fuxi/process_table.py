@@ -44,7 +44,7 @@ class Process:
 
 
 class WorkerProcess(Process):
-    """A worker. The worker runtime knows its work."""
+    """A worker process. Its work is managed by the worker runtime."""
 
     __slots__ = ("batch", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec", "started_ns")
 
@@ -77,7 +77,7 @@ class MasterHere(Process):
 
 
 class ProcessCounts:
-    """The resources of processes, by dimension, on one machine or on all that share this object."""
+    """The total resources of processes, by dimension, over all machines that share this object."""
 
     __slots__ = ("ending", "held")
 
@@ -94,7 +94,7 @@ def _add(amounts: defaultdict[int, int], vector: Vector, count: int) -> None:
 
 
 class UnitHere:
-    """A unit of an application on this machine."""
+    """The process allowance and process counts of one application's resource unit on this machine."""
 
     __slots__ = (
         "allowed", "app", "ending", "forgone", "forgone_until_ns", "held", "number", "returning", "revoked", "unused_ns",
@@ -127,12 +127,11 @@ class UnitHere:
 
     @property
     def is_idle(self) -> bool:
-        """Whether it has no process, no allowance, and no process that waits for one."""
+        """Whether the unit has no process, no allowance, and no process waiting for an allowance."""
         return not (self.allowed or self.held or self.waiting or self.revoked) and self.unused_ns < 0
 
     def revoke(self, count: int, due_ns: int) -> int:
-        """Take back ``count`` allowances, by ``due_ns``. Returns how many of them are unused, and to be given back at
-        once."""
+        """Revoke ``count`` allowances with deadline ``due_ns``. Return how many are unused and can be freed now."""
         revoked = min(count, self.allowed)
         idle = min(revoked, self.unused)
         left = revoked - idle
@@ -164,7 +163,7 @@ class UnitHere:
             self.add_ending(ending)
 
     def release(self) -> None:
-        """One process has ended, and its allowance with it; allowances that were taken back go first."""
+        """Remove one exited process and its allowance, using up revoked allowances first."""
         self.add_held(-1)
         if not self.revoked:
             self.allowed -= 1
@@ -178,7 +177,7 @@ class UnitHere:
 
 
 class AppHere:
-    """One application on a machine."""
+    """The processes and allowances of one application on this machine."""
 
     __slots__ = ("address", "attempt", "counts", "ended", "gone", "master", "name", "past", "serial", "units", "workers")
 
@@ -207,7 +206,7 @@ class AppHere:
         return all(unit.is_idle for unit in self.units.values())
 
     def unit(self, number: int, vector: Vector) -> UnitHere:
-        """A unit, made at its first use."""
+        """Return unit ``number``, creating it on first use."""
         known = self.units.get(number)
         if known is None:
             known = self.units[number] = UnitHere(self, number, vector)
@@ -248,7 +247,7 @@ class ProcessTable:
             observer()
 
     def clear(self) -> None:
-        """The machine is down: every process dies with it."""
+        """Kill all processes and empty the table, because the machine has gone down."""
         apps, self.apps = self.apps, {}
         self._live.clear()
         self.epoch = self.received = 0
@@ -268,7 +267,7 @@ class ProcessTable:
         self.on_change()
 
     def app(self, name: str) -> AppHere:
-        """An application, made at its first use."""
+        """Return the entry for application ``name``, creating it on first use."""
         known = self.apps.get(name)
         if known is None:
             self._serial += 1
@@ -287,18 +286,18 @@ class ProcessTable:
         return not self._live
 
     def rest(self, app: AppHere) -> None:
-        """Leave an application out of searches while it has nothing here."""
+        """Remove ``app`` from :attr:`live` if it is idle, so that searches skip it."""
         if app.is_idle:
             self._live.pop(app, None)
 
     def forget_if_done(self, app: AppHere) -> None:
-        """Forget an application that has ended and has nothing here any more."""
+        """Remove ``app`` if it has ended and has no processes or allowances left on this machine."""
         if app.ended and not any(unit.allowed or unit.held for unit in app.units.values()):
             self.apps.pop(app.name, None)
             self._live.pop(app, None)
 
     def own(self, process: Process, owner: Owner) -> None:
-        """The process exists from now on, as ``owner``."""
+        """Attach ``owner`` to a newly created process, and watch for its death."""
         process.owner = owner
         host = self.hosts.get(type(process))
         if host is not None:
@@ -320,7 +319,7 @@ class ProcessTable:
     # Views
 
     def running(self) -> tuple[Running, ...]:
-        """The allowance and the use of each application."""
+        """Return the allowed and existing process counts for each active unit of each application."""
         return tuple(
             Running(app.name, unit.number, unit.vector, unit.allowed, unit.held, unit.returning)
             for app in self.apps.values()
@@ -346,7 +345,7 @@ class ProcessTable:
         return found
 
     def audit(self) -> str:
-        """The counts that do not match; empty when all do."""
+        """Return a description of the first inconsistent count, or "" if all counts are consistent."""
         try:
             self.check()
         except AssertionError as error:

@@ -50,12 +50,12 @@ class Dimensions:
 
     @property
     def barred(self) -> tuple[str, ...]:
-        """The models that a process may have to be kept away from: all, where there are more than two."""
+        """The GPU models that get a ``gpu-other-than`` dimension: all if there are more than two, otherwise none."""
         return self.gpus if self.gpus is not None and len(self.gpus) > _CHOICE else ()
 
     @property
     def gpu(self) -> int:
-        """The position of the GPUs of all models; -1 where there are none."""
+        """The vector index of the dimension that counts GPUs of any model; -1 if the cell has no GPUs."""
         return -1 if self.gpus is None else len(PHYSICAL) + len(self.virtual)
 
     @property
@@ -64,7 +64,7 @@ class Dimensions:
         return (0,) * len(self.names)
 
     def vector(self, amounts: Mapping[str, int]) -> Vector:
-        """The vector of named amounts; unnamed resources are 0. If several GPU models are named, any will do.
+        """Convert named amounts to a vector; omitted resources are 0. If several GPU models are named, any will do.
 
         Raises KeyError for a resource that the cell does not have.
         """
@@ -79,7 +79,7 @@ class Dimensions:
         return tuple(amounts.get(name, 0) for name in self.names)
 
     def with_known_models(self, amounts: Mapping[str, int]) -> Mapping[str, int]:
-        """The amounts without the models of GPUs that no machine has, as long as one is left."""
+        """Return ``amounts`` without the GPU models that the cell lacks, unless that would remove every model."""
         models = _models(amounts)
         there = [name for name in models if name in self.names]
         absent = [name for name in models if name not in there] if there else []
@@ -87,17 +87,17 @@ class Dimensions:
 
 
 def gpu_of(model: str) -> str:
-    """The name of the resource: GPUs of this model."""
+    """Return the resource name for GPUs of ``model``."""
     return f"{GPU}.{model}"
 
 
 def other_than(model: str) -> str:
-    """The name of the resource that machines have whose GPUs are of another model."""
+    """Return the name of the marker resource offered by machines whose GPUs are not of ``model``."""
     return f"{GPU}-other-than.{model}"
 
 
 def gpus_requested(thousandths: int, models: Iterable[str]) -> dict[str, int]:
-    """The GPUs that a process needs, by the name of the resource. Any of ``models`` will do; without them, any GPU."""
+    """Return a process's GPU request by resource name. Any of ``models`` will do; if it is empty, any GPU."""
     return dict.fromkeys((GPU, *(gpu_of(model) for model in models)), thousandths) if thousandths else {}
 
 
@@ -111,5 +111,5 @@ def format_gpus(thousandths: int) -> str:
 
 
 def fits(need: Vector, free: Vector) -> bool:
-    """Whether ``free`` has room for one ``need``."""
+    """Return whether ``need`` fits within ``free`` in every dimension."""
     return all(wanted <= there for wanted, there in zip(need, free, strict=True))

@@ -23,7 +23,7 @@ def shortages(context: MasterContext) -> Iterator[UnitsWanted]:
 
 
 def _reason(context: MasterContext, request: Waiting, masters: str) -> tuple[str, bool]:
-    """The reason, and whether it persists even if other applications end."""
+    """Return why a request is waiting, and whether that reason persists even if other applications end."""
     requested = amounts(context, request.vector) + (" for its master" if request.unit == 0 else "")
     usable = [machine for machine in context.machines if machine.standing == "up" and not machine.disabled]
     usable = [machine for machine in usable if machine.index not in request.avoid]

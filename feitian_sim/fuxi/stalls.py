@@ -53,7 +53,7 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
 def _jobs(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
 ) -> Iterator[tuple[float, str]]:
-    """Since when each stalled job has made no progress, and what it waits for."""
+    """Yield the time of the last progress and the reason for waiting, for each stalled job."""
     there = open_jobs(tables)
     still = {job: since_s for job, since_s in there.items() if since_s < before_s}
     moving = dict.fromkeys(tables.column("fuxi.instance_open", "job").tolist())
@@ -81,7 +81,7 @@ def _jobs(
 
 
 def _waits_of_jobs(tables: Tables) -> dict[str, str]:
-    """For jobs whose master runs and requests no resources: what they can wait for."""
+    """Return the likely reason for waiting of each job whose master runs and requests no resources."""
     started = dict.fromkeys(tables.column("fuxi.job_started", "job").tolist(), "waiting for its workers to come up")
     up = dict.fromkeys(tables.column("fuxi.app_started", "app").tolist(), "its master looks for its input")
     return up | started
@@ -102,7 +102,7 @@ def _last_moves(tables: Tables, since_s: dict[str, float]) -> dict[str, float]:
 def _services(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
 ) -> Iterator[tuple[float, str]]:
-    """Since when each service has been missing a worker or has had unserved keys, and the reason."""
+    """Yield the start time and reason of each service's stall, such as a missing worker or unserved keys."""
     for app, submitted_s in wanted_services(tables).items():
         since_s, reason, _ = wanted.get(app, (0.0, "", False))
         gaps = unserved(tables, app)
@@ -125,7 +125,7 @@ def _wanted(tables: Tables) -> dict[str, tuple[float, str, bool]]:
 
 
 def _no_master(tables: Tables) -> str:
-    """The reason if no FuxiMaster serves at the end."""
+    """Return a message explaining why no FuxiMaster is active at the end of the run; empty if one is."""
     ready, stopped = tables.columns("fuxi.master_ready"), tables.columns("fuxi.master_stopped")
     epoch = int(np.max(ready["epoch"])) if ready else 0
     if stopped and int(np.max(stopped["epoch"])) >= epoch:

@@ -11,7 +11,7 @@ from feitian_sim.kernel import Fact, fact
 
 
 def amounts_of(vector: Iterable[int]) -> str:
-    """A vector as text for these facts."""
+    """Format a resource vector as comma-separated amounts."""
     return ",".join(map(str, vector))
 
 
@@ -28,7 +28,7 @@ class MachineOffered(Fact):
 
 @fact("fuxi.memory_overused", canonical=False, detail=True)
 class MemoryOverused(Fact):
-    """A process uses more memory than it may; its Tubo notices at its next check, ``due_ns``."""
+    """A process exceeds its memory limit; its Tubo will detect this at the next check, at ``due_ns``."""
 
     machine: str
     app: str
@@ -49,7 +49,10 @@ class WorkerOrdered(Fact):
 
 @fact("fuxi.end_unheard", canonical=False, detail=True)
 class EndUnheard(Fact):
-    """The end of a process was not reported at once: its ``tubo`` was down, or its ``application`` did not answer."""
+    """The exit of a process could not be reported immediately.
+
+    ``by`` is ``tubo`` if the Tubo was down, or ``application`` if the application did not answer.
+    """
 
     machine: str
     app: str
@@ -58,7 +61,7 @@ class EndUnheard(Fact):
 
 @fact("fuxi.work_begun", canonical=False, detail=True)
 class WorkBegun(Fact):
-    """A worker has started a piece of work; for a job ``task/instance/attempt``."""
+    """A worker has started a piece of work. For a job, ``piece`` is ``task/instance/attempt``."""
 
     machine: str
     app: str
@@ -135,7 +138,7 @@ class TuboHeard(Fact):
 
 @fact("fuxi.machine_given_up", canonical=False, detail=True)
 class MachineGivenUp(Fact):
-    """The FuxiMaster of this epoch counts nothing on a machine any more, whether the machine had registered or not."""
+    """The FuxiMaster of this epoch has dropped all allocations on a machine, whether registered or not."""
 
     machine: str
     epoch: int
@@ -153,7 +156,10 @@ class MasterOrdered(Fact):
 
 @fact("fuxi.group_charged", canonical=False, detail=True)
 class GroupCharged(Fact):
-    """Units were granted. ``used``: by their quota group after that; ``maximum``: its limit (empty: the whole cell)."""
+    """Units were granted to a quota group.
+
+    ``used``: the group's usage after the grant. ``maximum``: its limit (empty: the whole cell).
+    """
 
     group: str
     app: str
@@ -179,8 +185,11 @@ class Displaced(Fact):
 
 @fact("fuxi.adjusted", canonical=False, detail=True)
 class Adjusted(Fact):
-    """The FuxiMaster has done its periodic work, and every decision is made. Facts about its state follow: first the
-    groups, then the machines, then the requests that wait. ``preempts``: whether units are taken back at all."""
+    """The FuxiMaster has completed its periodic scheduling pass.
+
+    Facts about its state follow: first the groups, then the machines, then the waiting requests. ``preempts``: whether
+    preemption is enabled.
+    """
 
     epoch: int
     preempts: bool
@@ -188,7 +197,7 @@ class Adjusted(Fact):
 
 @fact("fuxi.group_stands", canonical=False, detail=True)
 class GroupStands(Fact):
-    """A quota group after an adjustment: usage without preempted units, reservations, and guaranteed minimum."""
+    """A quota group after a scheduling pass: usage without preempted units, reservations, and minimum quota."""
 
     group: str
     stays: str
@@ -198,7 +207,7 @@ class GroupStands(Fact):
 
 @fact("fuxi.machine_free", canonical=False, detail=True)
 class MachineFree(Fact):
-    """The free resources of a machine after an adjustment. ``coming``: including units that are being returned."""
+    """The free resources of a machine after a scheduling pass; ``coming`` includes those being released."""
 
     machine: str
     vector: str
@@ -207,7 +216,7 @@ class MachineFree(Fact):
 
 @fact("fuxi.group_holds", canonical=False, detail=True)
 class GroupHolds(Fact):
-    """The units that a quota group's workers may keep on a machine after an adjustment, without masters."""
+    """The resources that a quota group's workers (not masters) keep on a machine after a scheduling pass."""
 
     machine: str
     group: str
@@ -216,9 +225,10 @@ class GroupHolds(Fact):
 
 @fact("fuxi.unit_waits", canonical=False, detail=True)
 class UnitWaits(Fact):
-    """A request that waits after an adjustment. ``room``: how many its quota group may be granted; -1: any number.
+    """A request that is still waiting after a scheduling pass.
 
-    ``avoid``: machines, separated by spaces. ``unclaimed``: how many of the units have no reservation.
+    ``room``: the number of units that its quota group may still be granted; -1 for no limit. ``avoid``: the machines to
+    avoid, separated by spaces. ``unclaimed``: the number of requested units without a reservation.
     """
 
     app: str
@@ -247,7 +257,7 @@ class DisabledCounted(Fact):
 
 @fact("fuxi.books_audited", canonical=False, detail=True)
 class BooksAudited(Fact):
-    """The counts of a process were checked. ``problem``: the counts that do not match; empty when all do."""
+    """A process has audited its resource accounting. ``problem``: the mismatches; empty if there are none."""
 
     whose: str
     problem: str
@@ -255,7 +265,7 @@ class BooksAudited(Fact):
 
 @fact("fuxi.machine_booked", canonical=False, detail=True)
 class MachineBooked(Fact):
-    """At the end of a run, for one application's unit on a machine: the FuxiMaster's count and the Tubo's."""
+    """Compares the FuxiMaster's and the Tubo's count of one application's unit on a machine, at the run's end."""
 
     machine: str
     app: str
@@ -267,8 +277,11 @@ class MachineBooked(Fact):
 
 @fact("fuxi.machines_status", canonical=False, detail=True)
 class MachinesStatus(Fact):
-    """At an inspection: the machines that are ``disabled`` for their marks or launches, and those that are ``drained``,
-    separated by spaces. The times are ``fuxi.disable.reenable_after``, and ``fuxi.drain`` with ``fuxi.grace``."""
+    """Lists the disabled and the drained machines at an inspection, separated by spaces.
+
+    ``disabled``: machines disabled for failure marks or failed launches. ``back_after_ns`` is
+    ``fuxi.disable.reenable_after``; ``drain_ns`` is ``fuxi.drain`` plus ``fuxi.grace``.
+    """
 
     disabled: str
     drained: str

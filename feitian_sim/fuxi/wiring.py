@@ -47,7 +47,7 @@ _POLICIES = ("fairness", "machine_choice", "preemption")
 
 
 class FuxiCell:
-    """One Fuxi. ``kinds``: the kinds of applications that it runs; by default jobs and services."""
+    """A Fuxi deployment. ``kinds``: the kinds of applications that it runs; by default jobs and services."""
 
     def __init__(self, context: CellContext, config: FuxiConfig, kinds: Kinds | None = None) -> None:
         config = config.in_cluster(context.datacenter.config)
@@ -207,7 +207,7 @@ class FuxiCell:
     # For other subsystems and loads
 
     def client(self, machine: Machine, user: str, owner: Owner | None = None) -> FuxiClient:
-        """A user's process on a machine: it submits applications, and is notified when they end."""
+        """Create a user's client on a machine, which submits applications and is notified when they end."""
         self._clients += 1
         name = f"fuxi.client.{user}#{self._clients}"
         owner = owner or self._sim.owner(name)
@@ -215,7 +215,7 @@ class FuxiCell:
         return FuxiClient(endpoint, self._election.directory_on(machine), user, self.config)
 
     def operator(self, endpoint: Endpoint) -> FuxiOperator:
-        """The operator of Fuxi as a part of the process with this endpoint, whose credential must allow it."""
+        """Create an operator client that uses ``endpoint``, whose credential must permit operator calls."""
         return FuxiOperator(endpoint, self._election.directory_on(endpoint.machine), self.config)
 
     def known_apps(self) -> Mapping[str, object] | None:

@@ -12,8 +12,10 @@ from feitian_sim.kernel import record
 
 @record
 class WorkerSpec:
-    """The properties of a worker: its unit, the package that it needs, and how it behaves. ``memory_bytes``: what it
-    really uses."""
+    """The specification of a worker: its resource unit, required package and behaviour.
+
+    ``memory_bytes``: the worker's actual memory usage.
+    """
 
     unit: int
     vector: Vector
@@ -25,10 +27,10 @@ class WorkerSpec:
 
 @record
 class StartWorkers:
-    """Application master to Tubo: start workers of one unit; the numbers are the application's. Idempotent.
+    """Application master to Tubo: start workers of one unit, numbered by the application. Idempotent.
 
-    ``work``: the first work of some of them, started as soon as they are ready; their results are the only sign that they
-    are ready.
+    ``work``: initial work for some of the workers, started as soon as they are ready. These workers report only their
+    results, not their readiness.
     """
 
     app: str
@@ -64,8 +66,10 @@ class StopWorkers:
 
 @record
 class WorkersReady:
-    """Worker runtime to application master: workers run and are idle. Sent again until it is answered, by :class:`Assign`
-    if there is work for them at once, else by ``Heard``."""
+    """Worker runtime to application master: these workers are running and idle.
+
+    Resent until answered, by :class:`Assign` if work is available immediately, otherwise by ``Heard``.
+    """
 
     app: str
     machine: str
@@ -126,7 +130,7 @@ class Assign:
 
 @record
 class Result:
-    """The end of a worker's piece of work; ``piece`` is the application's name for it, ``output`` its output."""
+    """The result of a piece of work; ``piece`` is the application's identifier for that work."""
 
     worker: int
     piece: Any
@@ -203,7 +207,7 @@ class WorkerState:
 
 @record
 class WorkersAre:
-    """Worker runtime to application master: its workers here, and the results that it keeps."""
+    """Worker runtime to application master: the application's workers here, and their retained results."""
 
     app: str
     machine: str

@@ -57,7 +57,7 @@ class ProcessAccount:
 
 
 class DiskAccount:
-    """Account of a disk. Its requests are those of its queue: no writes that a volatile cache takes at once."""
+    """Usage counters of a disk. Only queued requests count, not writes absorbed by a volatile cache."""
 
     __slots__ = ("_machine", "_sim", "bulk_bytes", "busy", "latency_ns", "requests")
 
@@ -77,7 +77,7 @@ class DiskAccount:
         self._machine.of(owner).disk_bytes += size_bytes
 
     def transferred(self, owner: Owner | None, size_bytes: int) -> None:
-        """A transfer that is one request of the disk has ended."""
+        """Charge a completed transfer that the disk served as a single request."""
         self.bulk_bytes += size_bytes
         self._machine.of_disk_user(owner).disk_bytes += size_bytes
 
@@ -96,7 +96,7 @@ class DiskAccount:
 
 
 class _Transfer:
-    """A bulk transfer in flight, as one machine sees it: its links here, and the bytes already charged."""
+    """One machine's view of an in-flight bulk transfer: the local links used and the bytes charged so far."""
 
     __slots__ = ("booked_bytes", "comes", "disks", "heads", "process", "sends")
 
@@ -117,7 +117,7 @@ class _Transfer:
 
 
 class MachineAccount:
-    """Account of one machine."""
+    """Resource usage counters of one machine and its processes."""
 
     __slots__ = (
         "_machine",
@@ -157,7 +157,7 @@ class MachineAccount:
         self._settled_ns = -1
 
     def process(self, role: str) -> ProcessAccount:
-        """The account of a role; empty: of all that belongs to no process of the machine."""
+        """Return the account of a role; the empty role collects work that belongs to no local process."""
         found = self.processes.get(role)
         if found is None:
             found = self.processes[role] = ProcessAccount(self._sim)
@@ -202,7 +202,7 @@ class MachineAccount:
         job.account.cpu.change(-ONE)
 
     def did(self, role: str, cpu_ns: int, sent: Sequence[int]) -> None:
-        """Charge work that had no event of its own: CPU time of a process, and sent messages of these sizes."""
+        """Charge ``role`` for work not simulated as events: ``cpu_ns`` of CPU, and messages of sizes ``sent``."""
         account, sent_bytes = self.process(role), sum(sent)
         account.cpu.add(cpu_ns * ONE)
         account.sent_bytes += sent_bytes
@@ -213,7 +213,7 @@ class MachineAccount:
     # NIC and disks
 
     def start(self, flow: Flow) -> None:
-        """A bulk transfer that may cross the machine has started."""
+        """Start tracking a bulk transfer if it uses this machine's NIC or disks."""
         transfer = _Transfer(flow, self._machine, self._nic)
         if not (transfer.sends or transfer.comes or transfer.heads):
             return
@@ -224,7 +224,7 @@ class MachineAccount:
         self.flows[flow] = transfer
 
     def end(self, flow: Flow) -> None:
-        """The transfer has ended, or failed: book what is left of it."""
+        """Charge the remaining bytes of a finished or failed transfer, and stop tracking it."""
         transfer = self.flows.pop(flow, None)
         if transfer is not None:
             self._book(flow, transfer)
@@ -253,7 +253,7 @@ class MachineAccount:
 
 
 def keep_account(machine: Machine, network: Network) -> None:
-    """Keep an account of the machine from now on."""
+    """Enable resource accounting for a machine's CPU, disks and NIC."""
     machine.account = account = MachineAccount(machine, network)
     machine.cpu.book(account)
     for disk in machine.disks:
@@ -264,18 +264,18 @@ class FlowAccounting:
     """Notifies the accounts of the machines that a bulk transfer crosses."""
 
     def started(self, flow: Flow) -> None:
-        """A transfer has started."""
+        """Notify the account of each machine involved that a transfer has started."""
         for machine in dict.fromkeys(flow.machines):
             machine.account.start(flow)
 
     def ended(self, flow: Flow) -> None:
-        """A transfer is about to end."""
+        """Notify the account of each machine involved that a transfer is about to end."""
         for machine in dict.fromkeys(flow.machines):
             machine.account.end(flow)
 
 
 class MeasuredMessenger(Messenger):
-    """Messenger that books each message at both machines; one that is lost by chance counts as received."""
+    """A messenger that charges each message to sender and receiver; randomly lost messages count as received."""
 
     def carry(
         self,

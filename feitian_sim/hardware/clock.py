@@ -20,7 +20,10 @@ TRUE_RATE_PPB = 1_000_000_000
 
 
 class Reading:
-    """Reading of a clock as a function of simulated time: pieces, each with its start, the reading then, and its rate."""
+    """A clock reading as a piecewise-linear function of simulated time.
+
+    Each segment has a start time, an initial reading and a rate.
+    """
 
     __slots__ = ("_pieces", "_since_ns")
 
@@ -40,9 +43,9 @@ class Reading:
         return shown_ns + (time_ns - self._since_ns[piece]) * rate_ppb // TRUE_RATE_PPB
 
     def when(self, reading_ns: int) -> int | None:
-        """The first time at which it shows at least ``reading_ns``, if it never goes back; None when it never will.
+        """Return the first simulated time at which the clock shows at least ``reading_ns``, or None if never.
 
-        Before the start the reading is simulated time.
+        Assumes that the clock never goes back. Before the start, the reading equals simulated time.
         """
         piece = bisect_left(self._pieces, (reading_ns,)) - 1
         if piece < 0:
@@ -67,7 +70,10 @@ class Reading:
 
 
 class MachineClock:
-    """Clock of one machine. ``announce()`` is called before its first error, to end the elision of heartbeats."""
+    """The clock of one machine.
+
+    ``announce()`` is called before the clock first deviates from simulated time, so that heartbeats are no longer elided.
+    """
 
     __slots__ = ("_announce", "_listeners", "_machine", "_monotonic", "_sim", "_wall", "is_true", "wall_is_true")
 
@@ -103,9 +109,9 @@ class MachineClock:
         return reading_ns if self.is_true else self._monotonic.when(reading_ns)
 
     def timer(self, owner: Owner, reading_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
-        """A timer for the moment when the monotonic reading reaches ``reading_ns``; inactive if the clock is stopped.
+        """Set a timer that fires when the monotonic clock reaches ``reading_ns``; inactive if the clock is stopped.
 
-        It is right only until the clock's rate changes: its holder must set it again :meth:`on_change`.
+        The timer is valid only until the clock's rate changes, so the caller must reset it from :meth:`on_change`.
         """
         time_ns = self.until(reading_ns)
         if time_ns is None:
@@ -121,7 +127,7 @@ class MachineClock:
     # Faults
 
     def step_wall(self, by_ns: int) -> None:
-        """The wall reading jumps forwards or, with a negative value, back."""
+        """Step the wall clock forwards by ``by_ns``, or backwards if the value is negative."""
         self.wall_is_true = False
         now_ns = self._sim.now
         self._wall.advance(now_ns, self._wall.at(now_ns) + by_ns, self._wall.rate_ppb)

@@ -102,7 +102,7 @@ class MachineConfig(StrictModel):
 
     @property
     def disk_groups(self) -> tuple[DiskGroup, ...]:
-        """The disks by their kinds; one group where all are equal."""
+        """The machine's disks grouped by model; a single group if all are identical."""
         return (DiskGroup(count=self.disks, disk=self.disk),) if isinstance(self.disks, int) else self.disks
 
     @property
@@ -124,8 +124,8 @@ class MachineConfig(StrictModel):
 class MachineKind(StrictModel):
     """A kind of machine, and its placement in racks.
 
-    A kind with ``racks`` has that number of racks to itself. The other kinds share the remaining racks: each of these has
-    ``per_rack`` machines of every such kind, in the order of the kinds.
+    A kind that sets ``racks`` gets that many dedicated racks. The other kinds share the remaining racks: each shared rack
+    holds ``per_rack`` machines of every such kind, in the order in which the kinds are listed.
     """
 
     name: str = Field(
@@ -342,7 +342,7 @@ class ClusterConfig(StrictModel):
 
     @property
     def kinds(self) -> tuple[Kind, ...]:
-        """The kinds of servers; a single one without a name where all are equal."""
+        """The kinds of servers; a single unnamed kind if all servers are identical."""
         return self.inventory.kinds
 
     @property
@@ -387,7 +387,7 @@ class ClusterConfig(StrictModel):
 
 
 def _completed(kind: Any, common: dict[str, Any]) -> Any:
-    """A kind as written, with its machine's unspecified keys filled in from ``common``."""
+    """Return the raw configuration of a machine kind, with missing machine keys filled in from ``common``."""
     own = kind.get("machine", {}) if isinstance(kind, dict) else None
     if not isinstance(own, dict):
         return kind

@@ -34,7 +34,7 @@ class Cpu:
 
     @property
     def busy(self) -> int:
-        """Cores at work."""
+        """The number of busy cores."""
         return self._queue.busy
 
     @property
@@ -43,11 +43,11 @@ class Cpu:
         return self._queue.power
 
     def measure(self, power: PowerDraw) -> None:
-        """Let ``power`` follow how many cores are busy."""
+        """Attach a power meter that tracks the number of busy cores."""
         self._queue.power = power
 
     def book(self, account: QueueAccount) -> None:
-        """Let ``account`` follow the jobs."""
+        """Attach an account that is notified when jobs start and end."""
         self._queue.account = account
 
     def thread_pool(self, sim: Simulation, resource_type: str, name: str, threads: int, owner: Owner) -> TimeIntegral:
@@ -58,11 +58,11 @@ class Cpu:
 
     @property
     def waiting(self) -> int:
-        """Jobs that wait for a core."""
+        """The number of jobs waiting for a core."""
         return self._queue.waiting
 
     def jobs_of(self, owner: Owner) -> tuple[int, int]:
-        """Numbers of jobs of an owner that are on a core, and that wait for one."""
+        """Return the numbers of an owner's running jobs and waiting jobs."""
         return self._queue.jobs_of(owner)
 
     @property
@@ -77,7 +77,7 @@ class Cpu:
         self._notify_pace()
 
     def slow_down(self, owner: Owner, factor: float) -> None:
-        """Make the jobs of ``owner`` that start from now on take ``factor`` times as long; 1 ends that."""
+        """Make new jobs of ``owner`` take ``factor`` times as long; a factor of 1 restores normal speed."""
         assert factor > 0, f"a process cannot be {factor} times slower"
         if factor == 1.0:
             self._queue.slow_owners.pop(owner, None)
@@ -93,7 +93,7 @@ class Cpu:
         return self._queue.slow_factor * own
 
     def paced_ns(self, work_ns: int, owner: Owner) -> int:
-        """Time for work of ``owner`` that takes ``work_ns`` on a healthy machine, for work that is not queued here."""
+        """Scale ``work_ns`` by the slowdown factor of ``owner``, for work that bypasses this CPU's queue."""
         return int(work_ns * self.pace_of(owner))
 
     def _notify_pace(self) -> None:
@@ -118,5 +118,5 @@ class Cpu:
         self._queue.clear()
 
     def resume(self) -> None:
-        """The machine is up again."""
+        """Accept jobs again after the machine has come back up."""
         self._halted = False

@@ -108,7 +108,7 @@ class Daemon:
 
     @property
     def alive(self) -> bool:
-        """Whether it runs."""
+        """Whether the daemon is running."""
         return self._owner is not None and self._owner.alive
 
     @property
@@ -158,13 +158,13 @@ class Daemon:
         self._boot(self._owner)
 
     def disk_failed(self) -> None:
-        """Its disk has failed for good: stop until the disk is replaced."""
+        """Stop the daemon after a permanent failure of its disk, until the disk is replaced."""
         if self.alive:
             self.kill()
             self.start()
 
     def disk_replaced(self) -> None:
-        """Its failed disk was replaced by a new, empty one."""
+        """Start the daemon if it was waiting for its failed disk to be replaced."""
         if self._awaits_disk:
             self.start()
 
@@ -173,7 +173,7 @@ class Daemon:
         return owner is self._owner
 
     def start_again(self) -> None:
-        """It has stopped by itself: restart it after a delay, unless it is started before."""
+        """Restart the daemon with exponential backoff after it stopped itself, unless it is started earlier."""
         sim = self.machine.sim
         lived_ns = sim.now - self.since_ns
         again = self._restart_ns and lived_ns <= 2 * _LONGEST_RESTART_NS
@@ -191,24 +191,24 @@ class Daemon:
 
     @property
     def paused(self) -> bool:
-        """Whether it is paused; it keeps its memory and everything it holds."""
+        """Whether the daemon is paused; a paused daemon keeps its memory and other resources."""
         return self._owner is not None and self._owner.paused
 
     def pause(self) -> None:
-        """Pause it (SIGSTOP, a long garbage collection, a live migration of its machine)."""
+        """Pause the daemon, as SIGSTOP, a long garbage collection or a live migration would."""
         if self._owner is not None:
             self._owner.pause()
             self.machine.announce()
 
     def resume(self) -> None:
-        """Let it run again."""
+        """Resume a paused daemon."""
         if self._owner is not None:
             self._owner.resume()
             self.machine.announce()
 
     @property
     def slow_factor(self) -> float:
-        """Factor by which its computing takes longer than other processes' on the machine, in every incarnation."""
+        """The daemon's CPU slowdown factor relative to other processes on the machine; persists across restarts."""
         return self._slow_factor
 
     @slow_factor.setter
@@ -226,7 +226,7 @@ class Daemon:
 
     @property
     def runaway_cores(self) -> int:
-        """Number of cores on which it spins in an endless loop, in every incarnation."""
+        """The number of cores on which the daemon spins in an endless loop; persists across restarts."""
         return self._runaway_cores
 
     @runaway_cores.setter

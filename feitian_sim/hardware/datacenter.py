@@ -39,9 +39,9 @@ class Rack:
         self.powered = True
 
     def lose_power(self, cause: str = "rack-power-loss") -> None:
-        """All its machines go down at one instant. Losing power twice does no harm.
+        """Cut the rack's power, taking all its machines down at once. Idempotent.
 
-        The rack's switch loses its power too, but it connects only machines of this rack, which are all down.
+        The rack's switch loses power too, but it connects only machines of this rack, which are all down.
         """
         if not self.powered:
             return
@@ -51,7 +51,7 @@ class Rack:
             machine.lose_power(cause)
 
     def restore_power(self) -> None:
-        """Its machines boot, except those that had crashed by themselves."""
+        """Restore the rack's power and boot its machines, except those that had crashed independently."""
         if self.powered:
             return
         self.powered = True
@@ -74,12 +74,12 @@ class PowerDomain:
         return tuple(machine for rack in self.racks for machine in rack.machines)
 
     def lose_power(self, cause: str = "power-domain-loss") -> None:
-        """Every rack of the domain that has power loses it."""
+        """Cut the power of every rack in the domain."""
         for rack in self.racks:
             rack.lose_power(cause)
 
     def restore_power(self) -> None:
-        """Every rack of the domain that has no power gets it back."""
+        """Restore the power of every rack in the domain."""
         for rack in self.racks:
             rack.restore_power()
 
@@ -169,10 +169,10 @@ class DataCenter:
     # Changes and samples
 
     def on_change(self, callback: Callable[[Machine | None], object], owner: Owner | None = None) -> None:
-        """Call ``callback(machine)`` after each change of which machines reach each other, and how well.
+        """Call ``callback(machine)`` after each change in connectivity or link quality between machines.
 
-        ``machine``: the only one that has changed; None if the network has. ``owner``: the process that listens, until it
-        dies.
+        ``machine`` is the machine that changed, or None if the network changed. If ``owner`` is given, the callback is
+        removed when that process dies.
         """
         self._listeners[callback] = None
         if owner is not None:

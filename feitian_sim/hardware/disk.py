@@ -258,7 +258,7 @@ class Disk:
             self._overflow = job
 
     def _write_back(self, size_bytes: int, extra_ns: int = 0) -> Access:
-        """The access that writes these bytes, together with all that a volatile cache holds."""
+        """Build the disk access that writes ``size_bytes`` and flushes the volatile cache, if there is one."""
         if self._cache_syncs is None:
             size_bytes += self.unsynced_bytes
             self.unsynced_bytes = 0
@@ -266,7 +266,7 @@ class Disk:
         return Access(size_bytes, _transfer_ns(size_bytes, self.config.write_bandwidth), None, extra_ns)
 
     def _destage(self, size_bytes: int) -> None:
-        """Write bytes of a non-volatile cache back in the background, with those that arrive until its turn."""
+        """Queue a background write-back of the non-volatile cache; later writes join it until it starts."""
         is_queued = self._destage_bytes > 0
         self._destage_bytes += size_bytes
         if is_queued:
@@ -286,7 +286,7 @@ class Disk:
 
     @property
     def is_serving(self) -> bool:
-        """Whether its queue is served: it works and does not hang."""
+        """Whether the disk is serving requests: it has not failed, is not hung, and its machine is up."""
         return not self.failed and self.machine.up and not self.trouble.hung
 
     def links_with(self, link: int) -> tuple[int, ...]:
@@ -298,7 +298,10 @@ class Disk:
         return self._link_rates[link] / self.slow_factor
 
     def serve(self, flow: Flow, link: int) -> None:
-        """Position for a transfer that reads (``read_link``) or writes (``write_link``), and release it then."""
+        """Queue the seek for a transfer, and let its flow start once the disk has reached the data.
+
+        ``link`` is ``read_link`` for a read and ``write_link`` for a write.
+        """
         network, config = self.network, self.config
         size_bytes, is_read = min(flow.size_bytes, network.disk_piece_bytes), link == self.read_link
         is_bulk = size_bytes < flow.size_bytes
@@ -342,7 +345,7 @@ class Disk:
         self._queue.request(self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, ended)
 
     def _release_held(self) -> None:
-        """The queue has stopped: transfers that wait for it move to the disk's links, where they stall."""
+        """Move the transfers waiting in a stopped queue onto the disk's links, where they stall."""
         held, self._held = self._held, {}
         for flow, link in held:
             self.network.release(flow, 0, () if link in flow.path else self.links_with(link))
@@ -350,7 +353,7 @@ class Disk:
     def trace(
         self, link: int, size_bytes: int, place: Place | None, start_ns: int, *, is_bulk: bool = False, ahead_ns: int = 0
     ) -> None:
-        """Publish an access that ends after ``ahead_ns``, for the invariants on physical bounds."""
+        """Emit a fact for a disk access that ends ``ahead_ns`` from now, for the invariants on physical bounds."""
         config = self.config
         # Bulk transfers share no time with the queue where nothing is shared, and none for positioning on an SSD.
         channel = self.network.links.names[self.links_with(link)[-1]] + " (bulk)" * (is_bulk and not self.network.sharing)
@@ -373,10 +376,11 @@ class Disk:
         on_done: Callable[[], object],
         on_fail: Callable[[str], object],
     ) -> None:
-        """Seek ``times`` times to the further parts that a transfer reads; the transfer pays for the first seek.
+        """Perform ``times`` extra seeks for a transfer that reads several parts; the first seek is not included.
 
-        It shares the head with bulk transfers, so that all together take as long as the head is busy. A solid-state disk
-        has no head and serves many pieces at once: there it takes no time. ``on_fail(reason)`` as for transfers.
+        The seeks share the head with bulk transfers, so the total time equals the head's busy time. A solid-state disk
+        has no head and serves many parts at once, so the seeks take no time there. ``on_fail(reason)`` is called as for
+        transfers.
         """
         size_bytes = self.config.positioning_bytes(max(0, times))
         if not size_bytes:
@@ -418,7 +422,7 @@ class Disk:
         return job
 
     def journal(self, name: str) -> Journal:
-        """The journal called ``name``: the one that is on the disk, or a new and empty one."""
+        """Return the journal called ``name``, creating an empty one if it does not exist."""
         if name not in self._journals:
             self._journals[name] = Journal(self, name)
         return self._journals[name]
@@ -465,7 +469,7 @@ class Disk:
         return fails
 
     def stop(self, owner: Owner, what: str) -> None:
-        """An IO of ``owner`` has failed: its process ends at once and restarts from its durable state."""
+        """Handle a failed IO by killing the process of ``owner``, which restarts from its durable state."""
         self.errors += 1
         self._sim.emit(IoFailed(self.name, what, owner.name))
         self.machine.fail_stop(owner)
@@ -473,22 +477,22 @@ class Disk:
     # Power
 
     def measure(self, power: PowerDraw) -> None:
-        """Let ``power`` follow the state of the disk and its small reads and writes."""
+        """Attach a power meter that tracks the disk's state and its small reads and writes."""
         self._queue.power = power
 
     def book(self, account: DiskAccount) -> None:
-        """Let ``account`` follow the small reads, writes and syncs."""
+        """Attach an account that records the small reads, writes and syncs."""
         self.account = self._queue.account = account
 
     @property
     def waited_ns(self) -> int:
-        """For how long the oldest small request has waited for its end; 0 without any. Only with an account."""
+        """The age of the oldest unfinished small request, or 0 if there is none. Requires an account."""
         oldest = self._queue.oldest
         return self._sim.now - oldest.since_ns if oldest is not None else 0
 
     @property
     def queue_busy_ns(self) -> int:
-        """Time for which it has served small requests and positioned, so far."""
+        """The total time that the disk has spent on small requests and seeks."""
         return 0 if self._queue.power is None else self._queue.power.busy_ns
 
     def transfer_ns(self, link: int, size_bytes: int) -> int:
@@ -532,7 +536,7 @@ class Disk:
         self._release_held()
 
     def settle_down(self) -> None:
-        """The machine is down and its processes are dead: wipe the disk, if a fault requested that."""
+        """Apply a pending wipe fault, once the machine is down and its processes are dead."""
         if self.trouble.wipes:
             self.trouble.wipes = False
             self._wipe()
@@ -561,7 +565,7 @@ class Disk:
             journal.wipe()
 
     def fail(self, cause: str) -> None:
-        """Fail for good, with everything on it. Failing twice does no harm."""
+        """Fail the disk permanently, losing all its data. Idempotent."""
         if self.failed:
             return
         self.failed = True
@@ -587,22 +591,22 @@ class Disk:
                 daemon.disk_replaced()
 
     def rot(self, uniform: float) -> str | None:
-        """Silently corrupt the data at quantile ``uniform``; returns what was hit, or None when nothing is stored."""
+        """Silently corrupt the data at quantile ``uniform``; return a description of that data, or None if empty."""
         what = None if self.contents is None or self.failed else self.contents.rot(uniform)
         return self._damaged("rot", what)
 
     def sector_error(self, uniform: float) -> str | None:
-        """Make the data at quantile ``uniform`` unreadable; returns what was hit, or None when nothing is stored."""
+        """Make the data at quantile ``uniform`` unreadable; return a description of that data, or None if empty."""
         what = None if self.contents is None or self.failed else self.contents.sector_error(uniform)
         return self._damaged("sector-error", what)
 
     def durable_records(self) -> list[tuple[Journal, int]]:
-        """Every durable record, by its journal and its position there."""
+        """List every durable record as a (journal, position) pair."""
         journals = self._journals.values()
         return [(journal, position) for journal in journals for position in range(journal.durable_count)]
 
     def lose_record(self, uniform: float) -> str | None:
-        """Lose the write of the durable journal record at quantile ``uniform``; returns which, or None."""
+        """Lose the durable journal record at quantile ``uniform``; return its description, or None if none exists."""
         records = [] if self.failed else self.durable_records()
         if not records:
             return None

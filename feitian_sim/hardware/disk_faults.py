@@ -41,7 +41,7 @@ class DiskFaults:
 
     @property
     def hung(self) -> bool:
-        """Whether IO neither ends nor fails."""
+        """Whether the disk hangs, so that IO neither completes nor fails."""
         return self._hung
 
     @hung.setter
@@ -50,7 +50,7 @@ class DiskFaults:
         self._on_hang(hung)
 
     def fail_share(self, share: float, stream: Stream) -> Callable[[], None]:
-        """Make a share of all IOs fail; call the result to end that."""
+        """Make the fraction ``share`` of all IOs fail; return a function that clears the fault."""
         token = object()
         self._shares[token] = (share, stream)
 
@@ -60,7 +60,7 @@ class DiskFaults:
         return end
 
     def tear_with(self, tear: Tear) -> Callable[[], None]:
-        """Make the next crashes tear unsynced writes; call the result to end that."""
+        """Make future crashes tear unsynced writes; return a function that clears the fault."""
         token = object()
         self.tears[token] = tear
 
@@ -83,5 +83,5 @@ class DiskFaults:
         return self.io_fails() or self.read_only
 
     def tear(self, journal: str) -> Stream | None:
-        """The random stream that decides what a crash now leaves of a journal's tail; None when all of it is lost."""
+        """Return the random stream that decides which unsynced records survive a crash; None if all are lost."""
         return list(self.tears.values())[-1](journal) if self.tears else None

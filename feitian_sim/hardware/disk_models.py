@@ -96,9 +96,9 @@ class DiskConfig(StrictModel):
         return self.queue_gain or (_HDD_QUEUE_GAIN if self.half_duplex else _SSD_QUEUE_GAIN)
 
     def positioning_ns(self, depth: int) -> int:
-        """The time that positioning takes from the disk for each request, with ``depth`` requests queued or in service.
+        """Return the seek time per request when ``depth`` requests are queued or in service.
 
-        On a hard disk the gain follows a power law between the measurements at depths 1 and 32.
+        On a hard disk the speedup follows a power law between the measurements at depths 1 and 32.
         """
         if depth == 1:
             return self.seek
@@ -171,14 +171,14 @@ DISKS: Mapping[str, DiskConfig] = MappingProxyType(
 
 
 def known_disk(value: str | DiskConfig) -> str | DiskConfig:
-    """The disk as given. Raises ValueError for a name that no preset has."""
+    """Validate and return a disk setting. Raises ValueError for an unknown preset name."""
     if isinstance(value, str) and value not in DISKS:
         raise ValueError(f"there is no disk model {value!r} (models: {', '.join(DISKS)})")
     return value
 
 
 class DiskGroup(StrictModel):
-    """Some equal disks of a machine that has several kinds."""
+    """A group of identical disks, for a machine that has several disk models."""
 
     count: int = Field(ge=0, description="Disks of this kind (count); no default. Source: set by the experiment.")
     disk: str | DiskConfig = Field(

@@ -123,7 +123,10 @@ class DiskQueue(ServiceQueue):
     def _service_ns(
         self, link: int, weight: float, rank: float, depth: int, bulk_ns: int | None, work: Callable[[], Access | None]
     ) -> int:
-        """The time for which a request whose turn has come holds the queue; ``depth`` and ``bulk_ns`` at its arrival."""
+        """Return how long the request that starts now occupies the queue.
+
+        ``depth`` and ``bulk_ns`` are the values recorded when the request arrived.
+        """
         self._virtual_ns = rank
         access = work()
         if access is None:

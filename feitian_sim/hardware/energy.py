@@ -77,7 +77,7 @@ class EnergyAccount:
             self._price(link, full - idle, capacity)
 
     def _price(self, link: int, watts: float, bytes_per_s: float) -> None:
-        """Add to a link's energy per byte: ``watts`` at a rate of ``bytes_per_s``."""
+        """Increase a link's energy per byte by ``watts`` divided by ``bytes_per_s``."""
         self._network.links.byte_femtojoules[link] += round(_FEMTOJOULES * watts / bytes_per_s)
 
     def price_bundle(self, bundle: int, links: Sequence[int]) -> None:
@@ -110,7 +110,10 @@ class EnergyAccount:
         self._of_work[work] = self._of_work.get(work, 0) + power.share(thousandths, self._sim.now - since_ns)
 
     def used(self, carried: Mapping[str, Carried]) -> dict[str, float]:
-        """Joules used since the start by all machines, disks and switches; ``carried``: by bulk transfers until now."""
+        """Return the joules used so far by machines, disks and switches.
+
+        ``carried``: the bytes and energy of all bulk transfers so far, by link class.
+        """
         on_disks = sum(energy for link_class, (_, energy) in carried.items() if link_class in _ON_DISKS)
         in_switches = sum(energy for _, energy in carried.values()) - on_disks
         return {

@@ -143,8 +143,10 @@ class DiskUse(Fact):
 
 @fact("hardware.machine_installed", canonical=False)
 class MachineInstalled(Fact):
-    """A server as it is installed, where the scenario names kinds of machines. ``label``: its name in the list from which
-    it was read."""
+    """The hardware of an installed server, emitted if the scenario names kinds of machines.
+
+    ``label``: the server's name in the machine list from which it was read.
+    """
 
     machine: str
     machine_kind: str

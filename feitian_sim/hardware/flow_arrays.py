@@ -66,5 +66,5 @@ def ints(count: int) -> Ints:
 
 
 def floats(count: int) -> Floats:
-    """An array of ``count`` floats for the solver, likewise."""
+    """Allocate ``count`` floats for the solver: a list, or a numpy array in the compiled form."""
     return [0.0] * count  # type: ignore[return-value]

@@ -43,9 +43,9 @@ _FEW = 24
 
 
 class Slots:
-    """Slots of the arrays: one column per flow; its path takes ``stride`` columns of the crossings.
+    """Allocates the solver's arrays: one column per flow, and ``stride`` crossing columns for its path.
 
-    ``must_relist``: paths have moved or links have changed, so that the solver has to rebuild the lists of the links.
+    ``must_relist``: the solver must rebuild its per-link flow lists, because paths or links have changed.
     """
 
     def __init__(self) -> None:
@@ -62,9 +62,9 @@ class Slots:
         self._grow()
 
     def net(self, capacity: Floats) -> Net:
-        """The arrays in the form that the solver takes, for links of these capacities.
+        """Return the arrays as a :class:`Net` for the solver, with the given link capacities.
 
-        If the solver must rebuild the lists of the links, they are empty.
+        If ``must_relist`` is set, the per-link flow lists are cleared.
         """
         if self._net is None or self._net.capacity is not capacity:
             more = len(capacity) - self._links.shape[1]
@@ -107,24 +107,27 @@ class Slots:
         self._float_rows[CAP][slot] = cap
 
     def release(self, slot: int) -> None:
-        """Free the slot: the flow has ended, and the solver knows."""
+        """Free the slot of an ended flow, once the solver no longer refers to it."""
         self._free.append(slot)
 
     def rate(self, slot: int) -> float:
-        """Its present rate, bytes per second."""
+        """Return the current rate of the flow in ``slot``, in bytes per second."""
         return float(self.rates[slot])
 
     def stop(self, slot: int) -> None:
-        """The flow has ended: it is never due."""
+        """Clear the finish time of an ended flow, so that it never becomes due."""
         self.finish_ns[slot] = NEVER
 
     def still(self, moving: Mapping[int, int]) -> list[int]:
-        """The flows that make no progress, in order; ``moving`` as for :meth:`due`."""
+        """Return the slots of the stalled flows in start order; ``moving`` is as for :meth:`due`."""
         slots = (self._floats[RATE] <= 0.0).nonzero()[0].tolist()
         return sorted(moving.keys() & slots, key=moving.__getitem__)
 
     def due(self, moving: Mapping[int, int], now_ns: int) -> list[int]:
-        """The flows that are finished by now, in order. ``moving``: all flows that have a rate, each with its turn."""
+        """Return the slots of the flows that have finished by ``now_ns``, in start order.
+
+        ``moving`` maps the slot of each flow that has a rate to its position in that order.
+        """
         if len(moving) <= _FEW:
             finish_ns = self.finish_ns
             return [slot for slot in moving if finish_ns[slot] <= now_ns]
@@ -145,7 +148,7 @@ class Slots:
         return size_bytes - max(0, min(size_bytes, round(left)))
 
     def finish_exactly(self, slot: int) -> None:
-        """All bytes are delivered: drop the rest that rounding left."""
+        """Mark a flow as fully delivered, discarding any remainder left by rounding."""
         self._float_rows[REMAINING][slot] = self.rates[slot] = 0.0
 
     def set_back(self, slot: int, duration_ns: int) -> None:
@@ -186,7 +189,7 @@ class Slots:
             self._crossings[LINK : PREVIOUS + 1, :kept] = crossings[LINK : PREVIOUS + 1]
 
     def _widen(self, stride: int) -> None:
-        """Make room for longer paths: positions of all crossings move."""
+        """Increase the room per path to ``stride`` links, which moves all crossings in the array."""
         flows = self._ints.shape[1]
         old = self._crossings[LINK].reshape(flows, -1)
         self._stride = stride

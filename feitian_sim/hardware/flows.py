@@ -34,7 +34,7 @@ _Sums = defaultdict[str, list[int]]
 
 
 class Flow:
-    """Bulk transfer. ``number`` counts the flows of the simulation."""
+    """A bulk transfer. ``number`` is its sequence number among all flows of the simulation."""
 
     __slots__ = (
         "_engine",
@@ -88,7 +88,7 @@ class Flow:
         self.stall: Timer | None = None
 
     def cause_label(self) -> tuple[str, ...]:
-        """Name of the transfer for a chain of causes."""
+        """Return the label that identifies this transfer in a causal chain."""
         return ("transfer", *(machine.name for machine in self.machines))
 
     @property
@@ -98,7 +98,7 @@ class Flow:
 
     @property
     def rate_bytes_per_s(self) -> float:
-        """Its present rate."""
+        """The flow's current rate in bytes per second; 0 if it is not active."""
         return self._engine.rate_of(self.slot) if self.active else 0.0
 
     @property
@@ -126,14 +126,14 @@ class Flow:
             self._engine.drop(self)
 
     def notify_done(self) -> None:
-        """Call the process that started the flow: all bytes are delivered."""
+        """Notify the process that started the flow that all bytes are delivered."""
         if self.owner is None or self.owner.deferred is None:
             self._on_done(self)
         else:
             self.owner.run(self._on_done, self)
 
     def notify_failed(self, reason: str) -> None:
-        """Call the process that started the flow: it has failed."""
+        """Notify the process that started the flow that the flow has failed."""
         if self.owner is None or self.owner.deferred is None:
             self._on_fail(self, reason)
         else:
@@ -248,7 +248,7 @@ class FlowEngine:
         return flow
 
     def release(self, flow: Flow, delay_ns: int) -> None:
-        """One of the disks that a flow waits for will be ready after ``delay_ns``."""
+        """Record that one disk that the flow waits for is ready after ``delay_ns``; start the flow once all are."""
         flow.holds -= 1
         flow.ready_ns = max(flow.ready_ns, self.sim.now + delay_ns)
         if not flow.holds and flow.active:
@@ -266,11 +266,11 @@ class FlowEngine:
 
     @property
     def count(self) -> int:
-        """Flows started so far: the number of the next."""
+        """The number of flows started so far, which is also the next flow's number."""
         return self._next_number
 
     def recheck(self, blocked: Callable[[tuple[Any, ...]], bool], path_now: Callable[[Flow], tuple[int, ...]]) -> None:
-        """Update which flows can progress and on which path, after a change of which machines reach each other."""
+        """Update each flow's path and blocked state after a change in connectivity."""
         for slot, flow in self._flows.items():
             self._slots.limit(slot, 0.0 if blocked(flow.machines) else self._slots.own_cap[slot])
             path = path_now(flow)
@@ -280,12 +280,12 @@ class FlowEngine:
         self.solve_all_soon()
 
     def solve_all_soon(self) -> None:
-        """Links have changed: solve for all flows at the end of this instant."""
+        """Schedule a recomputation of all flow rates for the end of this instant, after links have changed."""
         self._whole = self._slots.must_relist = True
         self.solve_soon()
 
     def solve_soon(self) -> None:
-        """Solve at the end of this instant, once."""
+        """Schedule a rate computation for the end of this instant, unless one is already scheduled."""
         if (self._flows or self._ended) and not self._solving and not self.sim.is_suppressed:
             self._solving = True
             self.sim.call_with_priority(LATE, 0, self._solve)
@@ -320,7 +320,7 @@ class FlowEngine:
         self._flows_changed()
 
     def _flows_changed(self) -> None:
-        """Flows have started or ended."""
+        """Schedule a rate computation, now or after ``rate_delay``, because flows have started or ended."""
         if not self._delay_ns:
             self.solve_soon()
         elif self._later is None and not self.sim.is_suppressed:
@@ -364,13 +364,13 @@ class FlowEngine:
         return self._slots.rate(slot)
 
     def load_of(self, link: int, slots: Iterable[int]) -> tuple[float, float]:
-        """The present rates of these flows together, and the present capacity of a link; bytes per second."""
+        """Return the total rate of the flows in ``slots`` and the capacity of ``link``, in bytes per second."""
         return plain_sum(map(self._slots.rates.__getitem__, slots)), self._links.capacity.item(link)
 
     def last_finish_ns(self, link: int, slots: Collection[int]) -> int:
-        """When the last of a link's flows ends, if those that remain take over the rates of those that end.
+        """Estimate when the last flow on a link ends, assuming that remaining flows reuse the freed bandwidth.
 
-        Rates are solved first if flows have started or ended in this instant.
+        Rates are recomputed first if flows have started or ended in this instant.
         """
         if (self._ended or self._started) and not self._delay_ns:
             self._solve()
@@ -382,7 +382,7 @@ class FlowEngine:
         return now_ns + int(plain_sum(self.rate_of(slot) * (finish_ns[slot] - now_ns) for slot in slots) / rate)
 
     def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
-        """Pause flows for some time; if one of them was due before the next solve, it is solved once more."""
+        """Pause flows for ``duration_ns``; this costs one extra solve if one was due before the next solve."""
         for slot in slots:
             self._slots.set_back(slot, duration_ns)
 
@@ -411,7 +411,7 @@ class FlowEngine:
             sums[1] += sent * energy[link]
 
     def _await(self, flow: Flow, through_ns: int) -> None:
-        """Let a flow take part from that instant on; the event for the solve is the only one that this costs."""
+        """Schedule a flow to start moving at ``through_ns``, in the same event that computes the rates."""
         coming = self._coming.get(through_ns)
         if coming is None:
             coming = self._coming[through_ns] = []

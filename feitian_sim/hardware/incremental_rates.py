@@ -111,7 +111,7 @@ def update(
 
 
 def needs_order(flows: int, whole: bool, relist: bool) -> bool:
-    """Whether an update with this number of flows may solve for all of them."""
+    """Whether an update may solve for all flows, and therefore needs their start order."""
     return whole or relist or flows < _FEW_FLOWS
 
 
@@ -199,7 +199,10 @@ def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints) -> int:
 
 
 def _growing_on(net: Net, link: int, flows: Ints, waiting: bool) -> int:
-    """Write the growing flows on a link into ``flows``, each once, or only those waiting for it; returns their number."""
+    """Write the distinct growing flows on a link into ``flows``, and return their number.
+
+    With ``waiting``, only flows whose bottleneck is this link are included.
+    """
     flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
     count = 0
     step = net.link_ints[HEAD, link]
@@ -289,9 +292,10 @@ def _wait(net: Net, flows: Ints, waiting: int) -> int:
 
 
 def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size: int) -> int:
-    """Fix the new rates of growing flows; flows limited by links that gain room join. Returns the region's size.
+    """Fix the final rates of growing flows, and return the new size of the region.
 
-    ``bound``: the link that is full with this share, or NONE for flows that have reached their caps.
+    Flows limited by a link that gains spare capacity join the region. ``bound``: the link that is saturated at ``share``,
+    or NONE for flows that have reached their caps.
     """
     flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
     link_ints, link_floats = net.link_ints, net.link_floats
@@ -316,7 +320,7 @@ def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size:
 
 
 def _relist(net: Net, flows: Ints) -> None:
-    """Rebuild all data of links, which was cleared, from that of flows."""
+    """Rebuild the cleared per-link data from the paths of the flows."""
     for flow in flows:
         _enter_lists(net, flow)
     _classify_links(net, flows)
@@ -333,7 +337,7 @@ def _classify_links(net: Net, flows: Ints) -> None:
 
 
 def _enter_lists(net: Net, flow: int) -> bool:
-    """Put a flow's crossings at the end of the lists of their links; returns whether it is alone."""
+    """Append a flow to the flow list of each link on its path; return whether it competes with no other flow."""
     crossings, link_ints, max_on, capacity = net.crossings, net.link_ints, net.maximum, net.capacity
     first, end = net.flow_ints[FIRST, flow], net.flow_ints[FIRST, flow] + net.flow_ints[LENGTH, flow]
     maximum = net.flow_floats[CAP, flow]
@@ -357,7 +361,7 @@ def _enter_lists(net: Net, flow: int) -> bool:
 
 
 def _leave_lists(net: Net, flow: int) -> bool:
-    """Take a flow's crossings out of the lists of their links; returns whether it was alone."""
+    """Remove a flow from the flow list of each link on its path; return whether it competed with no other flow."""
     crossings, link_ints = net.crossings, net.link_ints
     first, maximum = net.flow_ints[FIRST, flow], net.flow_floats[MAXIMUM, flow]
     alone = True

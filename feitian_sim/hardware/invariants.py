@@ -40,13 +40,13 @@ class _Operation(Protocol):
 
 
 class _Work:
-    """The requests that one resource has finished last: (start, end, minimum busy time, allowed excess), in ns."""
+    """The recently finished requests of one resource: (start, end, minimum busy time, allowed excess), in ns."""
 
     def __init__(self) -> None:
         self._finished: deque[tuple[int, int, float, float]] = deque(maxlen=_HISTORY)
 
     def add(self, start_ns: int, end_ns: int, busy_ns: float, slack_ns: float = 0.0) -> str:
-        """Record a request; describes an interval that holds more work than time, or returns an empty string."""
+        """Record a request; return a message if more work completed in some interval than fits, else ""."""
         group, first_ns = [(start_ns, end_ns, busy_ns, slack_ns)], start_ns
         for request in reversed(self._finished):
             if request[1] <= first_ns:
@@ -64,7 +64,7 @@ class _Work:
 
 
 class DisksKeepTheirLimits(Invariant):
-    """HW1: positioning at the deepest queue and transfer at full bandwidth bound every interval."""
+    """HW1: in no interval does a disk exceed its best-case seek time and full bandwidth."""
 
     id = "HW1"
     name = "hardware.disk-limits"
@@ -103,7 +103,7 @@ class DisksKeepTheirLimits(Invariant):
 
 
 class ReadsAreCovered(Invariant):
-    """HW2: the bytes of all reads of Pangu's clients, against those of all disks."""
+    """HW2: Pangu's clients read no more bytes than disks and caches have supplied."""
 
     id = "HW2"
     name = "hardware.reads-accounted-for"
@@ -137,7 +137,7 @@ class ReadsAreCovered(Invariant):
 
 
 class LinksKeepTheirCapacity(Invariant):
-    """HW3: the bulk transfers of network links; messages have a queue of their own at each NIC."""
+    """HW3: bulk transfers never exceed a link's capacity. Messages are excluded; they queue separately at NICs."""
 
     id = "HW3"
     name = "hardware.link-capacity"

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """Equal servers: the name of their kind (empty where all servers are equal), their hardware, and how many."""
+    """A set of identical servers: the kind's name (empty if all servers are identical), hardware and count."""
 
     name: str
     machine: MachineConfig
@@ -28,7 +28,7 @@ class Kind:
 
 @dataclass(frozen=True, slots=True)
 class ListedMachine:
-    """A machine of a list: its name there, the name of its kind, and its hardware."""
+    """One row of a machine list: the machine's label, the name of its kind, and its hardware."""
 
     label: str
     kind: str
@@ -52,9 +52,9 @@ Filling = tuple[tuple[int, int], ...]
 
 @dataclass(frozen=True, slots=True)
 class Inventory:
-    """The kinds of servers, and the racks in order, as runs: a number of equal racks, and how each is filled.
+    """The kinds of servers and the rack layout, run-length encoded as (number of identical racks, contents).
 
-    Its size does not grow with the number of machines, except with that of a list.
+    Its size does not grow with the number of machines, unless they come from a machine list.
     """
 
     kinds: tuple[Kind, ...]
@@ -139,7 +139,7 @@ def _from_list(machines_per_rack: int, listed: Sequence[ListedMachine]) -> Inven
 
 
 def problem_of_kinds(kinds: Sequence[MachineKind], racks: int, machines_per_rack: int) -> str:
-    """Reason why these kinds do not fill the racks, with the remedy; empty when they do."""
+    """Return why these kinds do not fill the racks exactly and how to fix that; empty if they do."""
     names = [kind.name for kind in kinds]
     twice = next((name for place, name in enumerate(names) if name in names[:place]), None)
     if twice is not None:

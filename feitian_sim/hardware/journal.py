@@ -25,7 +25,7 @@ Outcome = Literal["torn", "missing"]
 
 
 class Journal:
-    """Journal with a name; :meth:`Disk.journal` creates it and finds it again after a restart."""
+    """A named append-only log on a disk; :meth:`Disk.journal` creates it and reopens it after a restart."""
 
     __slots__ = ("_disk", "_outcomes", "_records", "_spoiled", "cut_count", "durable_count", "generation", "name")
 
@@ -130,11 +130,11 @@ class Journal:
 
     @property
     def is_settled(self) -> bool:
-        """Whether all is durable and whole, so that a sync changes nothing."""
+        """Whether all records are durable and intact, so that a sync would change nothing."""
         return self.durable_count == len(self._records) and not self._spoiled and not self._outcomes
 
     def settle(self, count: int, generation: int) -> None:
-        """A sync that covers the first ``count`` records, including those that were cut, has ended."""
+        """Mark the first ``count`` records as durable after a sync; ``count`` includes records already cut."""
         if generation != self.generation:
             return
         covered = min(count - self.cut_count, len(self._records))
@@ -146,18 +146,18 @@ class Journal:
             self._spoiled = False
 
     def lose_unsynced(self, count: int, generation: int) -> None:
-        """A sync of the first ``count`` records has failed: they count as clean now, but are not on the medium."""
+        """Mark the unsynced records among the first ``count`` as missing, after their sync has failed."""
         if generation == self.generation:
             for number in range(self.cut_count + self.durable_count, min(count, self.appended_count)):
                 self._outcomes[number] = "missing"
 
     def lose(self, position: int) -> None:
-        """The write of a durable record never reached the medium; no process knows."""
+        """Silently lose the durable record at ``position``, as if its write had never reached the medium."""
         assert 0 <= position < self.durable_count, f"record {position} of {self.name} is not durable"
         self._outcomes[self.cut_count + position] = "missing"
 
     def crash(self, tear: Stream | None = None) -> None:
-        """The machine crashed: the unsynced tail is lost, except for what ``tear`` draws."""
+        """Drop the unsynced tail after a machine crash; with ``tear``, a random part of the tail survives."""
         if tear is None:
             self._keep(self.durable_count)
             return
@@ -168,7 +168,7 @@ class Journal:
             self.durable_count = readable
 
     def wipe(self) -> None:
-        """The disk failed or was wiped: all records are lost."""
+        """Discard all records, because the disk failed or was wiped."""
         self._records.clear()
         self._outcomes.clear()
         self._spoiled = False

@@ -48,7 +48,7 @@ class Links:
         self.any_degraded = False
 
     def add(self, name: str, capacity: float, link_class: str) -> int:
-        """A new link; returns its id."""
+        """Add a link and return its id."""
         assert name not in self.by_name, f"two links are called {name}"
         link = len(self.names)
         self.by_name[name] = link
@@ -80,7 +80,7 @@ class Links:
         self._settle(link)
 
     def set_powered(self, link: int, powered: bool) -> None:
-        """A switch at one of its ends went down (False) or came back (True)."""
+        """Record that a switch at one end of the link went down (False) or came back (True)."""
         self._dark[link] += -1 if powered else 1
         self._settle(link)
 
@@ -106,15 +106,15 @@ class Links:
         return self._factor[link] != 1.0
 
     def factor(self, link: int) -> float:
-        """The share of its capacity that faults have left."""
+        """Return the fraction of the link's nominal capacity that remains under the current faults."""
         return float(self._factor[link])
 
     def is_degraded(self, link: int) -> bool:
-        """Whether it is down, slow, lossy, late or clogged."""
+        """Whether the link is down, slow, lossy, delayed or clogged."""
         return link in self._degraded
 
     def is_lossy(self, link: int) -> bool:
-        """Whether it loses messages or holds them back."""
+        """Whether the link drops messages or is clogged."""
         return link in self.loss or link in self._clogged
 
     def all_well(self, path: tuple[int, ...]) -> bool:

@@ -123,7 +123,7 @@ class Machine:
 
     @property
     def power_domain_name(self) -> str:
-        """``p0``; empty for a client machine."""
+        """The name of the machine's power domain, such as ``p0``; empty for a client machine."""
         return "" if self.power_domain == NO_POWER_DOMAIN else f"p{self.power_domain}"
 
     @property
@@ -141,7 +141,7 @@ class Machine:
             self._daemons.append(daemon)
 
     def release_of(self, owner: Owner) -> Release:
-        """The release that a process of this machine runs, also for a part of the process."""
+        """Return the software release run by the process to which ``owner`` belongs."""
         whole = owner.whole or owner
         return next((daemon.running for daemon in self._daemons if daemon.is_current_incarnation(whole)), ORIGINAL)
 
@@ -159,12 +159,12 @@ class Machine:
         self._changed(self)
 
     def crash(self, cause: str) -> None:
-        """Go down until :meth:`restart`."""
+        """Take the machine down until :meth:`restart` is called."""
         self._stopped = True
         self._settle(cause)
 
     def restart(self) -> None:
-        """Come up; without power, as soon as power returns."""
+        """Bring the machine back up after a crash, as soon as it has power."""
         self._stopped = False
         self._settle("")
 
@@ -173,11 +173,11 @@ class Machine:
         self._unfeed("rack", cause)
 
     def lose_feed(self, cause: str) -> None:
-        """Its own power strip has lost power, whether the rack has power or not; until :meth:`restore_feed`."""
+        """Cut the machine's own power strip, independently of the rack's power, until :meth:`restore_feed`."""
         self._unfeed("feed", cause)
 
     def restore_feed(self) -> None:
-        """Its power strip has power again, if the rack has."""
+        """Restore the machine's own power strip; the machine has power again if its rack does."""
         self._feed("feed")
 
     def _unfeed(self, where: str, cause: str) -> None:
@@ -186,7 +186,7 @@ class Machine:
         self._settle(cause)
 
     def restore_power(self) -> None:
-        """Come up, unless it had crashed by itself or its own strip has no power."""
+        """Restore rack power to the machine, which boots unless it has crashed or its own power strip is off."""
         self._feed("rack")
 
     def _feed(self, where: str) -> None:

@@ -1,8 +1,8 @@
-"""Reader of machine lists: a CSV file with a row for each machine.
+"""Reads machine lists: CSV files with one row per machine.
 
-Columns are called as the keys of ``cluster.machine`` (``cores``, ``memory``, ``gpus``, ...), with ``name`` and ``kind``
-where wanted. Node lists that were published under other names are read as they are (:data:`PUBLISHED`). What the file
-does not say of a machine is as in ``cluster.machine``.
+Columns are named after the keys of ``cluster.machine`` (``cores``, ``memory``, ``gpus``, ...), plus optional ``name`` and
+``kind``. Published node lists with other column names are read unchanged (:data:`PUBLISHED`). Values that the file omits
+default to ``cluster.machine``.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ def read_machines(path: Path, common: MachineConfig) -> list[ListedMachine]:
 
 
 def _rows(path: Path) -> Iterator[tuple[int, dict[str, str], Callable[[Cells], dict[str, str]]]]:
-    """Each row as it is, with its line, and the function that gives its cells the names used here."""
+    """Yield (line number, raw row, function that converts the row to the standard column names)."""
     with open_text(path) as text:
         reader = csv.DictReader(text)
         header = [name.strip() for name in reader.fieldnames or ()]
@@ -137,7 +137,7 @@ def _rows(path: Path) -> Iterator[tuple[int, dict[str, str], Callable[[Cells], d
 
 
 def _cells(row: Mapping[Any, str | None]) -> dict[str, str]:
-    """The cells by column. Raises ValueError where some are missing or too many: ``csv`` gives them None."""
+    """Return a row's stripped cells by column name. Raises ValueError if it has too few or too many cells."""
     cells = {name: cell.strip() for name, cell in row.items() if name is not None and cell is not None}
     if len(cells) < len(row):
         raise ValueError(f"{len(row.keys() - {None})} cells are needed, one for each column")

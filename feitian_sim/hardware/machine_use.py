@@ -51,9 +51,9 @@ def emit_installed(datacenter: DataCenter) -> None:
 
 
 class _Use:
-    """The use of one machine's cores, memory and GPUs, integrated over time at each change.
+    """Integrates one machine's usage of cores, memory and GPUs over time.
 
-    It is the account of the machine's cores, and forwards to the machine's own account.
+    It replaces the CPU's account, and forwards job events to the machine's own account.
     """
 
     def __init__(self, machine: Machine) -> None:

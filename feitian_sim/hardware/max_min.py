@@ -82,9 +82,9 @@ def solve(net: Net, members: Ints) -> None:
 
 
 def _used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
-    """The links that members cross and that could limit them, numbered 0, 1, ... in LOCAL.
+    """Collect the links that could limit the flows in ``members``, and number them 0, 1, ... in LOCAL.
 
-    Returns them, the sum of the members' weights on each, and the number of members on each.
+    Returns the links, the total flow weight on each link, and the number of flows on each link.
     """
     crossings = 0
     for flow in members:
@@ -111,9 +111,10 @@ def _used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
 
 
 def _cap_levels(net: Net, members: Ints) -> tuple[Floats, Ints, int]:
-    """A heap of the capped members' positions by the common level at which each meets its cap, and its size.
+    """Build a heap of the rate-capped flows, ordered by cap divided by weight.
 
-    Marks all members as growing (rate -1).
+    Returns the heap's keys, the flows' positions in ``members``, and the heap's size. Also marks all members as growing
+    (rate -1).
     """
     level, by_level = floats(len(members)), ints(len(members))
     size = 0
@@ -127,7 +128,7 @@ def _cap_levels(net: Net, members: Ints) -> tuple[Floats, Ints, int]:
 
 
 def _correct(heap_share: Floats, heap_link: Ints, size: int, left: Floats, demand: Floats, growing: Ints) -> int:
-    """Bring the link with the smallest share to the top, its share corrected for flows frozen since it was pushed."""
+    """Refresh stale heap entries until the link with the smallest share is on top; return the heap's size."""
     while size > 0:
         link = heap_link[0]
         if growing[link] == 0:
@@ -142,7 +143,7 @@ def _correct(heap_share: Floats, heap_link: Ints, size: int, left: Floats, deman
 
 
 def _leave(net: Net, flow: int, left: Floats, demand: Floats, growing: Ints) -> None:
-    """Subtract a frozen flow's rate from what its links have left for the growing flows."""
+    """Remove a frozen flow from its links' remaining capacity, total weight and count of growing flows."""
     crossings, link_ints = net.crossings, net.link_ints
     first, rate, weight = net.flow_ints[FIRST, flow], net.flow_floats[RATE, flow], net.flow_floats[WEIGHT, flow]
     for step in range(first, first + net.flow_ints[LENGTH, flow]):

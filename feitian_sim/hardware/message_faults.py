@@ -30,5 +30,5 @@ class MessageInjector(Protocol):
     """Fault injector for single messages."""
 
     def outcome(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
-        """The faults of the next message from one machine to the other; None for nearly all."""
+        """Return the faults to apply to the next message from ``source`` to ``target``; usually None."""
         ...

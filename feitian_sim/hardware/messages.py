@@ -43,7 +43,7 @@ _PACKET_BYTES = 9000
 
 
 def _overlap_ns(size_bytes: int, out_nic_ns: int, in_nic_ns: int) -> int:
-    """The time for which both NICs work on a message at once: all but one packet, at the faster NIC."""
+    """Return how long both NICs work on a message at once: the faster NIC's time for all but one packet."""
     return min(out_nic_ns, in_nic_ns) * max(0, size_bytes - _PACKET_BYTES) // max(1, size_bytes)
 
 
@@ -75,11 +75,11 @@ class _Message:
         self.through_ns = _UNSERVED
 
     def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
-        """Name of the target machine, and the call that an event of this message is about to make."""
+        """Return the target machine's name and the delivery callback with its arguments, for event traces."""
         return self.pair.target.name, self.deliver, self.args
 
     def replaced(self, nic_ns: int, take_ns: int) -> _Message:
-        """A replacement with other times. The original's event cannot be cancelled, so it becomes a no-op."""
+        """Return a copy of the message with new timings, and turn the original's pending event into a no-op."""
         new = _Message(self.pair, nic_ns, take_ns, self.tail_ns, 0, self.deliver, self.args, self.on_loss)
         self.deliver, self.on_loss, self.nic_ns, self.take_ns = _nothing, None, 0, 0
         return new
@@ -114,7 +114,7 @@ class _Inlet:
         self.busy_ns = self.thread_busy_ns = 0
 
     def serve(self, now_ns: int) -> None:
-        """Compute when each arrived message is taken in: no message sent from now on can come before it."""
+        """Compute the delivery time of each message that has arrived by ``now_ns``; later ones cannot overtake it."""
         coming, free_ns, taken_ns = self.coming, self._free_ns, self._taken_ns
         while coming and coming[0][0] <= now_ns:
             there_ns, _, message = heappop(coming)
@@ -136,12 +136,12 @@ class _Inlet:
         self.late.append(message)
 
     def clear(self, now_ns: int) -> None:
-        """Empty both queues, whose messages will be posted again."""
+        """Mark the NIC and the receiving thread as free at ``now_ns``, before their messages are rescheduled."""
         self._free_ns, self._taken_ns = min(self._free_ns, now_ns), min(self._taken_ns, now_ns)
 
 
 class _Pair:
-    """The constant data of messages from one machine to another, valid while nothing is degraded."""
+    """Cached path data for messages from one machine to another, valid while no link is degraded."""
 
     __slots__ = (
         "checked",
@@ -221,7 +221,7 @@ class Messenger:
         deliver: Callable[..., object],
         args: tuple[Any, ...],
     ) -> None:
-        """Send; ``deliver(*args)`` is called at the target unless the message is lost."""
+        """Send a message; ``deliver(*args)`` is called at the target unless the message is lost."""
         if owner is None or owner.alive:
             self.carry(source, target, size_bytes, 0, 0, 0, deliver, args)
 
@@ -238,11 +238,12 @@ class Messenger:
         on_loss: Callable[..., object] | None = None,
         on_copy: Callable[..., object] | None = None,
     ) -> None:
-        """Send ``lead_ns`` from now; ``deliver(*args)`` ``tail_ns`` after the target's NIC and its ``take_ns``.
+        """Send a message after ``lead_ns``, and call ``deliver(*args)`` once the target has processed it.
 
-        ``take_ns`` is serial: one message after the other, as in one thread; the tail is not. ``on_loss(*args)`` is
-        called for a message that is lost in transit; only a model that retransmits it may use it. ``on_copy(*args)`` is
-        called for each copy that a fault makes of it; without it, copies are dropped behind the target's NIC.
+        After passing the target's NIC, the message takes ``take_ns`` on a single receiving thread, one message at a time,
+        and then ``tail_ns`` without queueing. ``on_loss(*args)`` is called if the message is lost in transit; only a
+        model that retransmits may use it. ``on_copy(*args)`` is called for each duplicate that a fault creates; without
+        it, duplicates are dropped after the target's NIC.
         """
         if not source.up:
             return
@@ -336,9 +337,10 @@ class Messenger:
             self._post(there_ns + after_ns, path, copy, out_ns, wait_ns)
 
     def _post(self, there_ns: int, path: tuple[int, ...], message: _Message, out_ns: int = 0, wait_ns: int = 0) -> None:
-        """Let a message arrive, or hold it before a clogged link.
+        """Schedule a message's arrival at ``there_ns``, or hold it if a link on its path is clogged.
 
-        ``out_ns``: when it has left the sender's NIC. ``wait_ns``: its wait for bulk transfers, up to ``there_ns``.
+        ``out_ns``: the time at which it leaves the sender's NIC. ``wait_ns``: its wait for bulk transfers, ending at
+        ``there_ns``.
         """
         links = self._network.links
         if links.is_clogged(path):
@@ -355,18 +357,18 @@ class Messenger:
         self._sim.call_later(message.due_ns - self._sim.now, self._enter, message)
 
     def busy_ns(self, station: Station) -> tuple[int, int, int]:
-        """Time that messages have taken so far of a station's NIC, out and in, and of the thread that receives them."""
+        """Return the time that messages have occupied a station's outbound NIC, inbound NIC and receiving thread."""
         outlet, inlet = self._outlets.get(station.index) or _Outlet(), self._inlets.get(station.index) or _Inlet()
         return outlet.busy_ns, inlet.busy_ns, inlet.thread_busy_ns
 
     def release(self) -> None:
-        """A clog has ended: messages that no other clog holds arrive at once, in the order of sending."""
+        """Deliver the held messages whose path is no longer clogged, in the order in which they were sent."""
         held, self._held = self._held, []
         for there_ns, message, path in held:
             self._post(max(there_ns, self._sim.now), path, message)
 
     def speed_up(self, link: int, ratio: float) -> None:
-        """A link has become faster: the messages that wait for its NIC take ``ratio`` of their remaining time."""
+        """Scale the remaining time of the messages waiting for a NIC by ``ratio``, after its link became faster."""
         now_ns = self._sim.now
         slowed, self._slowed = self._slowed, deque()
         for out_ns, there_ns, old, path, wait_ns in slowed:
@@ -394,9 +396,9 @@ class Messenger:
             outlet.free_ns -= int((outlet.free_ns - now_ns) * (1.0 - ratio))
 
     def speed_up_threads(self, station: Station, take_ns: int, gain_ns: int) -> None:
-        """The slow threads of a station have become faster.
+        """Reschedule a station's messages after its slow threads have become faster.
 
-        Each message for it needs at most ``take_ns`` from now on. Those from it leave up to ``gain_ns`` earlier.
+        Each incoming message now needs at most ``take_ns``. Outgoing messages leave up to ``gain_ns`` earlier.
         """
         now_ns, inlet = self._sim.now, self._inlets[station.index]
         late, inlet.late = inlet.late or (), None
@@ -416,7 +418,7 @@ class Messenger:
         outlet.free_ns = max(outlet.free_ns - gain_ns, min(outlet.free_ns, now_ns))
 
     def _drop(self, pair: _Pair, reason: str, on_loss: Callable[..., object] | None, args: tuple[Any, ...]) -> None:
-        """The receiver's system drops a frame; for the sender, it is lost on the way."""
+        """Drop a frame at the receiver; the sender sees it as lost in transit."""
         if self._sim.facts.wants(FrameDropped):
             self._sim.emit(FrameDropped(pair.source.name, pair.target.name, reason))
         if on_loss is not None:
@@ -424,7 +426,7 @@ class Messenger:
 
     @staticmethod
     def _lose_damaged(_: _Pair, __: str, on_loss: Callable[..., object] | None, args: tuple[Any, ...]) -> None:
-        """A corrupted frame that does not even arrive."""
+        """Call ``on_loss`` for a corrupted frame that was lost before it arrived."""
         if on_loss is not None:
             on_loss(*args)
 
@@ -435,7 +437,7 @@ class Messenger:
         return self._network.topology.route(pair.source.index, pair.target.index)
 
     def _check(self, pair: _Pair) -> bool:
-        """Check whether any fault is between the two machines, except for faults of single messages."""
+        """Cache and return whether the path between two machines is fault-free, ignoring per-message faults."""
         network = self._network
         pair.checked = network.changes
         pair.is_well = network.is_sound or (

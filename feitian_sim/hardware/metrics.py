@@ -60,7 +60,7 @@ def energy_kwh(tables: Tables) -> float | None:
 
 
 def in_service_ratio(tables: Tables) -> float:
-    """Mean over time of the share of the servers' disk capacity that no operator had switched off, after the warm-up."""
+    """Return the time-averaged share of disk capacity on servers that were not switched off, after the warm-up."""
     capacity = tables.lookup("hardware.disk_use", "machine", "capacity_bytes")
     if not tables.count("hardware.machine_switched_off") or not capacity:
         return 1.0
@@ -76,7 +76,7 @@ def in_service_ratio(tables: Tables) -> float:
 
 
 def disk_use(tables: Tables) -> npt.NDArray[np.float64] | None:
-    """Share of its disks that each machine uses in the last sample; None when no machine has a working disk."""
+    """Return each machine's disk space utilisation in the last sample; None if no machine has a working disk."""
     samples = tables.columns("hardware.disk_use")
     if not samples:
         return None
@@ -91,7 +91,7 @@ def _minimum(tables: Tables) -> Measured:
 
 
 def by_kind(tables: Tables) -> dict[str, Tables]:
-    """The tables of the machines of each kind, by its name; empty where the scenario names no kinds."""
+    """Split the fact tables by machine kind; the result is empty if the scenario names no kinds."""
     installed = tables.columns("hardware.machine_installed")
     if not installed:
         return {}
@@ -104,7 +104,7 @@ MACHINE_KINDS = Kinds("machine", by_kind)
 
 
 def _mean_use(column: str, of: str, tables: Tables) -> npt.NDArray[np.float64] | None:
-    """For each machine that has the resource, the time average of its share in use after the warm-up."""
+    """Return the time-averaged utilisation of a resource after the warm-up, for each machine that has it."""
     whole, samples = tables.lookup("hardware.machine_installed", "machine", of), tables.columns("hardware.machine_use")
     if not whole or not samples or not len(samples["time_s"]):
         return None

@@ -37,15 +37,15 @@ class ConnectionOwner(Protocol):
     """A service that keeps connections between machines, which faults can break."""
 
     def has_connections(self, over: Callable[[Station, Station], bool]) -> bool:
-        """Whether there is a connection between machines for which ``over(one, other)``."""
+        """Whether any connection exists between two machines that satisfy the predicate ``over``."""
         ...
 
     def break_connections(self, over: Callable[[Station, Station], bool]) -> int:
-        """Reset the connections between machines for which ``over(one, other)``; both ends know. Returns how many."""
+        """Reset the connections between machines that satisfy ``over``, notifying both ends; return their number."""
         ...
 
     def forget_connections(self, machine: Station, peers: Callable[[Station], bool]) -> int:
-        """Let a machine forget its connections to such peers, which are not notified. Returns how many."""
+        """Drop ``machine``'s connections to matching ``peers`` without notifying them; return their number."""
         ...
 
 
@@ -54,9 +54,9 @@ class NoSuchLink(SimulatedError):
 
 
 class Network:
-    """The network's flows and messages; ``changed`` is called after each change of which machines reach each other.
+    """Carries the flows and messages of a data centre; calls ``changed`` after each change in connectivity.
 
-    ``measured``: whether the machines have accounts, in which they are booked.
+    ``measured``: whether traffic is charged to the machines' accounts.
     """
 
     def __init__(
@@ -183,9 +183,9 @@ class Network:
         on_done: Callable[[Flow], object],
         on_fail: Callable[[Flow, str], object],
     ) -> Flow:
-        """Transfer bytes over exactly these links, as many machines' transfers in one: no crash of a machine stops it.
+        """Start an aggregate transfer of many machines over exactly these links; machine crashes do not stop it.
 
-        It ends as :meth:`transfer`; a link that is down holds it until the stall timeout.
+        It ends as in :meth:`transfer`. A link that is down stalls it until the stall timeout.
         """
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
@@ -193,22 +193,22 @@ class Network:
         return self._flows.start(tuple(links), (), size_bytes, cap, weight, owner, on_done, on_fail, blocked=False)
 
     def add_link(self, name: str, capacity_bytes_per_s: float, link_class: str) -> int:
-        """A link outside the topology, such as a disk's; returns its id."""
+        """Add a link outside the topology, such as a disk's, and return its id."""
         return self.links.add(name, capacity_bytes_per_s, link_class)
 
     def set_capacity(self, link: int, capacity_bytes_per_s: float) -> None:
-        """Change the capacity of such a link."""
+        """Change the capacity of a link that was added with :meth:`add_link`."""
         self.links.set_nominal(link, capacity_bytes_per_s)
         self._flows.solve_all_soon()
 
     def release(self, flow: Flow, delay_ns: int, links: tuple[int, ...] = ()) -> None:
-        """A disk will be ready for a transfer after ``delay_ns``; ``links`` are added to the transfer's path."""
+        """Record that a disk is ready for a flow after ``delay_ns``, and append ``links`` to the flow's path."""
         if links and flow.active:
             self._flows.extend(flow, links)
         self._flows.release(flow, delay_ns)
 
     def count_bytes(self, link_class: str, size_bytes: int) -> None:
-        """Count the bytes of a small request of a disk in the traffic of its class of links."""
+        """Add the bytes of a small disk request to the traffic counter of ``link_class``."""
         self._flows.count_bytes(link_class, size_bytes)
 
     def _trace(self, flow: Flow) -> None:
@@ -222,17 +222,17 @@ class Network:
                 )
 
     def distance(self, station: Station, other: Station) -> int:
-        """0 within a machine, 1 within a rack, 2 between racks."""
+        """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks."""
         if station.index == other.index:
             return 0
         return 1 if station.rack == other.rack else 2
 
     def reachable(self, source: Station, target: Station) -> bool:
-        """Whether both are up and a message could get from one to the other now."""
+        """Whether both machines are up and a message can currently get from ``source`` to ``target``."""
         return source.up and target.up and self.connected(source, target)
 
     def connected(self, source: Station, target: Station) -> bool:
-        """Whether partitions, switches and links leave a path from one to the other, even if the machines are down."""
+        """Whether the network has a path from ``source`` to ``target``, even if those machines are down."""
         if not self._partitions and not self.links.any_degraded:
             return True
         pair = (source.index, target.index)
@@ -247,7 +247,7 @@ class Network:
         return all(self.links.is_up(link) for link in self.topology.route(source, target))
 
     def obstacle(self, source: Station, target: Station) -> str:
-        """What stops messages from one to the other, or loses some: a partition or a link. Empty if nothing does."""
+        """Describe the partition or link that blocks or drops messages from ``source`` to ``target``; else ""."""
         for token, cuts in self._partitions.items():
             if cuts(source.index, target.index):
                 return _partition_name(token)
@@ -303,7 +303,10 @@ class Network:
     def set_link(
         self, name: str, *, up: bool = True, loss: float = 0.0, delay_ns: int = 0, capacity_factor: float = 1.0
     ) -> None:
-        """Set the state of both directions of ``r3/m12/nic``, ``r3/uplink``. Raises :class:`NoSuchLink`."""
+        """Set the fault state of both directions of a link, such as ``r3/m12/nic`` or ``r3/uplink``.
+
+        Raises :class:`NoSuchLink`.
+        """
         for link in self._named(self.topology.pairs, "link", name):
             before = self.links.factor(link)
             self.links.set_state(link, up=up, factor=capacity_factor, loss=loss, delay_ns=delay_ns)
@@ -313,7 +316,7 @@ class Network:
         self._emit()
 
     def set_switch(self, name: str, up: bool) -> None:
-        """Take ``r3/switch`` down with all its links, or up. Raises :class:`NoSuchLink`."""
+        """Take a switch such as ``r3/switch`` down or up, with all its links. Raises :class:`NoSuchLink`."""
         links = self._named(self.topology.switches, "switch", name)
         if up is (name not in self._switches_down):
             return
@@ -328,10 +331,11 @@ class Network:
         self._emit()
 
     def partition(self, groups: Sequence[Sequence[Station]], *, one_way: bool = False, bystanders: bool = False) -> int:
-        """Cut the groups from each other; machines in no group form one of their own. Returns a token for :meth:`heal`.
+        """Partition the network into ``groups``, and return a token for :meth:`heal`.
 
-        ``one_way``: messages from a group to a later one are lost, while it receives from all (a NIC whose transmitter is
-        dead). ``bystanders``: machines in no group reach all, as over another network.
+        Machines in no group form one more group. ``one_way``: only messages from a group to a later group are lost, as
+        with a NIC whose transmitter is dead. ``bystanders``: machines in no group can still reach all others, as if over
+        another network.
         """
         sides = {machine.index: side for side, group in enumerate(groups) for machine in group}
 
@@ -344,7 +348,10 @@ class Network:
         return self._cut(cuts)
 
     def limit_sight(self, sees: Mapping[Station, Sequence[Station]]) -> int:
-        """Let each machine of ``sees`` reach, of these machines, only those given. Returns a token for :meth:`heal`."""
+        """Restrict which machines in ``sees`` can reach each other, and return a token for :meth:`heal`.
+
+        Each key of ``sees`` can reach only those other keys that are listed for it.
+        """
         seen = {station.index: {other.index for other in (station, *others)} for station, others in sees.items()}
         return self._cut(lambda source, target: source in seen and target in seen and target not in seen[source])
 
@@ -362,7 +369,7 @@ class Network:
         self._emit()
 
     def set_clogged(self, name: str, clogged: bool) -> None:
-        """Clog a link in both directions: nothing moves, nothing is lost (True); or release everything (False)."""
+        """Clog a link in both directions, holding all traffic without loss (True), or release the traffic (False)."""
         for link in self._named(self.topology.pairs, "link", name):
             self.links.set_clogged(link, clogged)
             self.sim.starts(f"{self.links.names[link]} is cut")
@@ -398,7 +405,7 @@ class Network:
         self._check()
 
     def recheck(self) -> None:
-        """Machines, switches or links went up or down: update which flows can progress, and on which path."""
+        """Update each flow's path and blocked state after machines, switches or links went up or down."""
         self._flows.recheck(lambda stops: not self._all_connected(stops), self._path_now)
 
     def _path_now(self, flow: Flow) -> tuple[int, ...]:
@@ -408,7 +415,7 @@ class Network:
         return (*way, *flow.path[len(way) :])
 
     def _way(self, stops: Sequence[Station], number: int) -> tuple[int, ...]:
-        """The links from stop to stop for the flow of that number."""
+        """Return the links along the route through ``stops`` for the flow with this ``number``."""
         way: tuple[int, ...] = ()
         for station, other in pairwise(stops):
             way += self.topology.route(station.index, other.index, number)

@@ -1,6 +1,7 @@
-"""The power that a part draws by its load; the meters of all parts of a kind add up the energy.
+"""The power draw of a hardware part as a function of its load; one meter per kind of part sums the energy.
 
-Power is in whole microwatts and time in nanoseconds, so energy is a whole number of femtojoules: no rounding adds up.
+Power is in whole microwatts and time in nanoseconds, so energy is a whole number of femtojoules and no rounding error
+accumulates.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ class _PowerByLoad(dict[int, int]):
 
 @cache
 def _power_by_load(curve: tuple[float, ...], full: int) -> _PowerByLoad:
-    """Table that all equal parts share."""
+    """Return the cached table of power by load that all identical parts share."""
     return _PowerByLoad(curve, full)
 
 
@@ -76,16 +77,16 @@ class PowerDraw:
             self.microwatts = microwatts
 
     def add_busy(self, duration_ns: int) -> None:
-        """Add the energy of full load above idle for some time; for work that is not reported through :meth:`load`."""
+        """Add the energy of ``duration_ns`` at full load, above idle, for work not reported through :meth:`load`."""
         self._meter.add((self._working[self._working.full] - self._working[0]) * duration_ns)
         self._busy_shift += self._working.full * duration_ns
 
     @property
     def busy_ns(self) -> int:
-        """The integral of its load so far, as time at full load."""
+        """The part's load integrated over time so far, expressed as time at full load."""
         return (self._busy_shift + self._busy * self._meter.sim.now) // self._working.full
 
     def share(self, thousandths: int, duration_ns: int) -> int:
-        """The energy of ``thousandths`` of a core for some time while the part is fully loaded, in femtojoules."""
+        """Return the femtojoules that ``thousandths`` of a core use in ``duration_ns`` on a fully loaded part."""
         full = self._working.full
         return self._working[full] * thousandths * duration_ns // full

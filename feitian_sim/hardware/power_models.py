@@ -80,7 +80,7 @@ class MachinePower(StrictModel):
 
 
 def watts_at(curve: tuple[float, ...], load: float) -> float:
-    """The watts at a load between 0 and 1; between the steps of the curve they lie on a straight line."""
+    """Return the watts at a load between 0 and 1, interpolating linearly between the points of the curve."""
     place = load * (len(curve) - 1)
     step = min(int(place), len(curve) - 2)
     return curve[step] + (curve[step + 1] - curve[step]) * (place - step)

@@ -51,9 +51,9 @@ def compile_now() -> None:
 
 @cache
 def _is_compiled() -> bool:
-    """Whether an earlier process has left the compiled form where numba keeps it, beside the source.
+    """Whether numba's cache beside the source holds an up-to-date compiled solver.
 
-    What is older than any module compiled into it is deleted, since numba itself compares it with one of them only.
+    Deletes cache files older than any of the solver's modules, because numba itself checks only one of those modules.
     """
     sources = [Path(str(module.__file__)) for module in (incremental_rates, max_min, flow_arrays)]
     changed = max(source.stat().st_mtime for source in sources)
@@ -91,7 +91,7 @@ def fast(
 
 @cache
 def compiled() -> Update:
-    """The solver as numba compiles it; no fast-math, which would change the bits."""
+    """Return the solver compiled by numba, without fast-math, so that the results stay bit-identical."""
     _is_compiled()  # It deletes what is stale, also when :func:`compile_now` asks for the compiled form.
     from numba import njit
     from numba.extending import overload, register_jitable

@@ -36,12 +36,12 @@ class Release:
 
     @property
     def is_bad(self) -> bool:
-        """Whether its processes do anything worse than sound ones."""
+        """Whether this release has any defect: it mishandles messages, crashes or holds extra memory."""
         return self.mistreats_messages or bool(self.crashes_after_ns or self.memory_bytes)
 
     @property
     def mistreats_messages(self) -> bool:
-        """Whether its processes treat any message worse than others do."""
+        """Whether this release delays, fails or corrupts replies, or cannot read some older versions' messages."""
         return bool(self.answer_ns or self.fails or self.damages) or self.understands is not None
 
     def reads(self, other: Release) -> bool:

@@ -51,7 +51,7 @@ class Job:
         self.at_once = False
 
     def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
-        """The job's owner, and the call at its end."""
+        """Return the owner's name and the completion callback with its arguments, for event traces."""
         return self.owner.name, self.callback, self.args
 
 
@@ -59,11 +59,11 @@ class QueueAccount(Protocol):
     """Usage account of a queue, notified when a job is served."""
 
     def started(self, job: Job) -> None:
-        """The service of a job starts."""
+        """Record that a job has entered service."""
         ...
 
     def ended(self, job: Job, *, done: bool) -> None:
-        """The service ends; ``done``: whether it was completed."""
+        """Record that a job has left service; ``done`` is false if it was dropped before completion."""
         ...
 
 
@@ -91,12 +91,12 @@ class ServiceQueue:
 
     @property
     def busy(self) -> int:
-        """Servers at work."""
+        """The number of busy servers."""
         return len(self._served)
 
     @property
     def waiting(self) -> int:
-        """Jobs that wait."""
+        """The number of waiting jobs."""
         return len(self._waiting)
 
     @property
@@ -105,7 +105,7 @@ class ServiceQueue:
         return next(iter(self._served), self._waiting[0] if self._waiting else None)
 
     def jobs_of(self, owner: Owner) -> tuple[int, int]:
-        """Numbers of jobs of an owner that are being served, and that wait."""
+        """Return the numbers of an owner's jobs in service and waiting."""
         served, waiting = (sum(job.owner is owner for job in jobs) for jobs in (self._served, self._waiting))
         return served, waiting
 

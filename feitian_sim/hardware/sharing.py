@@ -179,11 +179,11 @@ class SharedLink:
     def wait_ns(
         self, bulk_ns: int, start_ns: int, service_ns: int, resume_ns: int = 0, weight: float = 1.0, end_ns: int = NEVER
     ) -> int:
-        """The time for which a small request waits for pieces when its turn has come, at ``start_ns``.
+        """Record a small request that is ready at ``start_ns``, and return how long it waits for bulk transfers.
 
-        ``bulk_ns``: :meth:`bulk_ns` at its arrival. ``service_ns``: how long it will be served. ``resume_ns``: the time
-        that bulk transfers need to resume if it interrupts them. ``weight``: that of its class over that of ``online``.
-        ``end_ns``: :meth:`end_ns`, beyond which it does not wait.
+        ``bulk_ns``: the value of :meth:`bulk_ns` at its arrival. ``service_ns``: its service time. ``resume_ns``: the
+        time that bulk transfers need to resume if it interrupts them. ``weight``: the weight of its class relative to
+        ``online``. ``end_ns``: the value of :meth:`end_ns`, beyond which it does not wait.
         """
         if self._solves != self._engine.solves:
             self._check()
@@ -228,7 +228,7 @@ class SharedLink:
         return wait_ns
 
     def speed_up(self, now_ns: int, ratio: float) -> None:
-        """The link has become faster: what is owed or not yet served takes ``ratio`` of its time."""
+        """Scale the pending service time and the time owed to bulk transfers by ``ratio``, after a link speedup."""
         self._owed_ns *= ratio
         self._taken_ns, self._last_ns = int(self._taken_ns * ratio), int(self._last_ns * ratio)
         self._until_ns -= int(max(0, self._until_ns - now_ns) * (1.0 - ratio))

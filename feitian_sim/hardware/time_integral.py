@@ -25,7 +25,7 @@ class TimeIntegral:
         self.shift -= by * self.sim.now
 
     def set(self, level: int) -> None:
-        """The level has this value from now on."""
+        """Set the level from now on."""
         self.change(level - self.level)
 
     def add(self, amount: int) -> None:

@@ -28,11 +28,11 @@ class Station(Protocol):
 
     @property
     def name(self) -> str:
-        """Its name."""
+        """The machine's name."""
 
     @property
     def index(self) -> int:
-        """Its position among all machines."""
+        """The machine's index among all machines."""
 
     @property
     def rack(self) -> int:
@@ -44,7 +44,7 @@ class Station(Protocol):
 
     @property
     def up(self) -> bool:
-        """Whether it runs."""
+        """Whether the machine is up."""
 
 
 class Topology:
@@ -105,13 +105,13 @@ class Topology:
         return (self._nic_up[source], *between, self._nic_down[target])
 
     def between_racks(self, first: int, last: int, flow: int = 0) -> tuple[int, ...]:
-        """Links from one rack's switch to another's, for bytes of many machines at once; none within a rack."""
+        """Return the links between two racks' switches for an aggregate transfer; empty within a rack."""
         return () if first == last else self._fabric.between(first, last, -1 - first, -1 - last, flow)
 
     def _join(
         self, name: str, lower: str, other: str, rate: float, link_class: str, pair: str | None = None
     ) -> tuple[int, int]:
-        """Add a bidirectional link, up from ``lower`` to ``other`` and down; faults call it ``pair``."""
+        """Add the up and down links between ``lower`` and ``other``; faults address both by the name ``pair``."""
         up = self._links.add(f"{name}/up", rate, link_class)
         down = self._links.add(f"{name}/down", rate, link_class)
         self.pairs.setdefault(pair or name, []).extend((up, down))
@@ -209,7 +209,10 @@ class _FatTree:
 
 
 def _half_ports(config: ClusterConfig, network: FatTreeNetwork) -> int:
-    """Half the ports of a switch: as given, or the smallest that holds all racks. Raises :class:`ScenarioError`."""
+    """Return half the port count of a switch: as configured, or the smallest that fits all racks and machines.
+
+    Raises :class:`ScenarioError` if the configured count is too small.
+    """
     half = 1
     # k pods of k/2 racks, with k/2 machines each.
     while 2 * half * half < config.racks or half < config.machines_per_rack:

@@ -49,7 +49,7 @@ class Utilization:
         self._before_s: dict[tuple[str, str, int], float] = {}
 
     def reset(self) -> None:
-        """Measure from now on: the warm-up is over."""
+        """Restart the measurement at the end of the warm-up."""
         self._since_ns, self._before_s = self._datacenter.sim.now, self._busy_s()
 
     def emit(self) -> None:
@@ -67,7 +67,11 @@ class Utilization:
             sim.emit(Busiest(resource_type, name, min(1.0, busy_s * SECOND / (sim.now - self._since_ns))))
 
     def _busy_s(self) -> dict[tuple[str, str, int], float]:
-        """Busy seconds so far by type, name and channel, such as the direction of a link; per server of a pool."""
+        """Return the busy seconds so far by (resource type, name, channel).
+
+        A channel is, for example, one direction of a link. For a pool of cores or threads the value is the mean per
+        server.
+        """
         datacenter = self._datacenter
         network, clients = datacenter.network, f"{datacenter.client_rack.name}/"
         by_link = network.link_busy_now_s()

@@ -40,7 +40,7 @@ _Column = npt.NDArray[np.int32]
 
 
 class CauseChains:
-    """Finds the chains of one run. ``loads``: the names of its loads, whose operations are roots."""
+    """Traces causal chains in one run. Operations of the loads named in ``loads`` count as root causes."""
 
     def __init__(self, causes: Causes, loads: tuple[str, ...]) -> None:
         self._causes = causes
@@ -65,7 +65,7 @@ class CauseChains:
             step = self._before(found, span)
 
     def last_call_of(self, label: Label, started_ns: int) -> int:
-        """The step that follows from the last call of an unfinished operation; 0 if there is none.
+        """Return the step in which an unfinished operation's last call ended or, if pending, was sent; else 0.
 
         The operation is identified by its label and its start time.
         """
@@ -107,7 +107,7 @@ class CauseChains:
         return step.cause
 
     def _let_go(self, step: Step, requested: int, let_go: int, span: _Span) -> int:
-        """The cause of a step that was requested in one step and unblocked by another."""
+        """Choose the cause of a step: the step that ``requested`` it, or the step ``let_go`` that unblocked it."""
         if not requested or step.time_ns - self._causes.times[requested] > span.long_ns:
             return let_go
         for earlier in self._work_before(let_go):
@@ -118,11 +118,11 @@ class CauseChains:
         return requested
 
     def _is_late(self, step: int, span: _Span) -> bool:
-        """Whether the state that a step needed started late."""
+        """Whether the state that a step needed began later than the span's threshold for a long wait."""
         return self._causes.times[self._causes.others[step]] - span.start_ns > span.long_ns
 
     def _work_before(self, step: int) -> Iterator[int]:
-        """A step and those before it in the same work. What fails because of a state is still part of its work."""
+        """Yield a step and its predecessors in the same operation, including across failures blamed on a state."""
         while step != START:
             yield step
             step = self._before_in_work(step)
@@ -132,7 +132,7 @@ class CauseChains:
         return self._causes.others[step] if cause < 0 or self._causes.sort(step) == STATE else cause
 
     def _missing(self, call: int, gave_up: int, requested: list[int]) -> int:
-        """The step that left a call unanswered until the step in which its caller gave up."""
+        """Return the step that explains why a call was still unanswered when its caller gave up in ``gave_up``."""
         calls = self._causes.calls
         if calls.answered[call] > gave_up:
             return calls.answered[call]
@@ -164,7 +164,7 @@ def _sorted(steps: _Column) -> tuple[_Column, npt.NDArray[np.int64]]:
 
 
 def _find(table: tuple[_Column, npt.NDArray[np.int64]], step: int) -> int:
-    """The call of a step; 0 if there is none."""
+    """Look up the number of the call recorded for ``step``; 0 if there is none."""
     steps, calls = table
     place = int(np.searchsorted(steps, step))
     return int(calls[place]) if place < len(steps) and steps[place] == step else 0

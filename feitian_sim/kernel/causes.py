@@ -50,9 +50,10 @@ R = TypeVar("R")
 
 
 class Step(NamedTuple):
-    """One step. ``cause``: the number of the step that led to it; -n if it is that call n got no answer.
+    """One step (handled event) of a causal trace.
 
-    ``other``: 0, or the step that led to it too. Which of the two counts depends on the sort of the step.
+    ``cause``: the number of the step that led to it, or -n if the cause is that call n got no answer. ``other``: a second
+    contributing step, or 0. The kind of step determines which of the two counts.
     """
 
     number: int
@@ -63,9 +64,9 @@ class Step(NamedTuple):
 
 
 class Calls:
-    """The calls of a run by their number: in which steps they were sent, arrived and were answered; 0 for never.
+    """Records, by call number, the steps in which each call was sent, arrived and was answered (0: never).
 
-    ``callers`` and ``servers``: the processes at both ends, by number. ``ended``: the step that follows from the result.
+    ``callers`` and ``servers``: the numbers of the processes at both ends. ``ended``: the step that handles the result.
     """
 
     def __init__(self) -> None:
@@ -105,7 +106,7 @@ class Causes:
         )
 
     def sort(self, number: int) -> str:
-        """The sort of a step."""
+        """Return the kind of a step, which is the first element of its label."""
         return self._names[self._labels[number]][0]
 
     def add(self, time_ns: int, cause: int, label: Label, other: int = 0) -> int:
@@ -282,7 +283,7 @@ def _call_label(handler: Any, args: tuple[Any, ...]) -> Label:
 
 
 def _event_label(callbacks: list[Any], event: Event) -> Label:
-    """The process that waits for an event, by itself or through conditions."""
+    """Return a label for the process that waits for an event, directly or through conditions."""
     for _ in range(_MAX_CONDITIONS):
         within: Condition | None = None
         for callback in callbacks:

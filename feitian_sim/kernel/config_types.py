@@ -61,10 +61,10 @@ def parsed_default(model: type[BaseModel], name: str) -> object:
 
 
 def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:
-    """The policy named by an id of the table, described by ``{kind: id, ...options}``, or given.
+    """Build a policy from an id in ``table`` or a ``{kind: id, ...options}`` mapping; pass objects through.
 
-    ``what``: the kind of policy, for messages. Raises ValueError for an id that is not in the table, and pydantic's error
-    for wrong options.
+    ``what``: the kind of policy, for error messages. Raises ValueError for an id that is not in the table, and pydantic's
+    error for invalid options.
     """
     if isinstance(value, str):
         value = {"kind": value}
@@ -79,7 +79,7 @@ def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, typ
 
 
 def written(quantity: str) -> Any:
-    """A default value written as in a scenario; pydantic reads it like any other value."""
+    """Mark a field default as scenario text, such as ``"1ms"``, which pydantic parses like any other value."""
     return quantity
 
 

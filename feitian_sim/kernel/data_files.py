@@ -72,7 +72,7 @@ def _is_inside(name: str, folder: Path, base_dir: Path | None) -> bool:
 
 
 def open_text(path: Path) -> io.TextIOWrapper:
-    """A text file, plain or compressed with gzip, as UTF-8. Raises ScenarioError when it cannot be opened."""
+    """Open a plain or gzip-compressed text file as UTF-8. Raises ScenarioError if it cannot be opened."""
     try:
         if path.suffix == ".gz":
             return io.TextIOWrapper(gzip.GzipFile(path), encoding=_ENCODING, newline="")

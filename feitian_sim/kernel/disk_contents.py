@@ -14,15 +14,15 @@ class DiskContents(Protocol):
     """The data stored on one disk, as storage faults change it."""
 
     def rot(self, uniform: float) -> str | None:
-        """Silently corrupt stored bytes at quantile ``uniform``; returns what was hit, or None if the disk is empty."""
+        """Silently corrupt the data at quantile ``uniform``; return its description, or None if the disk is empty."""
         ...
 
     def sector_error(self, uniform: float) -> str | None:
-        """Make stored bytes at quantile ``uniform`` unreadable; returns what was hit, or None if the disk is empty."""
+        """Make the data at quantile ``uniform`` unreadable; return its description, or None if the disk is empty."""
         ...
 
     def lose_write(self, uniform: float) -> str | None:
-        """Lose a write: a piece of the data at quantile ``uniform`` was never written; returns which, or None."""
+        """Undo a write to the data at quantile ``uniform``; return a description of that data, or None."""
         ...
 
     def misdirect(self, meant: float, hit: float) -> str | None:
@@ -30,9 +30,12 @@ class DiskContents(Protocol):
         ...
 
     def go_stale(self, uniform: float, depth: float) -> tuple[str | None, Callable[[], None]]:
-        """Serve the data at quantile ``uniform`` as it was a drawn number of writes ago; call the result to end it."""
+        """Serve an older version of the data at quantile ``uniform``, a randomly drawn number of writes back.
+
+        Returns a description of the data and a function that ends the fault.
+        """
         ...
 
     def lost(self) -> int:
-        """The disk failed for good or was emptied, and all its data is lost; returns how many items were lost."""
+        """Discard all data after the disk failed permanently or was wiped; return the number of items lost."""
         ...

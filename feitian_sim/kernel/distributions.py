@@ -39,7 +39,7 @@ class Distribution(StrictModel):
         return float(self.quantiles(np.array([uniform]))[0])
 
     def quantiles(self, uniforms: FloatArray) -> FloatArray:
-        """Element by element :meth:`quantile`, bit for bit."""
+        """Apply :meth:`quantile` to each element, with bit-identical results."""
         raise TypeError(f"{type(self).__name__} has no quantiles")
 
     def expected(self) -> float:
@@ -55,11 +55,11 @@ class Distribution(StrictModel):
         return low
 
     def sample(self, stream: Stream) -> int:
-        """One draw, rounded down to a whole unit; spends one uniform."""
+        """Draw one value, rounded down to a whole unit; consumes one uniform draw from ``stream``."""
         return int(self.quantile(stream.uniform()))
 
     def samples(self, stream: Stream, count: int) -> IntArray:
-        """``count`` draws as int64; spends one uniform each."""
+        """Draw ``count`` values as int64; each consumes one uniform draw from ``stream``."""
         return self.quantiles(stream.uniforms(count)).astype(np.int64)
 
 

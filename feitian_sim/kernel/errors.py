@@ -29,7 +29,7 @@ class EnvironmentFailure(FeitianError):
 
 
 class SimulatedError(FeitianError):
-    """Something failed inside the simulated world; models catch it as part of the story."""
+    """A failure inside the simulated system, which models catch and handle as part of the simulation."""
 
 
 class InvariantError(FeitianError):

@@ -30,7 +30,7 @@ _NAMES = ("name", "_name", "address")
 
 
 class EventName(NamedTuple):
-    """Name of an event, all texts; ``source`` is ``package/file.py:line``, or empty for what Python has built in."""
+    """The textual description of an event; ``source`` is ``package/file.py:line``, or empty for built-ins."""
 
     owner: str
     handler: str
@@ -167,7 +167,7 @@ def _place(module: str, file: str, line: int) -> str:
 
 
 def name_of_owner(thing: Any) -> str:
-    """Name of the owner of an object, or its own; empty when it has none."""
+    """Return the name of an object's owner, else the object's own name, else an empty string."""
     if isinstance(thing, type):
         return ""
     for attribute in _OWNERS:

@@ -46,16 +46,15 @@ _key = itemgetter(0)
 
 
 def key_at(time_ns: int, priority: int) -> int:
-    """The key of an entry: it decreases with time, and within one instant as the priority's number rises.
+    """Return the queue key for a time and priority; later times and higher priority numbers give smaller keys.
 
-    Priorities from -1 (left over by a stopped run) to 6 are distinguished; the key of a normal priority is the cheapest
-    to compute.
+    Priorities range from -1 (left over by a stopped run) to 6. The key of the normal priority is the cheapest to compute.
     """
     return _NORMAL - priority - (time_ns << _KEY_SHIFT)
 
 
 def time_of(key: int) -> int:
-    """The instant of a key, nanoseconds."""
+    """Return the time in nanoseconds that a queue key encodes."""
     return 2 - key >> _KEY_SHIFT
 
 
@@ -150,14 +149,21 @@ class EventQueue:
         return None
 
     def suppress_scheduling(self, is_suppressed: bool) -> None:
-        """While scheduling is suppressed, every entry appears due before the horizon, where the simulation checks it."""
+        """Turn scheduling suppression on or off.
+
+        While it is on, the horizon is minus infinity, so every new entry takes the path on which the simulation checks
+        for suppression.
+        """
         if is_suppressed:
             self._open_horizon, self.horizon = self.horizon, float("-inf")
         else:
             self.horizon = self._open_horizon
 
     def relax(self, taken: int, stale: int) -> None:
-        """Called after ``taken`` more entries, ``stale`` of them cancelled: removes these and adjusts the buckets."""
+        """Purge cancelled entries and retune the bucket width when needed.
+
+        ``taken``: the number of entries dequeued since the last call. ``stale``: how many of them were cancelled.
+        """
         if stale > _MANY_STALE:
             self._sift = True
         # A late entry into a long list costs as much as moving entries, so it also counts towards their next move.
@@ -180,7 +186,7 @@ class EventQueue:
             self._refills = self._seen = self.late = 0
 
     def _narrow(self) -> None:
-        """Shorten a long ready list into which many entries come late: only its nearest part stays ready."""
+        """Move all but the earliest entries of ``ready`` back into buckets, to keep insertions into it cheap."""
         ready = self.ready
         horizon = ready[-_FIT_READY][0]
         if horizon > ready[0][0] and self._unpaid <= 0:
@@ -189,7 +195,7 @@ class EventQueue:
         self._refills = self._seen = self.late = 0
 
     def _compact(self) -> None:
-        """Remove the cancelled entries. Called when there are twice as many entries as were live the last time."""
+        """Remove the cancelled entries; called when the queue has doubled in size since the last compaction."""
         self.ready[:] = _live(self.ready)
         for number, bucket in list(self.buckets.items()):
             bucket[:] = _live(bucket)
@@ -199,7 +205,10 @@ class EventQueue:
         self._compact_at = max(_MIN_TO_COMPACT, 2 * len(self))
 
     def _rebuild(self, shift: int, horizon: float) -> None:
-        """Sort everything beyond a horizon, which may be nearer than the present one, into buckets of another width."""
+        """Redistribute all entries beyond ``horizon`` into buckets of 2**``shift`` keys.
+
+        The new horizon may be earlier than the current one.
+        """
         entries = [entry for bucket in self.buckets.values() for entry in bucket]
         if horizon > self.horizon:
             cut = bisect_left(self.ready, (horizon,))

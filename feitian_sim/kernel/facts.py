@@ -66,7 +66,7 @@ def fact(
 
 
 def _writer(kind: str, names: tuple[str, ...]) -> Callable[[Any], str]:
-    """Makes the function that writes the line of a fact: its kind, then the values of its fields."""
+    """Build the function that formats a fact as one line: its kind, then the values of its fields."""
     # repr keeps every bit of a float and distinguishes "1" from 1.
     shown = _SEPARATOR.join(f"{{item.{name}!r}}" for name in names)
     found: Callable[[Any], str] = eval(f"lambda item: f'{kind}{_SEPARATOR}{shown}'")
@@ -74,7 +74,7 @@ def _writer(kind: str, names: tuple[str, ...]) -> Callable[[Any], str]:
 
 
 class _Plan:
-    """How the facts of one class are published."""
+    """The cached formatter and subscribers for one class of facts."""
 
     __slots__ = ("is_canonical", "line", "of_its_kind", "to_all")
 

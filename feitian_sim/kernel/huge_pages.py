@@ -31,7 +31,10 @@ def use_huge_pages() -> None:
 
 
 def heap_ranges(maps: str) -> list[tuple[int, int]]:
-    """Address and bytes of the private ranges without a file that can hold a huge page; ``maps`` as in proc(5)."""
+    """Return (address, size in bytes) of each private anonymous mapping large enough for a huge page.
+
+    ``maps`` has the format described in proc(5).
+    """
     found = []
     for line in maps.splitlines():
         addresses, permissions, _offset, _device, _inode, *name = line.split()

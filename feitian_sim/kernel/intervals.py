@@ -32,11 +32,11 @@ def lengths(intervals: Iterable[Interval], tables: Tables) -> Durations:
 
 
 def longest_pause(served_s: Column, start_s: Column, end_s: Column, has_failed: Column, tables: Tables) -> float | None:
-    """The longest time after the warm-up in which clients needed a service and it served none of them.
+    """Return the longest outage after the warm-up, during which clients needed a service but none was served.
 
-    ``served_s``: when it served a request, in ascending order. The other columns describe the requests; ``end_s`` is
-    infinity for those in flight at the end of the run. A pause starts with the first request that then waits or fails.
-    The result is a lower bound if the service had not recovered from it, and None if there was no request.
+    ``served_s``: the times at which requests were served, in ascending order. The other columns describe the requests;
+    ``end_s`` is infinity for those in flight at the end of the run. An outage starts with the first request that waits or
+    fails. The result is a lower bound if the service had not recovered by the end, and None if there was no request.
     """
     edges_s = np.concatenate([[tables.warmup_s], served_s[served_s >= tables.warmup_s], [math.inf]])
     if not np.any(end_s >= tables.warmup_s):

@@ -35,10 +35,10 @@ _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
 
 
 class AtLeast(float):
-    """A lower bound: something that it measures had not ended when the run did.
+    """A measured value that is only a lower bound, because some of the measured work outlasted the run.
 
-    ``maximum`` is the upper bound; infinity when it is not known. Operations of a continuous load are assumed to end
-    soon: a value that only they could raise has itself as ``maximum``.
+    ``maximum`` is the upper bound, or infinity if unknown. Operations of a continuous load are assumed to end soon, so if
+    only they could raise the value, ``maximum`` equals the value.
     """
 
     __slots__ = ("maximum",)
@@ -57,7 +57,7 @@ class AtLeast(float):
 
 
 def upper_bound(value: float) -> float:
-    """The upper bound of a measured value: itself, unless it is a lower bound."""
+    """Return ``value.maximum`` for an :class:`AtLeast`, and otherwise the value itself."""
     return value.maximum if isinstance(value, AtLeast) else value
 
 
@@ -67,9 +67,10 @@ def _none() -> Floats:
 
 @dataclass(frozen=True, slots=True)
 class Durations:
-    """Durations in seconds: ``ended`` in full, the others up to the end of the run.
+    """A sample of durations in seconds, including those of operations unfinished at the end of the run.
 
-    ``open`` are expected to end; ``recurring`` belong to loads that were still running.
+    ``ended`` holds the complete durations. ``open`` holds the elapsed times of operations that are expected to end, and
+    ``recurring`` those of operations whose load was still running.
     """
 
     ended: Floats
@@ -96,7 +97,7 @@ class Durations:
         return len(self.ended) + len(self.open) + len(self.recurring)
 
     def longest(self) -> float:
-        """The longest of all; a lower bound when it had not ended, or when one of ``open`` may become longer."""
+        """Return the longest duration; a lower bound if it is unfinished or an ``open`` one could still exceed it."""
         ended = float(np.max(self.ended)) if len(self.ended) else -math.inf
         still = max((float(np.max(part)) for part in (self.open, self.recurring) if len(part)), default=-math.inf)
         if len(self.open) or self.has_backlog:
@@ -104,7 +105,7 @@ class Durations:
         return AtLeast(still, still) if still > ended else ended
 
     def mean(self) -> float:
-        """The mean; where the longest durations are censored, the mean restricted to the time that was seen."""
+        """Return the mean; if the longest durations are censored, the mean restricted to the observed time."""
         if len(self) == len(self.ended):
             return float(np.mean(self.ended))
         values, weights, known = _weighted(np.concatenate([self.ended, self.open]), self.recurring)
@@ -114,7 +115,7 @@ class Durations:
         return found if known == len(values) else self._censored(found)
 
     def quantile(self, share: float) -> float:
-        """The quantile with linear interpolation; where all have ended, that of :func:`numpy.quantile`."""
+        """Return the linearly interpolated quantile; equals :func:`numpy.quantile` if all durations have ended."""
         found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, share)
         if len(self.open):
             # Each of ``open`` may still take longer than all the others.
@@ -131,7 +132,10 @@ class Durations:
         return len(self.recurring) > max(_MIN_BACKLOG, _BACKLOG_RATIO * len(self))
 
     def _censored(self, value: float) -> AtLeast:
-        """A value that only ``recurring`` could raise. They are assumed to end soon, unless they are a backlog."""
+        """Wrap ``value`` as a lower bound that only the ``recurring`` operations could raise.
+
+        Its upper bound equals the value, unless those operations form a backlog.
+        """
         return AtLeast(value, math.inf if self.has_backlog else value)
 
 
@@ -155,7 +159,7 @@ _OF_DURATIONS = ("open",)
 
 
 def _quantile(values: Floats, censored: Floats, share: float) -> tuple[float, bool]:
-    """The quantile of a sample with censored values, and whether it is known: not among those censored at the end."""
+    """Return a quantile of a censored sample, and whether it lies at or before the last uncensored value."""
     if not len(censored):
         return float(np.quantile(values, share)), True
     found, weights, known = _weighted(values, censored)
@@ -190,7 +194,7 @@ def _weighted(values: Floats, censored: Floats) -> tuple[Floats, Floats, int]:
 
 
 def rows(columns: Mapping[str, Column], /, **values: object) -> dict[str, Column]:
-    """The rows in which each of these columns has this value, or one of these names: ``op=("write", "append")``."""
+    """Filter rows by column values; a tuple matches any of its elements, as in ``op=("write", "append")``."""
     if not columns or not values:
         return dict(columns)
     keep = np.logical_and.reduce(
@@ -240,16 +244,16 @@ class Tables:
         return columns[name] if columns else np.zeros(0)
 
     def lookup(self, kind: str, key: str, column: str) -> dict[str, Any]:
-        """The values of one column by the names in another; empty when the kind never happened."""
+        """Return a dict from the ``key`` column to ``column`` for one kind of fact; empty if there are none."""
         columns = self.columns(kind)
         return dict(zip(columns[key].astype(str).tolist(), columns[column].tolist(), strict=True)) if columns else {}
 
     def count(self, kind: str, /, **values: object) -> int:
-        """How many facts of a kind happened; with ``values``, only those whose columns have them (:func:`rows`)."""
+        """Count the facts of a kind, optionally filtered by column ``values`` as in :func:`rows`."""
         return len(rows(self.columns(kind), **values).get("time_s", ()))
 
     def of_machines(self, machines: Iterable[str]) -> Tables:
-        """The same facts without those of other machines; for kinds of facts that have a ``machine``."""
+        """Return tables restricted to these machines; facts without a ``machine`` column are kept."""
         names = tuple(machines)
 
         def read(kind: str) -> Mapping[str, Column]:
@@ -259,7 +263,7 @@ class Tables:
         return Tables(read, duration_s=self.duration_s, warmup_s=self.warmup_s)
 
     def about_faults(self, kind: str) -> Tables:
-        """The same facts, for metrics restricted to one fault kind."""
+        """Return the same tables with ``fault_kind`` set, for metrics restricted to one kind of fault."""
         return Tables(self.columns, duration_s=self.duration_s, warmup_s=self.warmup_s, fault_kind=kind)
 
     def total(self, kind: str, column: str, /, **values: object) -> float:
@@ -268,7 +272,7 @@ class Tables:
         return float(np.sum(found[column])) if found else 0.0
 
     def last(self, kind: str, column: str) -> float | None:
-        """A column in the last fact of a kind; None when none happened."""
+        """Return the value of ``column`` in the last fact of a kind, or None if there is no such fact."""
         found = self.column(kind, column)
         return float(found[-1]) if len(found) else None
 
@@ -286,7 +290,7 @@ class Tables:
         return float(totals[-1] - np.interp(self.warmup_s, times, totals))
 
     def settled(self, kind: str, /, **values: object) -> dict[str, Column]:
-        """Columns of a kind without what was published during the warm-up; with ``values``, only of those rows."""
+        """Return the columns of the facts of a kind published after the warm-up, filtered by ``values``."""
         columns = self.columns(kind)
         if not columns:
             return {}
@@ -294,17 +298,21 @@ class Tables:
         return rows({name: column[keep] for name, column in columns.items()}, **values)
 
     def per_s(self, amount: float) -> float:
-        """An amount per second of the time after the warm-up."""
+        """Divide ``amount`` by the run's duration after the warm-up, in seconds."""
         return amount / max(1e-9, self.duration_s - self.warmup_s)
 
     def bounded(self, amount: float, ends_as: str, *what: str) -> float:
-        """A total, as a lower bound if work that adds to it is unfinished; arguments as for :meth:`durations`."""
+        """Return ``amount``, marked as a lower bound if work that adds to it is unfinished.
+
+        The other arguments are as for :meth:`durations`.
+        """
         return amount if self.durations(None, ends_as, *what) is None else AtLeast(amount)
 
     def durations(self, ended: Column | None, ends_as: str, *what: str) -> Durations | None:
-        """Durations that ended, with the open ones (run.unfinished): those whose end is a fact of the kind ``ends_as``.
+        """Combine the ``ended`` durations with the elapsed times of unfinished operations (run.unfinished).
 
-        ``what``: only these operations. None when there is neither.
+        Only operations whose end is a fact of the kind ``ends_as`` count; ``what`` restricts them by name. Returns None
+        if there are neither ended nor unfinished ones.
         """
         unfinished, complete = self.columns("run.unfinished"), self.column("run.load_complete", "load")
         known = np.asarray(ended if ended is not None else (), dtype=np.float64)
@@ -324,17 +332,20 @@ class Tables:
 
 
 def count(kind: str, /, *, if_any: str = "", **values: object) -> Callable[[Tables], float | None]:
-    """Number of facts of a kind (with ``values``, of those rows); None where no fact of ``if_any`` happened."""
+    """Build a metric function that counts the facts of a kind, filtered by ``values``.
+
+    If ``if_any`` is given and no fact of that kind occurred, the metric is None.
+    """
     return lambda tables: float(tables.count(kind, **values)) if not if_any or tables.count(if_any) else None
 
 
 def total(kind: str, column: str) -> Callable[[Tables], float | None]:
-    """Sum of a column over the facts of a kind; None where none happened."""
+    """Build a metric function that sums a column over the facts of a kind; None if there are none."""
     return lambda tables: tables.total(kind, column) if tables.count(kind) else None
 
 
 def largest(column: str, *kinds: str) -> Callable[[Tables], float | None]:
-    """The largest value of a column in the facts of these kinds; None where none happened."""
+    """Build a metric function for the maximum of a column over facts of these kinds; None if there are none."""
 
     def measured(tables: Tables) -> float | None:
         found = np.concatenate([tables.column(kind, column) for kind in kinds])
@@ -346,10 +357,10 @@ def largest(column: str, *kinds: str) -> Callable[[Tables], float | None]:
 def lasted(
     kind: str, since: str = "start_s", /, *what: str, settled: bool = False, **values: object
 ) -> Callable[[Tables], Durations | None]:
-    """Durations: ``time_s`` minus the column ``since`` of each fact of a kind, plus unfinished operations.
+    """Build a metric function for durations: ``time_s`` minus the column ``since`` of each fact of a kind.
 
-    ``what``: only these unfinished operations. ``settled``: without the facts of the warm-up. ``values``: only the facts
-    whose columns have these values.
+    Unfinished operations are included; ``what`` restricts them by name. ``settled``: exclude the facts of the warm-up.
+    ``values``: include only facts whose columns have these values.
     """
 
     def measured(tables: Tables) -> Durations | None:
@@ -389,7 +400,7 @@ def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Du
 
 
 def without_kind(name: str) -> str:
-    """The name of a metric, or of one of its values, without its machine kind or fault kind in brackets."""
+    """Strip the bracketed machine kind or fault kind from the name of a metric or of one of its values."""
     return re.sub(r"\[.*\]", "", name)
 
 
@@ -452,7 +463,7 @@ class Metric:
 
     @property
     def statistic_names(self) -> tuple[str, ...]:
-        """The statistics that it has; none for a single value."""
+        """The names of the metric's statistics; empty for a single-valued metric."""
         if not self.statistics:
             return ()
         left_out = (() if self.unit == "s" else _OF_DURATIONS) + (() if self.tail else ("p999",))

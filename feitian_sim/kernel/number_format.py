@@ -71,7 +71,7 @@ def _digits(value: float) -> str:
 
 
 def _percentage(share: float) -> str:
-    """Close to 100 % the remainder keeps two digits, so that an availability of 99.995 % is not shown as 100 %."""
+    """Format a share as a percentage, adding digits near 100 % so that 99.995 % is not shown as 100 %."""
     remainder = 1 - share
     if not 1e-12 < remainder < 0.01:
         return _digits(100 * share)

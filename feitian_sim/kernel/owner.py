@@ -67,9 +67,9 @@ class Owner:
         return f"<Owner {self.name} {'alive' if self.alive else 'dead'}>"
 
     def part(self, name: str) -> Owner:
-        """A child owner with its own activity, which is paused, resumed and killed with this process.
+        """Create a child owner that is paused, resumed and killed together with this process.
 
-        It may be killed earlier. A part that was paused separately stays paused when the process resumes.
+        The child may also be killed earlier. A child that was paused separately stays paused when the process resumes.
         """
         part = Owner(self._sim, name)
         part.whole = self.whole or self
@@ -111,7 +111,7 @@ class Owner:
         return self._sim.timer(delay_ns, callback, *args, owner=self)
 
     def run(self, callback: Callable[..., object], *args: Any) -> None:
-        """Call ``callback(*args)`` as this process: now; after it resumes if it is paused; never if it is dead."""
+        """Call ``callback(*args)`` as this process; the call is deferred while paused, and dropped if dead."""
         if self.alive:
             if self.deferred is None:
                 callback(*args)

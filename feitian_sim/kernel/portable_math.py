@@ -50,7 +50,7 @@ def log(value: float) -> float:
 
 
 def logs(values: FloatArray) -> FloatArray:
-    """Element by element :func:`log`, bit for bit."""
+    """Apply :func:`log` to each element, with bit-identical results."""
     mantissa, exponent = np.frexp(values)
     low = mantissa < _SQRT_HALF
     mantissa = np.where(low, mantissa * 2.0, mantissa)
@@ -59,7 +59,7 @@ def logs(values: FloatArray) -> FloatArray:
 
 
 def exp(value: float) -> float:
-    """e to the ``value``; 0.0 below and OverflowError above the range of a double."""
+    """Return e raised to ``value``; returns 0.0 on underflow and raises OverflowError on overflow."""
     if value < -745.0:
         return 0.0
     if value > 709.7:
@@ -69,7 +69,7 @@ def exp(value: float) -> float:
 
 
 def exps(values: FloatArray) -> FloatArray:
-    """Element by element :func:`exp`, bit for bit."""
+    """Apply :func:`exp` to each element, with bit-identical results."""
     if values.size and float(values.max()) > 709.7:
         raise OverflowError(f"exp({float(values.max())!r}) is too large for a double")
     clipped = np.maximum(values, -745.0)
@@ -84,7 +84,7 @@ def power(base: float, exponent: float) -> float:
 
 
 def powers(bases: FloatArray, exponent: float) -> FloatArray:
-    """Element by element :func:`power`, bit for bit."""
+    """Apply :func:`power` to each element, with bit-identical results."""
     return exps(exponent * logs(bases))
 
 
@@ -101,7 +101,7 @@ def normal_quantile(probability: float) -> float:
 
 
 def normal_quantiles(probabilities: FloatArray) -> FloatArray:
-    """Element by element :func:`normal_quantile`, bit for bit."""
+    """Apply :func:`normal_quantile` to each element, with bit-identical results."""
     centred = probabilities - 0.5
     middle = centred * _rational(0.180625 - centred * centred, _A, _B)
     tail = np.where(centred < 0.0, probabilities, 1.0 - probabilities)
@@ -114,9 +114,9 @@ def normal_quantiles(probabilities: FloatArray) -> FloatArray:
 
 
 def normal_tail_logs(values: FloatArray) -> FloatArray:
-    """Natural logarithm of the probability that a standard normal variable is larger, element by element.
+    """Return ln P(Z > x) for each element x of ``values``, where Z is a standard normal variable.
 
-    The probability has a relative error under 1e-8, and does not become zero however small it is.
+    The probability has a relative error under 1e-8 and never underflows to zero.
     """
     size = np.abs(values)
     near = np.minimum(size, _NEAR)

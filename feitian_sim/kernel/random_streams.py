@@ -51,7 +51,7 @@ def stream_key(seed: int, run: int, name: str, entity: str, purpose: str) -> int
 
 @lru_cache(256)
 def _hash_of_name(seed: int, run: int, name: str) -> blake2b:
-    """The hash of the parts that many streams share."""
+    """Return the cached hash of seed, run and name, the key prefix that many streams share."""
     return blake2b("".join(f"{len(part)}:{part}" for part in (str(seed), str(run), name)).encode(), digest_size=16)
 
 
@@ -66,10 +66,10 @@ def philox(key: int, first: int, count: int) -> npt.NDArray[np.uint64]:
 
 
 class Stream:
-    """Random stream: one keyed sequence of uniform draws.
+    """A keyed, reproducible sequence of uniform random draws.
 
-    A decision spends one uniform; distributions turn it into a value by their inverse CDF. ``first_block``: how many
-    draws are computed at the first one; it changes the speed and never the draws.
+    Each decision consumes one draw, which distributions turn into a value by their inverse CDF. ``first_block``: the
+    number of draws precomputed on first use; it affects only speed, never the values.
     """
 
     __slots__ = ("_around", "_around_number", "_key", "_left", "_length", "_made")
@@ -86,7 +86,7 @@ class Stream:
 
     @property
     def count(self) -> int:
-        """Draws used so far: the n of the next draw."""
+        """The number of draws consumed so far, which is also the index of the next draw."""
         return self._made - len(self._left)
 
     def uniform(self) -> float:
@@ -122,7 +122,7 @@ class Stream:
             self._left.fromlist(_few_uniforms(numbers)[::-1])
 
     def at(self, number: int) -> float:
-        """Draw ``number`` (from 0), without advancing the stream."""
+        """Return the draw at index ``number`` (from 0) without advancing the stream."""
         if number >> 2 != self._around_number:
             self._around_number = number >> 2
             self._around = _few_uniforms(philox(self._key, number & ~3, 4))
@@ -145,7 +145,7 @@ class Stream:
         return chosen
 
     def permutation(self, count: int) -> npt.NDArray[np.int64]:
-        """0..count-1 in random order; spends ``count`` draws."""
+        """Return a random permutation of 0..count-1; consumes ``count`` draws."""
         return np.argsort(self.uniforms(count), kind="stable")
 
     def shuffle(self, items: MutableSequence[T]) -> None:

@@ -27,7 +27,7 @@ class TieQueue(EventQueue):
         self._dice = dice
 
     def refill(self) -> bool:
-        """As the plain queue; then each group of entries with equal keys is shuffled."""
+        """Load the next bucket as the base class does, then shuffle each group of entries with equal keys."""
         before = self.ready
         if not super().refill():
             return False
@@ -45,7 +45,7 @@ class TieQueue(EventQueue):
         return True
 
     def push(self, entry: Entry) -> None:
-        """As the plain queue, but an entry that is not due at once gets a drawn place among those of the same key."""
+        """Add an entry; unless it is due immediately, it gets a random position among entries with the same key."""
         ready, key = self.ready, entry[0]
         if key < self.horizon or not ready or key >= ready[-1][0]:
             super().push(entry)

@@ -67,7 +67,7 @@ def _methods(built: Any) -> dict[str, Any]:
 
 
 def _maker(built: Any) -> Any:
-    """A ``__new__`` with the fields as parameters, generated as data classes generate their ``__init__``."""
+    """Generate a ``__new__`` that takes the fields as parameters, like a data class's ``__init__``."""
     twin = type(built.__name__, built.__bases__, {"__slots__": built.__slots__})
     names: dict[str, Any] = {"_twin": twin, "_new": object.__new__}
     parameters, body = ["_cls"], ["    _self = _new(_twin)"]

@@ -44,7 +44,7 @@ _MANY_AT_AN_INSTANT = 200_000
 
 @fact("kernel.time_stood_still", canonical=False, detail=True)
 class TimeStoodStill(Fact):
-    """This number of events have run at the present instant, and there are more."""
+    """Simulated time is not advancing: ``events`` events have run at this instant, and more are pending."""
 
     events: int
 
@@ -223,7 +223,7 @@ class Simulation(simpy.Environment):
             events.open((key, event, None))
 
     def timeout(self, delay: float = 0, value: Any = None) -> simpy.Timeout:
-        """As SimPy's: an event after ``delay`` nanoseconds; created here without three function calls."""
+        """Return a SimPy timeout after ``delay`` nanoseconds, built inline to save three function calls."""
         if delay < 0:
             raise ValueError(f"Negative delay {delay}")
         event = _new(simpy.Timeout)
@@ -258,9 +258,10 @@ class Simulation(simpy.Environment):
         self._process(1)
 
     def run(self, until: Any = None) -> Any:
-        """Process events until none is left, a time is reached, or an event is processed (its value is returned).
+        """Process events until the queue is empty or ``until``, a time or an event, is reached.
 
-        As SimPy's own, without a method call for each event. Raises ValueError for a time that has passed.
+        For an event, its value is returned. Behaves like SimPy's ``run``, but without a method call per event. Raises
+        ValueError for a time in the past.
         """
         if until is not None:
             if not isinstance(until, Event):
@@ -361,12 +362,12 @@ class Simulation(simpy.Environment):
             )
 
     def _leave_over(self, event: Event, callbacks: list[Any], stopper: Any) -> None:
-        """The run stopped amid the callbacks of ``event``: the remaining ones come first when the run continues."""
+        """Requeue the callbacks of ``event`` that follow ``stopper``, to run first when the simulation resumes."""
         event.callbacks = callbacks[callbacks.index(stopper) + 1 :]
         self.schedule(event, EventPriority(-1))
 
     def run_until(self, time_ns: int) -> None:
-        """Run to ``time_ns`` and set the clock to it, also when no events are left; not beyond the end."""
+        """Run until ``time_ns`` and advance the clock to it even if no events are left, unless the run has ended."""
         if time_ns > self.now and not self.ended_because:
             self.run(until=time_ns)
 
@@ -398,7 +399,7 @@ class Simulation(simpy.Environment):
         return _secret(*self._secrets_of, name, entity, purpose)
 
     def owner(self, name: str) -> Owner:
-        """A new owner: what it schedules and starts dies with it."""
+        """Create an owner, a simulated process whose timers and SimPy processes end when it is killed."""
         return Owner(self, name)
 
     def emit(self, item: Fact) -> None:
@@ -421,11 +422,11 @@ class Simulation(simpy.Environment):
         return callback
 
     def on_behalf(self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
-        """Call back now, on behalf of work that was enqueued when ``state`` started."""
+        """Call ``callback(*args)`` now, tracing it as work that was enqueued when ``state`` started."""
         return callback(*args)
 
     def starts(self, state: str | int, text: str = "") -> None:
-        """Record the start of a state that later steps may blame or need. ``text``: its description for users."""
+        """Record the start of a state for later :meth:`blame` or :meth:`needs` calls; ``text`` describes it."""
 
     def blame(self, state: str) -> bool:
         """Attribute the rest of this event to a state. Returns False if the start of the state is unknown."""
@@ -441,7 +442,7 @@ class Simulation(simpy.Environment):
         return "" if self._event_hash is None else self._event_hash.digest()
 
     def _noting(self) -> Note | None:
-        """The function called for each event; None when neither hash nor recorder is on, which then costs nothing."""
+        """Return the hook that passes each event to the hash and the recorder; None if neither is enabled."""
         notes = [observer.note for observer in (self._event_hash, self.recorder) if observer is not None]
         if len(notes) < 2:
             return notes[0] if notes else None

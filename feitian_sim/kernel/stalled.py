@@ -15,8 +15,10 @@ _PART, _MIN_S = 0.1, 60.0
 
 @fact("run.stalled", canonical=False)
 class Stalled(Fact):
-    """At the end of a run, ``count`` of ``what`` were open and had made no progress since ``since_ns``. ``reason``: what
-    they wait for, and what blocks them."""
+    """At the end of a run, ``count`` unfinished items of type ``what`` had not progressed since ``since_ns``.
+
+    ``reason``: what they are waiting for, and what blocks them.
+    """
 
     part: str
     what: str
@@ -26,7 +28,7 @@ class Stalled(Fact):
 
 
 def silent_since_s(tables: Tables) -> float:
-    """Work that made no progress after this time may be stalled."""
+    """Return the cutoff time in seconds: unfinished work with no progress since then may be stalled."""
     return tables.duration_s - max(_MIN_S, _PART * tables.duration_s)
 
 

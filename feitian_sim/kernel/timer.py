@@ -29,7 +29,7 @@ class Timer:
 
     @property
     def active(self) -> bool:
-        """Whether the callback is still to come."""
+        """Whether the timer is pending: it has not fired or been cancelled, and its owner is alive."""
         return self.callback is not None and (self.owner is None or self.owner.alive)
 
     def call(self) -> None:
@@ -45,7 +45,7 @@ class Timer:
         callback(*args)
 
     def _call_late(self) -> None:
-        """The paused owner has resumed: call back, unless the timer was cancelled meanwhile."""
+        """Run the deferred callback after the owner has resumed, unless the timer was cancelled meanwhile."""
         if self.active:
             self.call()
 

@@ -31,7 +31,7 @@ class Unfinished(Fact):
 
 @fact("run.load_complete", canonical=False)
 class LoadComplete(Fact):
-    """At the end of a run, a load had started all its operations (by ``limit`` or ``stop``): all should end."""
+    """A load had issued all its operations (by ``limit`` or ``stop``), so all of them are expected to finish."""
 
     load: str
 

@@ -72,7 +72,7 @@ _FREQUENCY = re.compile(rf"^\s*{_NUMBER}\s*(?P<percent>%?)\s*/\s*(?P<unit>[A-Za-
 
 
 def parse_duration(text: str) -> int:
-    """``"1h30m"`` as integer nanoseconds. Raises ValueError that says what to write instead."""
+    """Parse a duration such as ``"1h30m"`` into nanoseconds. Raises ValueError with a suggested fix."""
     stripped = text.strip().replace("µs", "us")
     total = Decimal(0)
     position = 0
@@ -90,17 +90,17 @@ def parse_duration(text: str) -> int:
 
 
 def parse_size(text: str) -> int:
-    """``"64MiB"`` as bytes. Raises ValueError that says what to write instead."""
+    """Parse a size such as ``"64MiB"`` into bytes. Raises ValueError with a suggested fix."""
     return _whole(_quantity(text, "size", SIZE_UNITS, "MiB"), text, "bytes")
 
 
 def parse_bandwidth(text: str) -> int:
-    """``"10Gbit/s"`` or ``"6.25MiB/s"`` as bits per second. Raises ValueError that says what to write instead."""
+    """Parse ``"10Gbit/s"`` or ``"6.25MiB/s"`` into bits per second. Raises ValueError with a suggested fix."""
     return _whole(_quantity(text, "bandwidth", BANDWIDTH_UNITS, "MB/s"), text, "bits per second")
 
 
 def parse_frequency(text: str) -> float:
-    """``"2/s"`` or ``"4%/year"`` as events per second. Raises ValueError that says what to write instead."""
+    """Parse ``"2/s"`` or ``"4%/year"`` into events per second. Raises ValueError with a suggested fix."""
     match = _FREQUENCY.match(text)
     if match is None or match["unit"] not in DURATION_UNITS:
         raise ValueError(f"{text!r} is not a rate: write, for example, 2/s, 0.5/day or 4%/year")
@@ -118,7 +118,7 @@ def parse_frequency(text: str) -> float:
 
 
 def parse_ratio(text: str) -> float:
-    """``"40%"`` as 0.4. Raises ValueError that says what to write instead."""
+    """Parse a ratio, for example ``"40%"`` into 0.4. Raises ValueError with a suggested fix."""
     stripped = text.strip()
     try:
         return float(stripped[:-1]) / 100 if stripped.endswith("%") else float(stripped)
@@ -127,7 +127,10 @@ def parse_ratio(text: str) -> float:
 
 
 def parse_value(text: str, unit: str, name: str) -> float:
-    """``"30m"`` as 1800.0 for a metric in seconds. Raises ValueError with a remedy."""
+    """Parse a value in a metric's unit, for example ``"30m"`` into 1800.0 for seconds.
+
+    Raises ValueError with a suggested fix.
+    """
     reader = _READERS.get(unit, _bare)
     try:
         return reader(text)
@@ -137,10 +140,10 @@ def parse_value(text: str, unit: str, name: str) -> float:
 
 
 def parse_numbers(texts: Sequence[str]) -> tuple[str, tuple[float, ...]] | None:
-    """``["500ms", "2s"]`` as ``("s", (0.5, 2.0))``: quantities of one kind in its base unit; None for words or a
-    mixture.
+    """Parse quantities of one kind into their base unit: ``["500ms", "2s"]`` gives ``("s", (0.5, 2.0))``.
 
-    Base units are those of metrics: ``s``, ``B``, ``B/s``, ``1/s``, ``ratio``, and none for plain numbers.
+    Returns None for words or mixed kinds. Base units are those of metrics: ``s``, ``B``, ``B/s``, ``1/s``, ``ratio``, and
+    none for plain numbers.
     """
     for unit, parse in _KINDS.items():
         try:
@@ -160,7 +163,7 @@ def format_duration(value_ns: int) -> str:
 
 
 def duration_past(time_ns: int) -> str:
-    """A round time that is longer than ``time_ns``: the suggested duration of a run that must last beyond it."""
+    """Format a round duration longer than ``time_ns``, to suggest a run length that covers that time."""
     unit = next((unit for unit in ("d", "h", "m") if time_ns >= DURATION_UNITS[unit]), "s")
     return f"{time_ns // DURATION_UNITS[unit] + 1}{unit}"
 
@@ -235,9 +238,10 @@ def _unit_remedy(text: str, what: str, stripped: str, units: dict[str, int], exa
 
 
 def _prefix_and_letter(unit: str) -> tuple[str, str]:
-    """``Gbyte/s`` and ``GBps`` as ``("g", "B")``, ``Gbps`` as ``("g", "b")``: b is a bit, B a byte, 8 times as much.
+    """Split a data unit into its prefix and ``B`` for bytes or ``b`` for bits.
 
-    Other units are returned as they are.
+    ``Gbyte/s`` and ``GBps`` give ``("g", "B")``; ``Gbps`` gives ``("g", "b")``. Other units are returned unchanged, with
+    an empty letter.
     """
     match = _BITS_OR_BYTES.match(unit)
     if match is None:

@@ -29,7 +29,7 @@ _WANTED = {
 
 
 def describe(value: Any) -> str:
-    """A value as a message shows it."""
+    """Format a value briefly for an error message."""
     if value is None:
         return "nothing"
     if isinstance(value, bool):

@@ -25,7 +25,7 @@ ErrorKind = Literal["deadline", "refused", "reset", "remote", "denied", "too-lar
 
 @dataclass(frozen=True, slots=True)
 class CallError:
-    """Error of a call: why it has no reply."""
+    """The reason why a call ended without a reply."""
 
     kind: ErrorKind
     address: str
@@ -57,7 +57,7 @@ _UNCOUNTED = Method("")
 
 
 class PendingCall:
-    """A call that has not ended, at its caller.
+    """Caller-side state of a call in progress.
 
     Exactly one of its callbacks is called, once, unless the call is cancelled.
     """
@@ -113,7 +113,7 @@ class PendingCall:
         return self.stream is not None and self.stream.active and self.stream.rate_bytes_per_s > 0
 
     def stop_timer(self) -> None:
-        """Cancel the call's timer, since it has ended."""
+        """Cancel the call's keepalive timer, if one is running."""
         if self.suspicion is not None:
             self.suspicion.cancel()
 
@@ -123,10 +123,10 @@ class PendingCall:
 
 
 class Once(NamedTuple):
-    """Request id of a call that must run at most once: the caller's identity, unique among all processes, and a number.
+    """Request id of an at-most-once call: the caller's globally unique identity and a number.
 
-    ``again``: whether the request was sent before. ``incarnation``: the server's incarnation as the caller knew it at
-    the first attempt, else 0.
+    ``again``: whether the request was sent before. ``incarnation``: the server's incarnation as the caller knew it at the
+    first attempt, else 0.
     """
 
     caller: str
@@ -137,11 +137,11 @@ class Once(NamedTuple):
 
 
 class Request:
-    """A call's message on its way to the server; with number 0 a note, which gets no answer.
+    """A request in transit to the server. Number 0 marks a note, a one-way message without an answer.
 
-    ``end``: the connection end that sends it. ``account``: the account that pays its credits. ``sequence``: its number
-    in the stream, given when it first leaves while single messages are subject to faults. ``arrived_ns``: when it reached
-    the server, noted where accounts are kept.
+    ``end``: the sending connection end. ``account``: the flow-control account charged for the request. ``sequence``: its
+    position in the stream, assigned on first transmission if per-message faults are injected. ``arrived_ns``: arrival
+    time at the server, set only if usage accounting is on.
     """
 
     __slots__ = (
@@ -188,7 +188,7 @@ class Request:
         self.tries = 0
 
     def cause_label(self) -> tuple[str, ...]:
-        """Name of the message for a chain of causes, with its sender and its target."""
+        """Return the label of this request in a causal chain: its method, sender and target."""
         return ("message", method_name(type(self.message)), self.caller.address, self.address)
 
 
@@ -210,7 +210,7 @@ class Response:
         self.tries = 0
 
     def cause_label(self) -> tuple[str, ...]:
-        """As that of its request, from the server to the caller, with the kind of its error."""
+        """Return the label of this response in a causal chain: method, server, caller and error kind, if any."""
         request = self.request
         error = () if self.error is None else (self.error.kind,)
         return ("answer", method_name(type(request.message)), request.address, request.caller.address, *error)
@@ -220,7 +220,7 @@ Envelope = Request | Response
 
 
 class IncomingCall:
-    """A request at the process that serves it. It is answered once, now or later."""
+    """Server-side state of a request. The handler answers it exactly once, immediately or later."""
 
     __slots__ = ("answered", "message", "request", "server")
 
@@ -247,7 +247,7 @@ class IncomingCall:
 
     @property
     def deadline_ns(self) -> int:
-        """Time at which the caller gives up. Calls that the server makes for this one need no later deadline."""
+        """Time at which the caller gives up. Downstream calls for this request need no later deadline."""
         return self.request.deadline_ns
 
     @property
@@ -256,7 +256,7 @@ class IncomingCall:
         return self.request.deadline_ns <= self.server.sim.now
 
     def expire(self) -> None:
-        """End the call without a reply, since its caller has given up before its turn came."""
+        """End the call without a reply, because the caller's deadline passed while it was queued."""
         self.server.expire(self)
 
     def streams(self, flow: Flow) -> None:

@@ -1,6 +1,6 @@
-"""Trace of calls: a fact for each step of each call, for exports of traces.
+"""Call tracing: emits a fact for each step of each call, for trace exports.
 
-The endpoints of this file are used only if :class:`CallMade` has a subscriber, so other runs pay nothing.
+These endpoints are used only if :class:`CallMade` has a subscriber, so other runs have no overhead.
 """
 
 from __future__ import annotations
@@ -69,5 +69,5 @@ class CallTracingEndpoint(Endpoint):
 
 
 def call_tracing(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """A class of endpoints that behave like those of ``endpoint_class`` and trace their calls."""
+    """Return a subclass of ``endpoint_class`` that also traces its calls."""
     return type(f"CallTracing{endpoint_class.__name__}", (CallTracingEndpoint, endpoint_class), {"__slots__": ()})

@@ -1,9 +1,9 @@
-"""Causes of unanswered calls, for runs whose causes are recorded (:mod:`feitian_sim.kernel.causes`).
+"""Finds the causes of unanswered calls in runs that record causes (:mod:`feitian_sim.kernel.causes`).
 
-A deadline is a timer, but not a cause: the cause is what prevented the reply. The classes of this file behave like their
-base classes and record where each call was sent, arrived and was answered. When a call ends without a reply, they blame
-the current fault of the server or the path to it. If there is none, the server was still busy, and
-:mod:`feitian_sim.kernel.cause_chain` finds out with what. Other runs do not use these classes, and pay nothing.
+An expired deadline is not a cause; the cause is whatever prevented the reply. These subclasses record when each call was
+sent, arrived and was answered. A call that ends without a reply is attributed to an active fault of the server or the
+network path. If there is no such fault, the server was still busy, and :mod:`feitian_sim.kernel.cause_chain` finds the
+work that occupied it. Other runs do not use these classes and have no overhead.
 """
 
 from __future__ import annotations
@@ -77,7 +77,7 @@ class CausalEndpoint(Endpoint):
         self.sim.cause = before
 
     def explain_open_calls(self) -> None:
-        """At the end of the run, record the causes of open calls, on which others may be blocked."""
+        """Record why each pending call is unanswered at the end of the run; other work may be blocked on it."""
         before = self.sim.cause
         for pending in self.calls.values():
             if self._blame(pending):
@@ -90,7 +90,7 @@ class CausalEndpoint(Endpoint):
         super().die()
 
     def _blame(self, pending: PendingCall) -> bool:
-        """Attribute the next steps to a current fault of the server or the path to it. Returns False if none."""
+        """Attribute subsequent events to an active server or network fault. Return False if there is none."""
         sim, address = self.sim, pending.address
         if blame_way(self._kuafu, self.machine, pending.peer):
             return True
@@ -125,7 +125,7 @@ class CausalConnectionEnd(ConnectionEnd):
 
 
 def blame_way(kuafu: Kuafu, here: Machine, there: Machine) -> bool:
-    """Attribute the next steps to a machine that is down or a network fault between the two, if any."""
+    """Attribute subsequent events to ``there`` being down or to a network fault on the path, if any."""
     if not there.up:
         return kuafu.sim.blame(f"{there.name} is down")
     obstacle = kuafu.obstacle(here, there) or kuafu.obstacle(there, here)
@@ -133,7 +133,7 @@ def blame_way(kuafu: Kuafu, here: Machine, there: Machine) -> bool:
 
 
 def causal(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """A class of endpoints that behave like those of ``endpoint_class`` and record causes."""
+    """Return a subclass of ``endpoint_class`` that also records causes."""
     return type(f"Causal{endpoint_class.__name__}", (CausalEndpoint, endpoint_class), {"__slots__": ()})
 
 

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class CallEvent(simpy.Event):
-    """Event of the end of a call: ``reply = yield event`` gives the reply or raises :class:`CallFailed`."""
+    """Event for a call's completion: ``reply = yield event`` returns the reply or raises :class:`CallFailed`."""
 
     def arrived(self, reply: object) -> None:
         """Trigger the event with the reply."""
@@ -52,11 +52,11 @@ class CallFuture:
         return answer
 
     def arrived(self, reply: object) -> None:
-        """The reply has arrived."""
+        """Complete the future with the reply and wake all waiters."""
         self._ended(reply, None)
 
     def failed(self, error: CallError) -> None:
-        """The call has ended without a reply."""
+        """Complete the future with the error and wake all waiters."""
         self._ended(None, error)
 
     def _ended(self, reply: object, error: CallError | None) -> None:

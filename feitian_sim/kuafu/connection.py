@@ -49,7 +49,7 @@ class Connection:
 
     @property
     def nonce(self) -> bytes:
-        """The challenge of its session, made when the first process answers it."""
+        """The authentication challenge of the connection's session, generated on first use."""
         if not self._nonce:
             opener = self.ends[0]
             self._nonce = opener.near.new_nonce(opener.far)
@@ -108,7 +108,7 @@ class ConnectionEnd:
     # Sending
 
     def account_of(self, address: str, *, bulk: bool) -> Credits:
-        """The account of credits for a process at the other end."""
+        """Return the flow-control account for the remote process at ``address``, creating it if needed."""
         name = f"{address}/bulk" if bulk else address
         account = self.request_credits.get(name)
         if account is None:
@@ -142,7 +142,7 @@ class ConnectionEnd:
             account.wait(response.request.address, response.credit_bytes, response, self._kuafu.config.quantum)
 
     def send_waiting(self) -> None:
-        """Send waiting messages as far as there is credit."""
+        """Send queued messages until the credits run out."""
         for account in (*self.request_credits.values(), self.response_credits):
             if account.waiting:
                 self._send_waiting(account)
@@ -183,7 +183,7 @@ class ConnectionEnd:
         )
 
     def _send_explicit(self, envelope: Envelope, lead_ns: int) -> None:
-        """Send while faults act on single messages: a note by itself, anything else with its number in the stream."""
+        """Send under per-message fault injection: notes unordered, other envelopes with a sequence number."""
         kuafu, size_bytes, take_ns = self._kuafu, envelope.size_bytes, self.far.take_ns
         here, there, args = self.machine, self.peer, (envelope,)
         if type(envelope) is Request and not envelope.number:
@@ -196,7 +196,7 @@ class ConnectionEnd:
         kuafu.carry(here, there, size_bytes, lead_ns, take_ns, kuafu.socket_ns, self._arrived_in_order, args, self.lost)
 
     def lost(self, envelope: Envelope) -> None:
-        """The network has lost a message: TCP sends it again, until the other end is considered gone."""
+        """Retransmit a lost message with exponential backoff, or give up once the peer is considered gone."""
         if self.connection.broken:
             return
         pause_ns = self._kuafu.config.retransmit << envelope.tries
@@ -215,7 +215,7 @@ class ConnectionEnd:
     # Arriving at the other end
 
     def arrived(self, envelope: Envelope) -> None:
-        """An envelope has passed the other end's proxy."""
+        """Deliver an envelope that the remote proxy has received, and update the credits."""
         if not self.connection.plain and self._is_undelivered():
             return
         if type(envelope) is Response:
@@ -240,13 +240,13 @@ class ConnectionEnd:
             self.arrived(parked.pop(self.taken))
 
     def _copied(self, envelope: Envelope) -> None:
-        """A duplicate of a note has arrived. It is delivered again, and needs no credit."""
+        """Deliver a duplicate of a note, without using any credit."""
         assert isinstance(envelope, Request), envelope
         if self.connection.plain or not self._is_undelivered():
             self._kuafu.arrive(envelope)
 
     def _is_undelivered(self) -> bool:
-        """Whether a message that arrives over a broken or forgotten connection is dropped."""
+        """Return whether an arriving message must be dropped because the connection is broken or half-open."""
         if self.connection.broken:
             return True
         if self.connection.forgotten_by is self.other:
@@ -269,7 +269,7 @@ class ConnectionEnd:
 
     @property
     def is_known(self) -> bool:
-        """Whether its machine would use this connection."""
+        """Whether this end is still its proxy's current connection to the peer."""
         return self.near.ends.get(self.far.index) is self
 
     @property
@@ -282,7 +282,7 @@ class ConnectionEnd:
 
     @property
     def carries_heartbeats(self) -> bool:
-        """Whether heartbeats that are elided would be using the connection."""
+        """Whether elided (not simulated) heartbeats keep this connection in use."""
         return self.far.index in self.near.heartbeats or self.near.index in self.far.heartbeats
 
     def _is_in_use(self) -> bool:

@@ -34,7 +34,7 @@ class Credits:
         self.waiting: FairQueue | None = None
 
     def wait(self, flow: Hashable, size_bytes: int, envelope: Any, quantum_bytes: int) -> None:
-        """Queue an envelope until there is credit. ``flow``: the sender by which the queue is fair."""
+        """Queue an envelope until there is credit. ``flow`` identifies the sender for fair queueing."""
         if self.waiting is None:
             self.waiting = FairQueue(quantum_bytes)
         self.waiting.push(flow, size_bytes, envelope)
@@ -49,18 +49,18 @@ class Credits:
         return True
 
     def arrived(self, size_bytes: int) -> None:
-        """A request has arrived at the other end, where it is held until it is answered."""
+        """Move the credits of a request that has arrived from ``transit`` to ``held``."""
         self.transit -= size_bytes
         self.held += size_bytes
 
     def answered(self, size_bytes: int) -> None:
-        """A held request has been answered: its credits are returned."""
+        """Release the credits of a held request that has been answered."""
         self.held -= size_bytes
         self.used -= size_bytes
         self.returned += size_bytes
 
     def consumed(self, size_bytes: int) -> None:
-        """A message that needs no answer has arrived: its credits are returned at once."""
+        """Release the credits of a message that has arrived and needs no answer."""
         self.transit -= size_bytes
         self.used -= size_bytes
         self.returned += size_bytes

@@ -135,7 +135,7 @@ class Endpoint:
     # State established before time 0
 
     def know(self, address: str) -> None:
-        """Set up the process at ``address`` as known before time 0: connected, and mutually authenticated."""
+        """Start the run already connected to, and mutually authenticated with, the process at ``address``."""
         end = self.proxy.end_since_before(self._kuafu.proxy_at(address))
         end.proofs[self.incarnation] = None
         other = self._kuafu.process_at(address)
@@ -258,7 +258,7 @@ class Endpoint:
             pending.stop_timer()
 
     def returned(self, number: int, message: object, error: CallError | None) -> None:
-        """The result of a call has arrived. It is ignored if the call has ended before."""
+        """Pass a call's result to its callback, unless the call has already ended."""
         if self.owner.deferred is not None:
             self.owner.run(self.returned, number, message, error)
             return
@@ -277,19 +277,19 @@ class Endpoint:
             pending.on_error(error)
 
     def ended(self, number: int, error: CallError) -> None:
-        """The proxy or the operating system reports that a call will get no answer."""
+        """Fail a pending call with an error reported by the proxy or the operating system."""
         self.returned(number, None, error)
 
     def streamed(self, number: int, flow: Flow) -> None:
-        """Data of an answer is on its way, before the answer itself."""
+        """Record the flow that streams the reply data of call ``number`` ahead of the reply itself."""
         pending = self.calls.get(number)
         if pending is not None:
             pending.stream = flow
 
     def elide_heartbeats(self, address: str, more: int) -> None:
-        """Add ``more`` processes whose elided heartbeats to ``address`` keep the connection from going idle.
+        """Adjust by ``more`` the number of processes with elided (not simulated) heartbeats to ``address``.
 
-        A negative number removes them.
+        The connection does not go idle while that number is positive. ``more`` may be negative.
         """
         near, far = self.proxy, self._kuafu.proxy_at(address)
         near.heartbeats[far.index] = left = near.heartbeats.get(far.index, 0) + more
@@ -301,7 +301,7 @@ class Endpoint:
                 self._kuafu.open_connections.check_later(end.connection)
 
     def _check_at(self, time_ns: int) -> None:
-        """Check the deadlines at this time. Nearly all calls are answered earlier and need no timer of their own."""
+        """Schedule the next deadline check at ``time_ns``. All calls share one timer, since few time out."""
         if self._timer is not None:
             self._timer.cancel()
         self._checks_ns = time_ns
@@ -354,7 +354,7 @@ class Endpoint:
         self._kuafu.needs[message_class] = needs
 
     def receive(self, request: Request) -> None:
-        """A message has arrived at the port: check it with the guard, then handle it."""
+        """Authenticate and authorize an incoming message, then dispatch it to its handler."""
         if self.owner.deferred is not None:
             # The process is paused: the message stays in the socket until the process continues.
             self.owner.run(self.receive, request)
@@ -467,7 +467,7 @@ class Endpoint:
             request.end.other.answer(Response(request, message, error, size_bytes, self.incarnation))
 
     def die(self) -> None:
-        """The process has died: drop its own calls, and reset the calls that it was serving."""
+        """Handle the death of the process: drop its outgoing calls and reset the calls that it was serving."""
         for pending in self.calls.values():
             pending.stop_timer()
         self.calls.clear()

@@ -49,10 +49,10 @@ class MethodTotals(Fact):
 
 @fact("kuafu.release", canonical=False)
 class ReleaseTotals(Fact):
-    """Error totals over the whole run of the processes of a release; one fact for each faulty release.
+    """Error totals of the processes that run one faulty release, over the whole run.
 
-    Of ``calls`` they ``failed`` some. They sent ``damaged`` answers. ``unread`` calls and notes of older versions were
-    rejected.
+    ``calls``: calls received. ``failed``: calls failed with an internal error. ``damaged``: corrupted answers sent.
+    ``unread``: calls and notes rejected because they came from older versions.
     """
 
     module: str
@@ -65,10 +65,10 @@ class ReleaseTotals(Fact):
 
 @fact("kuafu.envelope_made", canonical=False, detail=True)
 class EnvelopeMade(Fact):
-    """A request, a note or an answer was given to one end of a connection, to leave when there is credit.
+    """A request, note or answer was submitted to a connection end, to be sent when there is credit.
 
-    ``account``: the account that pays its credits, with a window of ``window_bytes``. ``flow``: the sender by which the
-    queue for credit is fair.
+    ``account``: the flow-control account charged, whose window is ``window_bytes``. ``flow``: identifies the sender for
+    fair queueing.
     """
 
     account: str
@@ -82,10 +82,10 @@ class EnvelopeMade(Fact):
 
 @fact("kuafu.envelope_left", canonical=False, detail=True)
 class EnvelopeLeft(Fact):
-    """An envelope has left.
+    """An envelope was sent.
 
-    ``used_bytes``: the credits that its account reports as used. ``stream``: the stream whose order it keeps, empty for
-    none.
+    ``used_bytes``: the credits that its account reports as used. ``stream``: the ordered stream to which it belongs;
+    empty if it is unordered.
     """
 
     account: str
@@ -113,9 +113,9 @@ class EnvelopeArrived(Fact):
 
 @fact("kuafu.account_told", canonical=False, detail=True)
 class AccountTold(Fact):
-    """At the end of the run: the credits that an account reports as used, and the bytes that wait for credit.
+    """The final state of a flow-control account: credits in use, and bytes that wait for credit.
 
-    There is one for each account of a connection that both ends know.
+    Emitted at the end of the run for each account of every connection that is neither broken nor half-open.
     """
 
     account: str
@@ -127,7 +127,7 @@ class AccountTold(Fact):
 
 @fact("kuafu.request_came", canonical=False, detail=True)
 class RequestCame(Fact):
-    """A served message has arrived at a process, which now checks it with the guard."""
+    """A message of a served class has arrived at a process and is about to be authorized."""
 
     machine: str
     subject: str
@@ -219,14 +219,14 @@ class CallEnded(Fact):
 
 @fact("kuafu.message_served", canonical=False, detail=True)
 class MessageServed(Fact):
-    """A port serves the messages of a class from now on."""
+    """A port has registered a handler for a message class."""
 
     message_class: type
 
 
 @fact("kuafu.message_came", canonical=False, detail=True)
 class MessageCame(Fact):
-    """A request or a note of a class has arrived, and the guard has admitted it."""
+    """A request or note of ``message_class`` has arrived and passed authorization."""
 
     message_class: type
 

@@ -1,7 +1,7 @@
-"""Endpoints of processes whose release mishandles messages (:mod:`feitian_sim.hardware.release`).
+"""Endpoints for processes that run a release which mishandles messages.
 
-Only such processes have them, so others pay nothing. Whether a call fails is drawn separately for each server and message
-class: heartbeats that are not simulated change nothing for other calls.
+See :mod:`feitian_sim.hardware.release`. Other processes use normal endpoints and have no overhead. Failures are drawn
+from a separate random stream per server and message class, so eliding heartbeats does not affect other calls.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class ReleaseErrors:
 
 
 class FaultyEndpoint(Endpoint):
-    """An endpoint that fails, delays, damages or does not understand messages, as its release says."""
+    """An endpoint that fails, delays, corrupts or rejects messages, as its faulty release specifies."""
 
     __slots__ = ()
 
@@ -72,5 +72,5 @@ class FaultyEndpoint(Endpoint):
 
 
 def faulty(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """A class of endpoints that behave like those of ``endpoint_class`` and are faulty."""
+    """Return a subclass of ``endpoint_class`` that behaves like :class:`FaultyEndpoint`."""
     return type(f"Faulty{endpoint_class.__name__}", (FaultyEndpoint, endpoint_class), {"__slots__": ()})

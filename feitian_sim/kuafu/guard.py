@@ -35,7 +35,7 @@ class Need:
     also: Need | None = None
 
     def of(self, message: Any) -> str:
-        """The resource that a message names."""
+        """Return the resource on which ``message`` needs the permission."""
         resource = self.resource
         return resource if isinstance(resource, str) else resource(message)
 
@@ -80,7 +80,7 @@ class Guard(Protocol):
         ...
 
     def know(self, machine: str, credential: Credential) -> None:
-        """Mark the contents of this credential as known to a machine since before time 0."""
+        """Start the run with this credential's contents already known to ``machine``."""
         ...
 
     def login(self, credential: Credential, nonce: bytes) -> tuple[bytes, int]:
@@ -96,12 +96,12 @@ class Guard(Protocol):
         ...
 
     def check(self, machine: str, subject: str, capability: object | None, permission: str, resource: str) -> Verdict:
-        """At the server on ``machine``: whether the authenticated subject may do this now with this capability."""
+        """At the server: check whether ``capability`` grants ``subject`` the ``permission`` on ``resource``."""
         ...
 
 
 class Identities(Protocol):
-    """Gives processes their credentials when they start."""
+    """Issues credentials to processes when they start."""
 
     def module(self, role: str, machine: str) -> Credential:
         """The credential of a platform module, such as ``pangu.chunkserver``, on a machine."""

@@ -1,13 +1,13 @@
-"""Invariants of Kuafu: calls, flow control, and the messages and queues below them.
+"""Invariants of Kuafu: calls, flow control, and the underlying messages and queues.
 
-Calls are checked end to end, by numbers that the load gives its requests. These are no part of the protocol: request ids
-and reply tables are not trusted.
+Calls are checked end to end, using request numbers that the workload assigns. These numbers are independent of the
+protocol, whose request ids and reply tables are not trusted.
 
-Credits are recomputed from the messages that left and arrived; an account's own number is only compared. Order is
-guaranteed for requests and answers, also when single messages are lost or delayed. Notes and blocks have no order.
+Credits are recomputed from the messages sent and received, then compared with each account's own count. Requests and
+answers stay in order even when individual messages are lost or delayed. Notes and blocks are unordered.
 
-Queues have the bounds that a scenario declares: ``kuafu.window`` (KF3) and ``kuafu.inbox`` (G3). Callers that wait for
-credit, commands that wait at a leader and jobs that wait for a disk or a core have no bound, but a deadline.
+The scenario sets two queue limits: ``kuafu.window`` (KF3) and ``kuafu.inbox`` (G3). Callers that wait for credit,
+commands that wait at a leader and jobs that wait for a disk or a core are limited only by their deadlines.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 class _RpcEnded(Protocol):
-    """``kuafu.rpc_ended``."""
+    """The fields of the fact ``kuafu.rpc_ended``."""
 
     load: str
     number: int
@@ -37,7 +37,7 @@ class _RpcEnded(Protocol):
 
 
 class _RpcBegun(Protocol):
-    """``kuafu.rpc_begun``."""
+    """The fields of the fact ``kuafu.rpc_begun``."""
 
     load: str
     number: int
@@ -45,7 +45,7 @@ class _RpcBegun(Protocol):
 
 
 class _InboxFilled(Protocol):
-    """``kuafu.inbox_filled``."""
+    """The fields of the fact ``kuafu.inbox_filled``."""
 
     server: str
     size_bytes: int
@@ -54,7 +54,7 @@ class _InboxFilled(Protocol):
 
 
 class AtMostOnce(Invariant):
-    """KF1: at most once, over all servers and all their incarnations."""
+    """KF1: a non-repeatable call runs at most once, across all servers and restarts."""
 
     id = "KF1"
     name = "kuafu.at-most-once"
@@ -105,7 +105,7 @@ class RepliesMatch(Invariant):
 
 
 class EndsByItsDeadline(Invariant):
-    """KF6: deadlines."""
+    """KF6: every call ends exactly once, by its deadline."""
 
     id = "KF6"
     name = "kuafu.deadlines"
@@ -137,7 +137,7 @@ class EndsByItsDeadline(Invariant):
 
 
 class CreditsAreConserved(Invariant):
-    """KF3: flow control."""
+    """KF3: bytes in flight stay within the window, and all credits are returned."""
 
     id = "KF3"
     name = "kuafu.credits-conserved"
@@ -185,9 +185,10 @@ class CreditsAreConserved(Invariant):
 
 
 class NobodyStarves(Invariant):
-    """KF4: after Shreedhar and Varghese ("Efficient fair queueing using deficit round robin", SIGCOMM 1995).
+    """KF4: flows that wait for credit are served fairly, and no flow starves.
 
-    While the first message of a flow waits, another flow may send as much as its rounds allow, and one message more.
+    While the first message of a flow waits, another flow may send the quanta of the rounds in between, plus one message.
+    See Shreedhar and Varghese, "Efficient fair queueing using deficit round robin", SIGCOMM 1995.
     """
 
     id = "KF4"
@@ -236,7 +237,7 @@ class NobodyStarves(Invariant):
 
     @on("kuafu.account_told")
     def _on_report(self, now_ns: int, fact: facts.AccountTold) -> None:
-        """At the end of the run: no message has waited for long on a connection within the core."""
+        """Check at the end of the run that no message between healthy machines has waited too long for credit."""
         liveness = self._config.liveness
         flows = self._waiting.get(fact.account)
         if liveness is None or not flows or not {fact.machine, fact.peer} <= {*liveness.core}:
@@ -267,7 +268,7 @@ class _Waits:
 
 
 class StreamsKeepTheirOrder(Invariant):
-    """KF5: order within a connection."""
+    """KF5: requests and answers arrive in the order in which they were sent on a connection."""
 
     id = "KF5"
     name = "kuafu.in-order-delivery"
@@ -297,7 +298,7 @@ class StreamsKeepTheirOrder(Invariant):
 
 
 class OneOutcome(Invariant):
-    """G2: messages between machines, and within one."""
+    """G2: every message is either delivered or lost, exactly once, and is lost only because of a fault."""
 
     id = "G2"
     name = "kuafu.delivered-or-lost-once"
@@ -343,7 +344,7 @@ class OneOutcome(Invariant):
         return False
 
     def at_end(self, now_ns: int) -> None:
-        """Check that no message within a healthy core is in flight for longer than the bound."""
+        """Check that no message between healthy machines is in flight for longer than the liveness bound."""
         liveness = self._config.liveness
         if liveness is None:
             return
@@ -359,7 +360,7 @@ class OneOutcome(Invariant):
 
 
 class QueuesAreBounded(Invariant):
-    """G3: bounded queues, checked on the unanswered requests that a server counts."""
+    """G3: the bytes of unanswered requests that a server holds stay within its inbox limit."""
 
     id = "G3"
     name = "kuafu.bounded-queues"

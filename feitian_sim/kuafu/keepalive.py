@@ -29,7 +29,7 @@ class Keepalive:
             self.consider(call)
 
     def consider(self, call: PendingCall) -> None:
-        """Check the peer of one call."""
+        """Start or cancel one call's keepalive timer, depending on whether its peer is reachable."""
         if not call.peer.up:
             call.broken = True
         network, here = self._network, call.caller.machine

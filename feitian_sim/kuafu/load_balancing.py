@@ -22,7 +22,7 @@ class Balancer:
         self.outstanding: dict[str, int] = {}
 
     def choose(self, addresses: Sequence[str], shunned: Sequence[str] = ()) -> str:
-        """Choose one of ``addresses``, which must not be empty; one in ``shunned`` only if there is no other."""
+        """Choose a server from the non-empty ``addresses``, avoiding those in ``shunned`` if possible."""
         candidates = [address for address in addresses if address not in shunned] or list(addresses)
         if self._policy == "least-outstanding":
             minimum = min(self.outstanding.get(address, 0) for address in candidates)
@@ -34,18 +34,18 @@ class Balancer:
         return candidates[self._turn % len(candidates)]
 
     def _distance(self, address: str) -> int:
-        """0 on the same machine, 1 in the same rack, 2 elsewhere."""
+        """Return the distance to a server: 0 on the same machine, 1 in the same rack, 2 elsewhere."""
         machine = self._machine_of(address)
         if machine is self._machine:
             return 0
         return 1 if machine.rack == self._machine.rack else 2
 
     def call_started(self, address: str) -> None:
-        """A call to a server has started."""
+        """Increment the number of outstanding calls to ``address``."""
         self.outstanding[address] = self.outstanding.get(address, 0) + 1
 
     def call_ended(self, address: str) -> None:
-        """A call to a server has ended."""
+        """Decrement the number of outstanding calls to ``address``."""
         left = self.outstanding[address] - 1
         if left:
             self.outstanding[address] = left

@@ -1,6 +1,6 @@
 """Endpoints that record calls and answers in the usage account of their process.
 
-They are used where accounts are kept (:mod:`feitian_sim.hardware.accounts`), so other runs pay nothing.
+They are used only with usage accounting (:mod:`feitian_sim.hardware.accounts`), so other runs have no overhead.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Trace of messages: facts about the classes of messages that ports serve, and about what arrives at them.
+"""Message tracing: emits facts about the message classes that ports serve and receive.
 
-The endpoints of this file are used only if :class:`MessageCame` has a subscriber, so other runs pay nothing.
+These endpoints are used only if :class:`MessageCame` has a subscriber, so other runs have no overhead.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from feitian_sim.kuafu.guard import Need
 
 
 class MessageTracingEndpoint(Endpoint):
-    """An endpoint that emits facts on what it serves, what its guard admits and denies, and how calls end."""
+    """An endpoint that emits facts about served message classes, authorization decisions and call results."""
 
     __slots__ = ()
 
@@ -36,5 +36,5 @@ class MessageTracingEndpoint(Endpoint):
 
 
 def message_tracing(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """A class of endpoints that behave like those of ``endpoint_class`` and trace their messages."""
+    """Return a subclass of ``endpoint_class`` that also traces its messages."""
     return type(f"MessageTracing{endpoint_class.__name__}", (MessageTracingEndpoint, endpoint_class), {"__slots__": ()})

@@ -28,7 +28,7 @@ class Message(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Text:
-    """A message that is one text."""
+    """A message that consists of a single string."""
 
     text: str
 
@@ -40,7 +40,7 @@ class Text:
 
 @dataclass(frozen=True, slots=True)
 class TextMap:
-    """A message that maps texts to texts. The mapping must not be changed after sending."""
+    """A message that maps strings to strings. The mapping must not be changed after sending."""
 
     texts: Mapping[str, str]
 

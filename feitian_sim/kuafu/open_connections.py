@@ -30,14 +30,14 @@ class OpenConnections:
         self._check_count = 0
 
     def add(self, connection: Connection) -> None:
-        """A connection has opened."""
+        """Count a newly opened connection and schedule its idle check."""
         if connection not in self._open:
             self._open[connection] = False
             self._count(connection, 1)
             self.check_later(connection)
 
     def remove(self, connection: Connection) -> None:
-        """A connection is closed, or the machine that opened it does not know it any more."""
+        """Stop counting a connection that was closed, or whose state the opening machine has lost."""
         if connection in self._open:
             del self._open[connection]
             self._count(connection, -1)

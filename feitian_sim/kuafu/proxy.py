@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class Proxy:
-    """The proxy process of one machine, through all its incarnations."""
+    """The proxy process of one machine. The object persists across restarts."""
 
     __slots__ = (
         "_kuafu",
@@ -75,7 +75,7 @@ class Proxy:
             kuafu.messenger.speed_up_threads(self.machine, self.take_ns, gain_ns)
 
     def boot(self, owner: Owner) -> None:
-        """Start an incarnation."""
+        """Start or restart the proxy as the process ``owner``."""
         self.alive = True
         self.owner = owner
         self._paced()
@@ -83,7 +83,7 @@ class Proxy:
         owner.on_death(self._died)
 
     def end_to(self, peer: Proxy) -> ConnectionEnd:
-        """End of the connection to ``peer`` at this proxy, opened if there is none or it was idle too long."""
+        """Return the local end of the connection to ``peer``, reconnecting if it is missing, broken or idle."""
         end = self.ends.get(peer.index)
         if end is not None and not end.connection.broken:
             if not end.is_idle:
@@ -95,7 +95,7 @@ class Proxy:
         return self._open(peer)
 
     def end_since_before(self, peer: Proxy) -> ConnectionEnd:
-        """End of the connection to ``peer`` at this proxy, open since before time 0."""
+        """Return the local end of the connection to ``peer``, set up as already open at time 0."""
         end = self.ends.get(peer.index)
         if end is None:
             end = self._connect(peer)
@@ -105,7 +105,7 @@ class Proxy:
         return end
 
     def _open(self, peer: Proxy, idle: ConnectionEnd | None = None) -> ConnectionEnd:
-        """Open a connection. It resumes the session of ``idle``, an end of the last one, if that was closed as idle."""
+        """Open a connection. If given, ``idle`` is the end of an idle-closed connection whose session to resume."""
         end = self._connect(peer, idle)
         if peer is not self:
             self._send_syn(end, 0)
@@ -170,7 +170,7 @@ class Proxy:
             self._kuafu.wire.call_later(pause_ns, self._send_syn, end, tries + 1)
 
     def receive_syn(self, end: ConnectionEnd, tries: int) -> None:
-        """The other proxy opens a connection."""
+        """Handle a SYN from another proxy: acknowledge it, or refuse it if this proxy is down."""
         kuafu = self._kuafu
         if end.connection.broken:
             return
@@ -189,13 +189,13 @@ class Proxy:
             end.other.send_waiting()
 
     def receive_syn_ack(self, end: ConnectionEnd, _: int) -> None:
-        """The second half of the handshake has arrived."""
+        """Handle a SYN-ACK: mark the connection as ready and send the queued messages."""
         if not end.connection.broken and not end.ready:
             end.ready = True
             end.send_waiting()
 
     def receive_rejection(self, end: ConnectionEnd, _: int) -> None:
-        """The other machine's proxy is down and accepts no connections."""
+        """Abort a connection attempt that was refused because the remote proxy is down."""
         if not end.connection.broken:
             self._kuafu.abort(end.connection, "refused")
 

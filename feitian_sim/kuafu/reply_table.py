@@ -27,7 +27,7 @@ class Entry:
 
 
 class ReplyTable:
-    """The table of one incarnation of a process. ``answer(call, message, error)`` ends a call."""
+    """Deduplicates requests during one process lifetime. ``answer(call, message, error)`` ends a call."""
 
     def __init__(self, incarnation: int, answer: Callable[[IncomingCall, Any, CallError | None], object]) -> None:
         self._incarnation = incarnation
@@ -41,7 +41,7 @@ class ReplyTable:
         return len(self._entries)
 
     def admit(self, call: IncomingCall, once: Once, now_ns: int) -> bool:
-        """Whether the call must be executed. If not, the table answers it now or later."""
+        """Return whether the call must be executed. If not, the table answers it now or later."""
         self._forget(now_ns)
         key = (once.caller, once.number)
         entry = self._entries.get(key)
@@ -61,7 +61,7 @@ class ReplyTable:
         return False
 
     def ended(self, once: Once, message: Any, error: CallError | None) -> None:
-        """A call has ended: its repetitions get the same answer."""
+        """Store a call's result and send it to any duplicates of the call that are waiting."""
         entry = self._entries.get((once.caller, once.number))
         if entry is None or entry.end is not None:
             return

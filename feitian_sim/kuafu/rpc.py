@@ -47,7 +47,7 @@ class AddressInUse(SimulatedError):
 
 
 class Kuafu:
-    """All calls of one simulation, each checked by ``guard``."""
+    """The RPC layer of one simulation. ``guard`` authenticates and authorizes every call."""
 
     def __init__(self, sim: Simulation, datacenter: DataCenter, guard: Guard, config: KuafuConfig | None = None) -> None:
         self.sim = sim
@@ -130,7 +130,7 @@ class Kuafu:
         return self._incarnations
 
     def proxy_at(self, address: str) -> Proxy:
-        """The proxy of an address: that of its machine, or without proxies that of the single process."""
+        """Return the proxy for an address: one per machine, or one per process if shared proxies are off."""
         proxy = self.proxies_by_address.get(address)
         if proxy is None:
             machine = self._datacenter.machine(TcpAddress.parse(address).machine)
@@ -147,7 +147,7 @@ class Kuafu:
         return self._endpoints.get(address)
 
     def arrive(self, request: Request) -> None:
-        """A request or a note has reached the machine of its address."""
+        """Deliver a request or note to its endpoint. A request is refused if no process listens there."""
         endpoint = self._endpoints.get(request.address)
         if endpoint is not None:
             endpoint.receive(request)
@@ -196,7 +196,7 @@ class Kuafu:
     # Connections
 
     def carry_bulk(self, end: ConnectionEnd, envelope: Envelope) -> None:
-        """Send a large message as a bulk flow, beside the others."""
+        """Send a large message as a separate bulk flow."""
         self._datacenter.network.transfer(
             end.machine,
             end.peer,
@@ -208,13 +208,13 @@ class Kuafu:
         )
 
     def clean_way_ns(self, machine: Machine, peer: Machine) -> int:
-        """Latency of a bare segment to the peer over a path without faults; 0 if the path has a fault."""
+        """Return the latency of an empty TCP segment to the peer, or 0 if the path has a fault."""
         if not self.is_way_clean(machine, peer):
             return 0
         return self._datacenter.network.message_latency_ns(machine, peer, RESET_BYTES)
 
     def obstacle(self, machine: Machine, peer: Machine) -> str:
-        """What keeps messages from getting to the peer: a partition or a link; empty if nothing does."""
+        """Return the partition or link that blocks messages to the peer; empty if there is none."""
         return self._datacenter.network.obstacle(machine, peer)
 
     def is_way_clean(self, machine: Machine, peer: Machine) -> bool:
@@ -223,7 +223,7 @@ class Kuafu:
         return network.reachable(machine, peer) and not network.impaired(machine, peer)
 
     def opened(self, connection: Connection) -> None:
-        """A handshake has succeeded."""
+        """Mark a connection as open after a successful handshake."""
         connection.open = True
         if connection.ends[0].is_known:
             self.open_connections.add(connection)
@@ -231,7 +231,7 @@ class Kuafu:
         self.sim.trace(ConnectionOpened, near.machine.name, far.machine.name)
 
     def close(self, connection: Connection, reason: str) -> None:
-        """Close a connection. No call waits on it, or the caller of this method ends those calls."""
+        """Close a connection. The caller is responsible for failing any RPCs still pending on it."""
         if connection.broken:
             return
         connection.broken = True
@@ -249,7 +249,7 @@ class Kuafu:
                 callback()
 
     def abort(self, connection: Connection, reason: ErrorKind) -> None:
-        """Close a connection and end the calls on it: both ends know at once."""
+        """Close a connection and immediately fail the pending calls at both ends."""
         self.close(connection, reason)
         for end in connection.ends:
             if reason == "refused":
@@ -320,13 +320,13 @@ class Kuafu:
         return len(ends)
 
     def unknown_at(self, end: ConnectionEnd) -> None:
-        """The machine at this end does not know the connection any more."""
+        """Stop counting the connection as open if ``end``, which has lost its state, is the end that opened it."""
         if end is end.connection.ends[0]:
             self.open_connections.remove(end.connection)
 
     @property
     def _present(self) -> list[Connection]:
-        """The open connections between two machines that both ends know."""
+        """The open connections between different machines, excluding broken and half-open ones."""
         ends = [end for proxy in self.proxies for end in proxy.ends.values()]
         return [
             end.connection
@@ -338,11 +338,11 @@ class Kuafu:
         ]
 
     def disown(self, end: ConnectionEnd) -> None:
-        """A message arrived over a connection that this end has forgotten: its operating system answers with a reset."""
+        """Send a TCP reset to ``end``, whose message reached a peer that has lost the connection's state."""
         self.carry(end.peer, end.machine, RESET_BYTES, 0, 0, 0, self._disowned, (end,))
 
     def _disowned(self, end: ConnectionEnd) -> None:
-        """An end learns that the other end does not know their connection."""
+        """Close a half-open connection and fail the calls of ``end``, which has just detected that state."""
         if end.connection.broken:
             return
         newer = end.near.ends.get(end.far.index)

@@ -34,11 +34,11 @@ UNKNOWN: tuple[ErrorKind, ...] = ("reset",)
 
 
 class NameResolver(Protocol):
-    """Knows the servers of a cell's services."""
+    """Resolves the service names of a cell to server addresses."""
 
     @property
     def cell(self) -> str:
-        """The cell whose services it knows."""
+        """The cell whose service names are resolved."""
         ...
 
     def follow(self, service: str, reported: Callable[[tuple[str, ...]], object]) -> None:
@@ -57,7 +57,7 @@ class ServiceAddresses:
         self.waiting: list[Callable[[], object]] = []
 
     def update(self, addresses: tuple[str, ...]) -> None:
-        """The resolver reports the addresses."""
+        """Store the addresses that the resolver reports, and resume the calls that waited for them."""
         self.addresses, self.known = addresses, True
         waiting, self.waiting = self.waiting, []
         for callback in waiting:
@@ -65,7 +65,7 @@ class ServiceAddresses:
 
 
 class ServiceCall:
-    """Call to a service, through all its attempts."""
+    """The state of one call to a service, kept across retries."""
 
     __slots__ = (
         "address",

@@ -1,7 +1,7 @@
 """Trace facts about connections and endpoints, for checkers.
 
 The traced classes behave like their base classes and also emit facts. A run uses them only if these facts had a
-subscriber when it started, so other runs pay nothing.
+subscriber when it started, so other runs have no overhead.
 """
 
 from __future__ import annotations
@@ -121,20 +121,20 @@ class TracedConnectionEnd(ConnectionEnd):
 
     @property
     def _name(self) -> str:
-        """Name of this end, unique in the run: connections with the same challenge follow each other."""
+        """A unique name for this end. It includes the start time, since resumed connections share a nonce."""
         return f"{self.connection.nonce.hex()}@{self.connection.since_ns}/{self.machine.name}"
 
     def _name_of(self, envelope: Envelope) -> str:
-        """The account that pays an envelope's credits."""
+        """Return the name of the flow-control account charged for an envelope."""
         if type(envelope) is Response:
             return f"{self._name}/answers"
         bulk = "/bulk" if envelope.size_bytes > self._kuafu.bulk_above else ""
         return f"{self._name}/{envelope.address}{bulk}"  # type: ignore[union-attr]
 
     def _stream_of(self, envelope: Envelope) -> str:
-        """The stream whose order an envelope keeps, or an empty text.
+        """Return the name of the ordered stream to which an envelope belongs, or an empty string.
 
-        Requests and answers keep an order only while faults act on single messages.
+        Requests and answers are sequenced only while per-message faults are injected.
         """
         if self._kuafu.messenger.injector is None or envelope.size_bytes > self._kuafu.bulk_above:
             return ""

@@ -21,9 +21,9 @@ ClientMaker = Callable[[Owner, Machine, str], NuwaClient]
 
 
 class Agent:
-    """The agent of one machine through all its incarnations. The machine's processes use its ``resolver``.
+    """The Nuwa agent of one machine, kept across restarts. Local processes use its ``resolver``.
 
-    If the cell has not started yet, the agent has had a session since before time 0.
+    An agent that boots before the cell starts is given a session that already exists at time 0.
     """
 
     def __init__(self, machine: Machine, client_of: ClientMaker, cell_runs: Callable[[], bool]) -> None:

@@ -63,10 +63,11 @@ class PendingOperation:
 
 
 class NuwaClient:
-    """One session with its operations and watches.
+    """A Nuwa client: one session with its operations and watches.
 
-    ``configured()``: the servers in its machine's configuration. It learns of others from its server, and rereads the
-    configuration when it has tried all known servers. ``first``: index of the server that is tried first.
+    ``configured()`` returns the servers in the machine's configuration. The client learns of other servers from the
+    connected server, and rereads the configuration after trying all known servers. ``first``: index of the server to try
+    first.
     """
 
     def __init__(
@@ -134,7 +135,7 @@ class NuwaClient:
 
     @property
     def address(self) -> str:
-        """The address to which servers send notices."""
+        """The address to which servers send watch notifications."""
         return self._endpoint.address
 
     @property
@@ -149,13 +150,13 @@ class NuwaClient:
 
     @property
     def notices_received(self) -> int:
-        """Number of notices received from the server to which it is connected."""
+        """Number of watch notifications received from the current server."""
         return self._delivery.received
 
     # Session
 
     def open(self, on_open: Callable[[], object]) -> None:
-        """Open a session, and call ``on_open()`` when there is one."""
+        """Open a session, and call ``on_open()`` once it is established."""
         self._on_open.append(on_open)
         self._try_open()
 
@@ -259,17 +260,17 @@ class NuwaClient:
         self._delivery.after(reply.events, partial(self._elision.ping_answered, self), noop)
 
     def _notice_missing(self) -> None:
-        """A notice was lost: another server will report what has changed since."""
+        """Handle a lost watch notification by switching to another server, which reports the missed changes."""
         self._server_lost(self.server, None)
 
     def _arm_expiry(self) -> None:
-        """Set the timer after which, without contact, the session must be considered over."""
+        """Restart the timer that ends the session if no server responds within the session timeout."""
         if self._expiry_timer is not None:
             self._expiry_timer.cancel()
         self._expiry_timer = self._clock.timer(self._owner, self._contact_ns + self.timeout_ns, self._check_expiry)
 
     def _clock_changed(self) -> None:
-        """The machine's clock was changed: reschedule the timers."""
+        """Reschedule the ping and expiry timers after the machine's clock has changed."""
         if self._ping is not None and not self.is_over and not self._elision.is_elided(self):
             self._ping.cancel()
             if self.is_connected:
@@ -291,9 +292,9 @@ class NuwaClient:
                 timer.cancel()
 
     def resume_pings(self, last_elided_ns: int | None, first_ns: int) -> None:
-        """Send pings again, the first one ping interval after the last elided ping.
+        """Resume sending pings, starting one ping interval after the last elided (not simulated) ping.
 
-        ``last_elided_ns`` is None if none was due yet; then the first ping is sent at ``first_ns``.
+        If no ping was elided yet, ``last_elided_ns`` is None and the first ping is sent at ``first_ns``.
         """
         if not self._owner.alive or self.is_over:
             return
@@ -305,7 +306,7 @@ class NuwaClient:
         self._arm_expiry()
 
     def _server_lost(self, server: int, _: CallError | None) -> None:
-        """The server does not answer, or does not know this client: connect to the next one."""
+        """Switch to the next server, because ``server`` does not answer or does not know this client."""
         if server != self.server or self.is_over or not self.session:
             return
         if self.is_connected:
@@ -329,7 +330,7 @@ class NuwaClient:
         return next((number for number, _ in self.servers if number > self.server), self.servers[0][0])
 
     def _learn_servers(self, reply: Reply) -> None:
-        """Update the server list. A removed server reports that itself, and the client connects to the next."""
+        """Update the server list from a reply. The current server's address is kept even if it was removed."""
         if reply.servers:
             self.servers = reply.servers
             self._addresses = {self.server: self._addresses[self.server], **dict(reply.servers)}
@@ -395,7 +396,7 @@ class NuwaClient:
         self._change("delete", path, Delete(path, version), done)
 
     def multi(self, changes: tuple[Create | Put | Delete, ...], done: Done) -> None:
-        """Make all changes or none."""
+        """Apply several changes atomically."""
         self._change("multi", changes[0].path if changes else "/", Multi(changes), done)
 
     def read(
@@ -460,7 +461,7 @@ class NuwaClient:
         self._call(operation.message, done, failed_, dropped)
 
     def _read_here(self, operation: PendingOperation, attaches: int, done: Done, answer: Answer) -> None:
-        """A read is answered. If the client has left the server since, read again: the notices due before it are lost."""
+        """Deliver a read's answer, or retry if the client has since reconnected and may have missed notifications."""
         if attaches == self._attaches or self.is_over:
             done(answer)
         elif self.is_connected:
@@ -513,15 +514,15 @@ class NuwaClient:
         self._retry_elsewhere(operation, server, error)
 
     def _dropped(self, operation: PendingOperation) -> None:
-        """The answer came without the notices due before it: read again.
+        """Queue a read for retry after its answer was dropped because earlier notifications are missing.
 
-        Writes are sent again with all unanswered ones.
+        Writes need no action here: all unanswered writes are resent on reconnection.
         """
         if not isinstance(operation.message, Write):
             self._parked.append(operation)
 
     def _retry_elsewhere(self, operation: PendingOperation, server: int, error: CallError | None) -> None:
-        """The server does not answer the operation: send it again to the next server."""
+        """Retry an operation on the next server, because ``server`` did not answer it."""
         if not isinstance(operation.message, Write):
             self._parked.append(operation)
         self._server_lost(server, error)
@@ -565,7 +566,7 @@ class NuwaClient:
         failed_: Callable[[CallError], object],
         dropped: Callable[[], object] = noop,
     ) -> None:
-        """Call the server, and hold its answer until the notices that were sent before it have arrived."""
+        """Call the server, and delay its answer until all earlier watch notifications have arrived."""
         server, attaches = self.server, self._attaches
 
         def arrived(reply: Reply) -> None:
@@ -606,7 +607,7 @@ class NuwaClient:
 
     @property
     def watches(self) -> tuple[tuple[Watch, int], ...]:
-        """The registered watches, each with the last slot that the client has seen of it."""
+        """The registered watches, each with the last log slot that the client has seen for that watch."""
         return tuple(
             (watch, progress.since_zxid)
             for watch, progress, _ in self._watches.values()

@@ -15,8 +15,8 @@ _HEADER_BYTES = 96
 class Create:
     """Create a file with a value, or a directory.
 
-    ``ephemeral``: the file is deleted with its session. ``sequential``: the directory's next number, which it never
-    gives twice, is appended to the name.
+    ``ephemeral``: the file is deleted when its session ends. ``sequential``: the directory's next sequence number, which
+    is never reused, is appended to the name.
     """
 
     path: str
@@ -59,7 +59,7 @@ class Delete:
 
 @record
 class Multi:
-    """Several changes, all or none."""
+    """Several changes that are applied atomically."""
 
     changes: tuple[Create | Put | Delete, ...]
 
@@ -71,9 +71,9 @@ class Multi:
 
 @record
 class OpenSession:
-    """Open a session; its number is the slot.
+    """Open a session. The log slot of this command becomes the session number.
 
-    ``nonce`` identifies the attempt, so that a retry opens no second session.
+    ``nonce`` identifies the attempt, so that a retry does not open a second session.
     """
 
     owner: str

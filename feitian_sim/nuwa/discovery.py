@@ -27,17 +27,17 @@ def directory_of(service: str) -> str:
 
 
 class NamedService(Protocol):
-    """A service with a name, as the simulation itself sees it."""
+    """The simulator's ground-truth view of a named service."""
 
     #: How long a dead server stays registered.
     session_ns: int
 
     def candidates(self) -> Sequence[str]:
-        """The machines of its live processes."""
+        """Return the machines on which the service has live processes."""
         ...
 
     def absent(self) -> Sequence[str]:
-        """The machines of its live processes that take no part in its election."""
+        """Return the machines whose live processes do not take part in the service's leader election."""
         ...
 
     def addresses(self) -> Sequence[str]:
@@ -83,9 +83,9 @@ class Followed:
 
 
 class Resolver:
-    """The services known on one machine, by one session and one watch per service for all its processes.
+    """Resolves service names for all processes of a machine, using one session and one watch per service.
 
-    The resolver outlives sessions: the last known addresses stay until a new session (:meth:`use`) reads the list
+    The resolver outlives sessions: it keeps the last known addresses until a new session (:meth:`use`) reads the list
     again.
     """
 
@@ -98,7 +98,7 @@ class Resolver:
         self._client = client
         #: Called with every change, before the processes that follow the service.
         self._learned = learned
-        #: The cell whose services it knows.
+        #: The cell whose service names are resolved.
         self.cell = cell
         self._services: dict[str, Followed] = {}
 
@@ -108,7 +108,7 @@ class Resolver:
         return {service: entry.addresses for service, entry in self._services.items()}
 
     def use(self, client: NuwaClient) -> None:
-        """Use another session, which is open, from now on."""
+        """Switch to the open session of ``client`` and reread all followed services."""
         self._client = client
         for service in self._services:
             self.check(service)
@@ -141,7 +141,7 @@ class Resolver:
             self._client.watch_since_before(directory_of(service), "names", lambda _: self.check(service))
 
     def check(self, service: str) -> None:
-        """Read a service's list and watch it."""
+        """Read a service's server list and watch it for changes."""
         client = self._client
         if client is None or client.is_over:
             return

@@ -55,7 +55,7 @@ class Candidate:
 
     @property
     def holds(self) -> bool:
-        """Whether it leads, and no other candidate can."""
+        """Whether this candidate is the leader, which excludes all other candidates."""
         return self.token > 0
 
     def join_election(self) -> None:
@@ -68,7 +68,7 @@ class Candidate:
         self._client.create(self._directory + _PREFIX, b"", stands, ephemeral=True, sequential=True)
 
     def campaign_since_before(self, path: str, before: str) -> None:
-        """Start as a candidate since before time 0. It watches the file ``before`` its own, or leads if there is none."""
+        """Start the run as an existing candidate that watches its predecessor's file ``before``, or leads if empty."""
         self._path = path
         self._wants = True
         if before:
@@ -90,7 +90,7 @@ class Candidate:
             self._client.delete(path, noop)
 
     def leave(self) -> None:
-        """Resign and stop listening to the session: for a candidate that will not join again."""
+        """Resign permanently and unregister the session callbacks."""
         self.resign()
         self._client.on_over.remove(self._session_over)
         self._client.on_suspended.remove(self._suspended)
@@ -111,7 +111,7 @@ class Candidate:
             self._wants = False
 
     def check(self, _: Fired | None = None) -> None:
-        """Read the candidates to find the one before it."""
+        """Read the candidate list, then watch this candidate's predecessor, or take the lead if there is none."""
         if self._path:
             self._client.read("names", self._directory, self._candidates_read, fresh=False)
 
@@ -148,7 +148,7 @@ class Candidate:
             self._lease_timer = self._clock.timer(self._owner, self._client.lease_until_ns, self._depose)
 
     def _clock_changed(self) -> None:
-        """The machine's clock was changed: the lease ends at another time."""
+        """Reschedule the lease timer after the machine's clock has changed."""
         if self._lease_timer is not None:
             self._lease_timer.cancel()
             self._suspended()

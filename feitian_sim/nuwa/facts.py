@@ -34,7 +34,7 @@ class SessionExpired(Fact):
 class ServerReplaced(Fact):
     """The server at the address ``leaving`` was replaced by the one at ``joining``, as requested at ``start_ns``.
 
-    One of the two is empty where a server was only added or removed.
+    One address is empty if a server was only added or only removed.
     """
 
     leaving: str
@@ -44,7 +44,7 @@ class ServerReplaced(Fact):
 
 @fact("nuwa.change_begun", canonical=False, detail=True)
 class ChangeBegun(Fact):
-    """The operator starts a membership change: the machines whose servers leave and join, empty for none."""
+    """The operator has started a membership change. ``leaving`` and ``joining`` are machine names, or empty."""
 
     leaving: str
     joining: str
@@ -54,7 +54,7 @@ class ChangeBegun(Fact):
 class Operation(Fact):
     """A client's operation has ended.
 
-    ``op`` is create, put, delete, multi, get, stat, names, values, or one of the reads after ``fresh``.
+    ``op`` is create, put, delete, multi, get, stat, names or values. Fresh reads have the prefix ``fresh``.
     """
 
     owner: str
@@ -95,8 +95,11 @@ class Deposed(Fact):
 
 @fact("nuwa.office_vacant", canonical=False)
 class OfficeVacant(Fact):
-    """A service has a working leader again. It had none since ``start_ns``, when the last one died, was deposed, was
-    paused or was cut off from Nuwa. ``elected``: whether an election ended that; otherwise the same leader continues."""
+    """A service has a working leader again, after having none since ``start_ns``.
+
+    The gap began when the leader died, was deposed, was paused or was cut off from Nuwa. ``elected``: whether an election
+    ended the gap; otherwise the same leader continues.
+    """
 
     service: str
     start_ns: int
@@ -153,7 +156,7 @@ class StateTold(Fact):
 
 @fact("nuwa.watch_set", canonical=False, detail=True)
 class WatchSet(Fact):
-    """A client has registered a watch on what it reads."""
+    """A client has registered a watch on the path that it reads."""
 
     owner: str
     session: int
@@ -186,7 +189,7 @@ class NodeFounded(Fact):
 
 @fact("nuwa.session_founded", canonical=False, detail=True)
 class SessionFounded(Fact):
-    """A session's timeout. The session was opened just now or before time 0."""
+    """Reports the timeout of a session that was just opened or that already exists at time 0."""
 
     session: int
     timeout_ns: int
@@ -202,7 +205,7 @@ class ContactMade(Fact):
 
 @fact("nuwa.resolved", canonical=False, detail=True)
 class ServiceResolved(Fact):
-    """A machine has learned the addresses that serve under a service's name, joined by commas."""
+    """A machine has resolved a service name. ``addresses`` is a comma-separated list."""
 
     machine: str
     service: str

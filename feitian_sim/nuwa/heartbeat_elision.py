@@ -1,12 +1,11 @@
-"""Heartbeat elision: pings of idle clients that take no events (DESIGN rule 5).
+"""Heartbeat elision: skips simulating the pings of idle clients (DESIGN rule 5).
 
 A healthy client pings its server three times per session timeout, and the server informs the leader. While client, server
 and leader are alive and the paths between them have no fault, no ping can be missed, and each would change only the
 leader's record of the client's last heartbeat. These pings are not simulated, and the leader treats the session as alive.
-As soon as anything changes, the last elided ping is counted at its time, and pings are sent again until one is answered.
+As soon as anything changes, the time of the last elided ping is recorded, and pings are sent again until one is answered.
 
-What this ignores: the load of the pings, and their latency of a fraction of a millisecond, by which times of expiry may
-differ.
+The model ignores the load of the pings and their latency, so expiry times may differ by a fraction of a millisecond.
 """
 
 from __future__ import annotations
@@ -44,7 +43,7 @@ class HeartbeatElision:
         self.abandoned: dict[int, int] = {}
 
     def ping_answered(self, client: NuwaClient) -> None:
-        """A ping was answered: elide the next ones if none of them can be missed."""
+        """Start eliding a client's pings after a successful ping, if no later ping can be missed."""
         leader = self._leader()
         if not self._elide or leader is None or client in self._elided or not self._can_elide(client, leader):
             return
@@ -70,9 +69,9 @@ class HeartbeatElision:
         return client in self._elided
 
     def review(self, machine: Machine | None = None) -> None:
-        """Make clients send their pings again where these could be missed after a change.
+        """Resume real pings for the clients whose pings could be missed after a state change.
 
-        ``machine``: the only one that has changed. Unless it has a server, this concerns no client elsewhere.
+        ``machine``: the only machine that changed. Unless it hosts a server, only its own clients are checked.
         """
         leader = self._leader()
         if machine is None or any(server.machine is machine for server in self._servers):
@@ -84,12 +83,12 @@ class HeartbeatElision:
                 self.end(client)
 
     def doubt(self, session: int) -> None:
-        """Flag a session for a check: its client was sent a notice, or its attachment to a server changes."""
+        """Flag a session for :meth:`resume` to check, after a watch notification or a change of server."""
         if session in self._of_session:
             self._doubted[session] = None
 
     def resume(self) -> None:
-        """Resume the pings of clients that missed a notice, which they detect only from the reply to a ping."""
+        """Resume the pings of clients that missed a notification, since only a ping reply reveals the loss."""
         doubted, self._doubted = self._doubted, {}
         for _, client in sorted(self._of_session[session] for session in doubted):
             attached = self._servers[client.server].attached.get(client.session)
@@ -97,7 +96,7 @@ class HeartbeatElision:
                 self.end(client)
 
     def end(self, client: NuwaClient) -> None:
-        """The client sends its pings again from now on."""
+        """Stop eliding a client's pings and resume sending them."""
         entry = self._elided.get(client)
         if entry is None:
             return
@@ -115,7 +114,7 @@ class HeartbeatElision:
         client.resume_pings(last_ns, entry[1])
 
     def client_gone(self, client: NuwaClient) -> None:
-        """A client has died or has ended its session."""
+        """Stop elision for a client that died or ended its session, and record the session as abandoned."""
         self.end(client)
         if client.session:
             self._sim.starts(f"session {client.session}", f"{client.name} is gone")
@@ -141,7 +140,7 @@ class HeartbeatElision:
         )
 
     def _is_followed(self, leader: NuwaServer) -> bool:
-        """Whether a majority can reach the leader. Otherwise it confirms no session, not even of a local client."""
+        """Return whether a majority can reach the leader, which cannot confirm any session otherwise."""
         members = [self._servers[number] for number, _ in leader.servers]
         near = sum(
             1

@@ -12,7 +12,8 @@ from feitian_sim.nuwa.election import Candidate
 class Lock:
     """One process's request for the lock at ``directory``.
 
-    ``on_held(token)`` is called when it holds the lock, ``on_lost()`` when that is no longer certain.
+    ``on_held(token)`` is called when the process acquires the lock, ``on_lost()`` when it can no longer be sure that it
+    holds the lock.
     """
 
     def __init__(
@@ -36,5 +37,5 @@ class Lock:
         self._candidate.join_election()
 
     def release(self) -> None:
-        """Release the lock or stop waiting, for good."""
+        """Release the lock or stop waiting for it. The object cannot be used again."""
         self._candidate.leave()

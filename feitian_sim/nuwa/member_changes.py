@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class MemberChanges:
-    """The operator's process with this endpoint. ``installed(daemon)`` is called for each new server."""
+    """The operator process that runs membership changes. Calls ``installed(daemon)`` for each new server."""
 
     def __init__(
         self,

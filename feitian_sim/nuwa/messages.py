@@ -26,7 +26,7 @@ class Open:
 
 @record
 class Attach:
-    """Client to server: a client of another server connects, with its watches and the last slot seen of each."""
+    """Client to server: move a session to this server, with its watches and the last slot seen for each."""
 
     session: int
     seen_zxid: int
@@ -70,7 +70,7 @@ class Write:
 
     @property
     def path(self) -> str:
-        """The path that is changed; for several changes the lowest directory that contains all."""
+        """The path that is changed; for a ``Multi``, the deepest directory that contains all its paths."""
         if isinstance(self.change, Multi):
             return common_directory([change.path for change in self.change.changes])
         return self.change.path
@@ -93,9 +93,11 @@ class Read:
 
 @record
 class Reply:
-    """Server to client: the answer. ``events``: number of notices sent before it, which the client must receive first.
+    """Server to client: the answer to a request.
 
-    ``servers``: all servers of the cell, in answers to pings and new connections, if they are not the first ones.
+    ``events``: the number of watch notifications sent earlier, which the client must receive first. ``servers``: the
+    cell's current servers, included in answers to pings and new connections if the membership differs from the initial
+    one.
     """
 
     answer: Answer
@@ -110,7 +112,7 @@ class Reply:
 
 @record
 class Fired:
-    """Server to client: a watch has fired. It is the ``order``-th notice since the client's ``attach``-th connection."""
+    """Server to client: a watch has fired. This is notification ``order`` on the client's connection ``attach``."""
 
     session: int
     attach: int
@@ -150,9 +152,9 @@ class Touch:
 
 @record
 class ReplaceServer:
-    """Operator to leader: replace the server at the address ``leaving`` by the newcomer at ``joining``.
+    """Operator to leader: replace the server at the address ``leaving`` with a new server at ``joining``.
 
-    With one address empty, a server is only added or removed.
+    If one address is empty, a server is only added or only removed.
     """
 
     leaving: str
@@ -161,9 +163,10 @@ class ReplaceServer:
 
 @record
 class Replacement:
-    """Server to operator: what the replacement waits for, empty when it is done, and the servers by then.
+    """Server to operator: the progress of a server replacement.
 
-    ``leader``: the address to which to resend the command; empty if this server knows none.
+    ``waits_for``: the reason it is still pending; empty when it is done. ``servers``: the current servers. ``leader``:
+    the address to which to resend the command; empty if this server knows no leader.
     """
 
     waits_for: str

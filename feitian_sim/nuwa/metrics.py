@@ -16,7 +16,7 @@ _EXPIRED = "nuwa.session_expired"
 
 
 def _of_loads(tables: Tables, columns: Mapping[str, Column]) -> Mapping[str, Column]:
-    """Operations of the clients of nuwa loads, without those of the platform's own clients."""
+    """Return the operations of nuwa workload clients, excluding those of the platform's own clients."""
     loads = tuple(f"{load}-" for load in tables.column("nuwa.account", "load").astype(str))
     if not columns or not loads:
         return {}
@@ -47,7 +47,7 @@ def _rate(writes: bool) -> Callable[[Tables], Measured]:
 
 
 def _pause(writes: bool) -> Callable[[Tables], Measured]:
-    """Longest time in which no operation of the kind succeeded, while loads had such operations."""
+    """Return a function that measures the longest time in which writes (or reads) were tried and none succeeded."""
 
     def measured(tables: Tables) -> Measured:
         still = tables.durations(None, _OPERATION, *(_WRITES if writes else _READS))
@@ -81,7 +81,7 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
 
 
 def _still_requests(tables: Tables, columns: Mapping[str, Column]) -> bool:
-    """Whether a load of these operations had not yet started all its operations."""
+    """Return whether any workload behind these operations still had operations left to start."""
     complete = tables.column("run.load_complete", "load").astype(str)
     loads = np.setdiff1d(tables.column("nuwa.account", "load").astype(str), complete)
     owners = columns["owner"].astype(str)

@@ -15,9 +15,9 @@ from feitian_sim.nuwa.messages import Replacement, ReplaceServer, Servers
 
 
 class NuwaOperator:
-    """The operator's process with this endpoint.
+    """An operator process that sends membership changes through ``endpoint``.
 
-    ``learn(servers)`` is called with the new list, for the configuration of processes that start later.
+    ``learn(servers)`` is called with the new server list, to configure processes that start later.
     """
 
     def __init__(

@@ -17,9 +17,9 @@ Say = Callable[[], object]
 
 
 class OrderedDelivery:
-    """Notices and answers from the server to which one client is connected.
+    """Orders the watch notifications and answers that one client receives from its server.
 
-    ``timeout_ns``: how long an answer may wait for a notice before ``on_missing()`` is called.
+    ``timeout_ns``: how long an answer may wait for a notification before ``on_missing()`` is called.
     """
 
     def __init__(self, owner: Owner, timeout_ns: int, notify: Callable[[Fired], object], on_missing: Say) -> None:
@@ -35,9 +35,9 @@ class OrderedDelivery:
         self._missing: Timer | None = None
 
     def restart(self) -> None:
-        """Reset for another server, which counts notices from its own start and reports the missed ones.
+        """Reset the state for a new server, which restarts the notification count and reports missed changes.
 
-        Waiting answers are dropped and requested again: delivered now, they would overtake their notices.
+        Waiting answers are dropped and requested again, because they would otherwise overtake their notifications.
         """
         self.received = 0
         self._early.clear()
@@ -47,14 +47,14 @@ class OrderedDelivery:
             dropped()
 
     def release(self) -> None:
-        """The session is over, and the missing notices will not come: deliver the waiting answers now."""
+        """Deliver all waiting answers now, because the session is over and no more notifications will arrive."""
         held, self._held = self._held, []
         self._rest()
         for _, say, _ in held:
             say()
 
     def after(self, notices: int, say: Say, dropped: Say) -> None:
-        """Call ``say()`` once this number of notices has arrived, perhaps now; ``dropped()`` if they never will."""
+        """Call ``say()`` once ``notices`` notifications have arrived, or ``dropped()`` if they never will."""
         if notices <= self.received:
             say()
             return
@@ -63,7 +63,7 @@ class OrderedDelivery:
             self._missing = self._owner.timer(self._timeout_ns, self._give_up)
 
     def take(self, fired: Fired) -> None:
-        """Deliver a notice, then the early ones after it, each followed by the answers that waited for it."""
+        """Buffer a notification, then deliver all that are now in order, with the answers that waited for them."""
         self._early[fired.order] = fired
         while self.received + 1 in self._early:
             self.received += 1

@@ -22,9 +22,9 @@ Value = TypeVar("Value", bound=Copied)
 
 
 class OverlayDict(dict[Key, Value], Generic[Key, Value]):
-    """Reads like ``origin`` until it is changed.
+    """A view of ``origin`` that copies values on access, so changes do not affect the original.
 
-    It holds only the values used so far, so it cannot be listed or counted.
+    It stores only the values accessed so far, so iteration and ``len`` are not supported.
     """
 
     def __init__(self, origin: Mapping[Key, Value]) -> None:

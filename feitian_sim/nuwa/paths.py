@@ -6,7 +6,7 @@ ROOT = "/"
 
 
 def failure_reason(path: str) -> str:
-    """Why a text is not a valid path; empty if it is one."""
+    """Return the reason why ``path`` is invalid, or an empty string if it is valid."""
     if not path.startswith("/"):
         return f"{path!r} is not absolute: a path begins with /"
     if "//" in path:
@@ -30,12 +30,12 @@ def parent_of(path: str) -> str:
 
 
 def sibling(path: str) -> str:
-    """The same name as a file instead of a directory, or the reverse. Both cannot exist at the same time."""
+    """Return the path with its trailing ``/`` toggled. A file and a directory cannot share a name."""
     return path[:-1] if is_directory(path) else path + "/"
 
 
 def common_directory(paths: list[str]) -> str:
-    """The lowest directory that contains all paths; the root if there are none."""
+    """Return the deepest directory that contains all paths, or the root if ``paths`` is empty."""
     if not paths:
         return ROOT
     shortest, longest = min(paths), max(paths)

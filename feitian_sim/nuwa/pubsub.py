@@ -1,4 +1,4 @@
-"""Publish and subscribe, one to many (N5): subscribers get every published value's change, in order."""
+"""One-to-many publish and subscribe (N5): subscribers are notified of every published change, in order."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ class Subscription:
 
 
 class Publisher:
-    """Writes values into one file, each as a new version, in the order in which they are published.
+    """Publishes values as successive versions of one file, in order.
 
-    It sends one write at a time. Of several writes in progress, one that is sent again after a change of the leader
-    would arrive after the others, and an older value would be the last.
+    Only one write is in flight at a time. Otherwise a write retried after a leader change could arrive after newer writes
+    and overwrite them.
     """
 
     def __init__(self, client: NuwaClient, path: str) -> None:

@@ -50,7 +50,7 @@ NUWA_ROLE = "nuwa.server"
 
 
 class AttachedClient:
-    """A client connected to this server: its address, the number of its connection, and the notices sent to it."""
+    """A client connected to this server: its address, connection number and count of notifications sent."""
 
     __slots__ = ("address", "attach", "events", "session")
 
@@ -62,7 +62,7 @@ class AttachedClient:
 
 
 class NuwaServer:
-    """One server through all its incarnations."""
+    """One Nuwa server. The object persists across process restarts."""
 
     def __init__(
         self,
@@ -122,7 +122,7 @@ class NuwaServer:
 
     @property
     def fails_calls(self) -> bool:
-        """Whether its release answers some calls with an error."""
+        """Whether the server runs a faulty release that fails some calls."""
         return self._endpoint.release.fails > 0
 
     @property
@@ -139,7 +139,7 @@ class NuwaServer:
         return self.state.tree.size_bytes
 
     def count_sessions(self) -> int:
-        """Sessions of clients in its state."""
+        """Return the number of client sessions in the server's state."""
         return len(self.state.sessions)
 
     @property
@@ -149,11 +149,11 @@ class NuwaServer:
 
     @property
     def has_lost_its_disk(self) -> bool:
-        """Whether its disk has failed, or it has started without its journal. Then it votes no more."""
+        """Whether the server can no longer vote because its disk failed or it started without its journal."""
         return self.disk.failed or (self.log is not None and not self.log.replica.is_voter)
 
     def boot(self, owner: Owner) -> None:
-        """Start an incarnation."""
+        """Start or restart the server as the process ``owner``."""
         self._owner = owner
         self._is_traced = self._sim.facts.wants(CommandApplied)
         self.state = NuwaState(self._config.value_limit)
@@ -279,7 +279,7 @@ class NuwaServer:
         return answer
 
     def image(self) -> tuple[Any, int]:
-        """The state for a snapshot, with the deleted paths: a client that watched one of them may connect here later."""
+        """Return a snapshot of the state and its size. It includes deleted paths, for watchers that connect later."""
         image, size_bytes = self.state.image()
         return (image, dict(self._deleted)), size_bytes + sum(len(path) + 8 for path in self._deleted)
 
@@ -300,7 +300,7 @@ class NuwaServer:
             self._sim.emit(StateTold(self.number, self.state.zxid, tree_sum(self.state.tree), reason))
 
     def attach(self, session: int, address: str, watches: tuple[tuple[Watch, int], ...], number: int = 0) -> None:
-        """Connect a client to this server. Watches fire at once for what has changed since the client last saw it."""
+        """Connect a client to this server. Watches fire immediately for changes that the client has missed."""
         self.watches.forget(str(session))
         self.attached[session] = AttachedClient(session, address, number)
         self.on_doubt(session)
@@ -416,7 +416,7 @@ class NuwaServer:
         self._touch(request.session, call)
 
     def _unknown_session(self, call: IncomingCall, session: int) -> None:
-        """The session is unknown here, perhaps because this server is behind. Only the leader can say that it is over."""
+        """Check a locally unknown session with the leader, since this server's state may be stale."""
         if self.leads:
             self._fresh(lambda: self._attach_or_reject(call, session), call)
         else:
@@ -431,7 +431,7 @@ class NuwaServer:
             self._reply(call, answer)
 
     def _attach_or_reject(self, call: IncomingCall, session: int) -> None:
-        """This server's state is now as new as the leader's was: the session is known here, or it is over."""
+        """Attach the client, or reject its session as expired, now that this server has caught up with the leader."""
         if session in self.state.sessions:
             self._attach(call)
         else:

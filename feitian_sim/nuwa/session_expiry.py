@@ -28,7 +28,7 @@ class SessionExpiry:
         heapify(self._due)
 
     def opened(self, session: int, timeout_ns: int, now_ns: int) -> None:
-        """A session was opened, or its client has repeated the request."""
+        """Start tracking a session, or refresh it if its client repeated the open request."""
         if session not in self._timeouts:
             self._timeouts[session] = timeout_ns
             self._last_seen_ns[session] = now_ns
@@ -36,7 +36,7 @@ class SessionExpiry:
         self.record_contact(session, now_ns)
 
     def ended(self, session: int) -> None:
-        """A session is over."""
+        """Stop tracking a session that has ended."""
         self._timeouts.pop(session, None)
         self._last_seen_ns.pop(session, None)
         self._unconfirmed.pop(session, None)
@@ -46,12 +46,12 @@ class SessionExpiry:
         return session in self._timeouts
 
     def record_contact(self, session: int, at_ns: int) -> None:
-        """The client was alive at ``at_ns``."""
+        """Record that the session's client was alive at ``at_ns``."""
         if session in self._timeouts and at_ns > self._last_seen_ns[session]:
             self._last_seen_ns[session] = at_ns
 
     def mark_alive(self, session: int, sure: bool) -> None:
-        """Treat the client as alive without pings, or expect its pings again."""
+        """Treat the client as alive without pings if ``sure`` is true; otherwise expect its pings again."""
         if sure:
             self._unconfirmed.pop(session, None)
         elif session in self._timeouts and session not in self._unconfirmed:

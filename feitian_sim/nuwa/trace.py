@@ -14,7 +14,7 @@ from feitian_sim.nuwa.tree import Tree
 
 
 def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandApplied:
-    """The fact that a server has applied a command."""
+    """Build the ``CommandApplied`` fact for a command that a server has applied."""
     result = "" if answer.value is None else str(answer.value)
     match command:
         case OpenSession():
@@ -32,7 +32,7 @@ def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandAppl
 
 
 def sent(session: int, sequence: int, change: Change) -> CommandSent:
-    """The fact that a client requests a change."""
+    """Build the ``CommandSent`` fact for a change that a client requests."""
     return CommandSent(session, sequence, *_reported(change))
 
 

@@ -59,7 +59,7 @@ class Node:
 
 
 class Tree:
-    """All nodes by path. ``changes`` collects the changes for watches until they are taken."""
+    """All nodes, keyed by path. ``changes`` buffers the changes that watches have yet to process."""
 
     def __init__(self, value_limit: int) -> None:
         self._limit = value_limit
@@ -148,7 +148,7 @@ class Tree:
         return Answer(zxid, path)
 
     def _next_name(self, parent: Node, path: str) -> str:
-        """The path with the directory's next number. Numbers whose names exist already are skipped."""
+        """Return ``path`` with the directory's next sequence number appended, skipping names that already exist."""
         while True:
             number = f"{parent.sequence:0{_SEQUENCE_DIGITS}d}"
             parent.sequence += 1

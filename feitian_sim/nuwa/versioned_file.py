@@ -1,6 +1,6 @@
-"""A file in Nuwa that is written only under the version that its writer knows (compare-and-set).
+"""A file in Nuwa that is updated by compare-and-set on its version.
 
-A writer that has been replaced without knowing it finds another version, and changes nothing.
+A writer that was replaced without noticing gets a version mismatch and changes nothing.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ Done = Callable[[Answer], object]
 
 
 class VersionedFile:
-    """One file, as seen by one writer's session. ``version``: that of its content; None if there is no file."""
+    """One writer's handle to a file. ``version``: the last known version, or None if the file does not exist."""
 
     def __init__(self, client: NuwaClient, path: str, version: int | None = None) -> None:
         self._client = client
@@ -35,7 +35,7 @@ class VersionedFile:
         self._client.read("stat", self._path, found, fresh=True)
 
     def write(self, content: bytes, done: Done) -> None:
-        """Write the content, or make the file if there was none. Fails if another writer has changed it since."""
+        """Write the content, creating the file if needed. Fails if another writer has changed the file meanwhile."""
 
         def written(answer: Answer) -> None:
             if answer.ok:

@@ -1,9 +1,9 @@
-"""Watches: a client is notified when what it watches changes (N5). The server to which it is connected keeps its watches.
+"""Watches: notify a client when a watched path changes (N5). The client's server stores its watches.
 
-A one-time watch fires once. A client that wants further notices registers again with its next read. A client that comes
-from another server states what it has seen of each watch. Changes since then fire at once, so no change is missed or
-reported twice. Persistent watches (publish and subscribe) stay registered and report every change below a directory, in
-order.
+A one-time watch fires once; for further notifications the client registers again with its next read. A client that
+switches servers reports the last log slot it has seen for each watch. Later changes fire at once, so no change is missed
+or reported twice. Persistent watches (publish and subscribe) stay registered and report every change below a directory,
+in order.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ class Watch(NamedTuple):
 
 
 class WatchProgress:
-    """What a client has received from a watch: everything up to slot ``since_zxid``, and part of a later slot.
+    """Tracks the notifications received from a watch: all up to slot ``since_zxid``, and part of a later slot.
 
-    One slot can change several paths (a ``multi``, the end of a session). A client that changes its server in the middle
-    of a slot therefore requests the whole slot again, and skips the changes that it knows.
+    One log slot can change several paths (a ``multi``, the end of a session). A client that switches servers in the
+    middle of a slot therefore requests the whole slot again, and skips the changes that it already knows.
     """
 
     __slots__ = ("_again", "_last_paths", "_last_zxid", "since_zxid")
@@ -43,15 +43,15 @@ class WatchProgress:
         self._again: dict[str, None] = {}
 
     def up_to(self, zxid: int) -> None:
-        """The client has read the state of this slot itself."""
+        """Record that the client has seen all changes up to slot ``zxid``."""
         self.since_zxid = max(self.since_zxid, zxid)
 
     def attach_again(self) -> None:
-        """The client connects to another server, which will report the last slot again."""
+        """Prepare to skip duplicates after a server switch, since the new server resends the last slot."""
         self._again = dict(self._last_paths)
 
     def is_new(self, path: str, zxid: int) -> bool:
-        """Whether a notice is new to the client."""
+        """Record a notification and return whether the client had not received it before."""
         if zxid <= self.since_zxid or zxid < self._last_zxid:
             return False
         if zxid > self._last_zxid:

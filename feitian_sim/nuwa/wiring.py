@@ -90,8 +90,8 @@ class NuwaCell:
     def newcomer(self, machine: Machine) -> Daemon:
         """Create a replacement server on a machine that has none; start it before requesting the replacement.
 
-        Like the first servers, it has the files that were prepared before time 0. A server that was created there and has
-        never started is reused: two with one address would count for each other in a quorum.
+        Like the initial servers, it starts with the preloaded files. If a server was already created on the machine but
+        never started, it is reused: two members with one address would be confused in a quorum.
         """
         for daemon in self.daemons:
             if daemon.machine is machine and not daemon.incarnation:
@@ -115,7 +115,7 @@ class NuwaCell:
         return self.daemons[-1]
 
     def operator(self, endpoint: Endpoint) -> NuwaOperator:
-        """The operator of Nuwa as a part of the process with this endpoint, whose credential must allow it."""
+        """Create a Nuwa operator that sends through ``endpoint``, whose credential must permit membership changes."""
         return NuwaOperator(endpoint, self.configured, self.config, self._configure)
 
     def _configure(self, servers: Servers) -> None:
@@ -128,9 +128,10 @@ class NuwaCell:
 
     @property
     def most_advanced(self) -> NuwaServer:
-        """The leader; without one, the server with the highest applied slot, since applied commands are committed.
+        """The leader, or if there is none, the server with the highest applied slot.
 
-        Others may have a command only in their logs, and learn that it was chosen when there is a leader again.
+        Applied commands are always committed. Other servers may hold a command only in their logs, and learn that it was
+        committed once there is a leader again.
         """
         return self.leader or max(self.servers, key=lambda server: server.state.zxid)
 
@@ -179,9 +180,9 @@ class NuwaCell:
         return number
 
     def since_before(self, client: NuwaClient) -> None:
-        """Preload a session for a client, as opened before time 0; it connects when the cell starts.
+        """Give a client a session that already exists at time 0; the client connects when the cell starts.
 
-        On bare machines there is no cell yet: the client opens a session as soon as there is one.
+        On bare machines (nothing installed yet) the client instead opens a session as soon as the cell is available.
         """
         if self.started:
             client.open(noop)

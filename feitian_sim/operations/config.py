@@ -11,7 +11,7 @@ from feitian_sim.kernel import Duration, StrictModel
 
 
 def _all_by_default(target: Target) -> Target:
-    """An operation applies to every selected machine unless the scenario sets a mode; a fault always needs one."""
+    """Default the target's mode to ``all``. Unlike faults, operations need not set a mode."""
     return target if target.mode is not None else target.model_copy(update={"mode": "all"})
 
 
@@ -31,16 +31,16 @@ class Operation(StrictModel):
 
 
 class MachineAdd(Operation):
-    """Adds machines to the cluster: until now they were in their racks, switched off and empty.
+    """Adds machines to the cluster. Until then they are in their racks, switched off and empty.
 
-    ``cluster.machines`` sets their kind; ``target: {machine_kind: new}`` adds all of one kind.
+    ``cluster.machines`` sets their kind; ``target: {machine_kind: new}`` adds all machines of one kind.
     """
 
     kind: Literal["machine-add"]
 
 
 class MachineDrain(Operation):
-    """Drains machines: they get no new replicas, and theirs are moved away; they stay on, empty."""
+    """Drains machines: their replicas are moved away and they get no new ones, but they stay powered on."""
 
     kind: Literal["machine-drain"]
 

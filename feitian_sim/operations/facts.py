@@ -16,7 +16,7 @@ class Ordered(Fact):
 
 @fact("workloads.vacating_began", canonical=False, detail=True)
 class VacatingBegan(Fact):
-    """An operator has requested that tenants are drained from a machine's process of this role."""
+    """An operator has asked to drain the tenants' work from the ``role`` process on ``machine``."""
 
     role: str
     machine: str

@@ -71,7 +71,7 @@ class OperationsEnd(EventualInvariant):
         self._operations.pop(fact.server, None)
 
     def _of(self, machine: str) -> _Operation:
-        """The operation of a machine; a throwaway object if it has none."""
+        """Return the operation on a machine, or a throwaway placeholder if there is none."""
         return self._operations.get(machine) or _Operation("")
 
     @on("pangu.move")
@@ -131,7 +131,7 @@ class OperationsEnd(EventualInvariant):
     # Evaluation
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The operations on machines of the core that have not ended."""
+        """Yield the unfinished operations on machines of the healthy core."""
         for machine, operation in self._operations.items() if self.core.can_lead(*_OPERATORS) else ():
             if not self._is_within_core(machine, operation):
                 continue
@@ -144,7 +144,7 @@ class OperationsEnd(EventualInvariant):
                 yield Open((machine, operation.action, operation.steps, missing), text, grace_ns)
 
     def _is_within_core(self, machine: str, operation: _Operation) -> bool:
-        """Whether the core has all that an operation needs: packages, and the successor of a server of Nuwa."""
+        """Return whether the healthy core includes the machine and any package source or Nuwa servers it needs."""
         core, nuwa = self.core, self.core.roles.get("nuwa.server")
         is_replaced = nuwa is not None and "dayu.node" in core.roles and machine in nuwa.installed.split()
         servers = nuwa.placed.split() if nuwa is not None and is_replaced else []
@@ -152,7 +152,7 @@ class OperationsEnd(EventualInvariant):
         return has_packages and all(name in core.machines for name in (machine, *servers))
 
     def _to_join(self, machine: str) -> tuple[str, int]:
-        """What blocks an addition (empty if nothing), and its grace period."""
+        """Return the reason why an addition is unfinished (empty if it is done), and its grace period."""
         if machine in self._off:
             return "it is switched off", 0
         for role, status in self.core.roles.items():
@@ -161,7 +161,7 @@ class OperationsEnd(EventualInvariant):
         return "Fuxi gives it no work" if machine in self._closed else "", 0
 
     def _to_leave(self, machine: str, operation: _Operation) -> tuple[str, int]:
-        """What blocks a drain or a decommission (empty if nothing), and its grace period."""
+        """Return the reason why a drain or decommission is unfinished (empty if none), and its grace period."""
         if machine in self._off:
             return "", 0
         roles = self.core.roles
@@ -177,7 +177,7 @@ class OperationsEnd(EventualInvariant):
         return "it is not switched off" if operation.action == "decommission" else "", self._linger_ns
 
     def _has_place(self) -> bool:
-        """Whether the servers that stay in the core have room, in as many racks as a chunk or a stripe can need."""
+        """Return whether the remaining healthy servers have free space in enough racks for a chunk or stripe."""
         staying = [machine for machine in self.core.running(_CHUNK_SERVER) if self._of(machine).action in ("", "add")]
         return len({machine.partition("/")[0] for machine in staying if not self._full.get(machine)}) >= self._width
 

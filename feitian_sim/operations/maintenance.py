@@ -16,7 +16,7 @@ _CHECK_NS = 200 * MILLISECOND
 
 
 class Maintenance:
-    """Operator, on a client's machine."""
+    """The ``maintenance`` workload: an operator, on a client machine, who drains and restarts processes."""
 
     def __init__(self, config: MaintenanceLoad, name: str) -> None:
         self.config = config
@@ -49,7 +49,7 @@ class Maintenance:
             yield from self._maintain(self._drawn())
 
     def _drawn(self) -> Daemon:
-        """A random process of the role. If the role has a leader, that is chosen half of the time."""
+        """Pick a random process of the role. If the role has a leader, pick the leader half of the time."""
         any_one, leader = self._draws.choice(self._daemons), self._leader() if self._draws.integer(2) else None
         return next((daemon for daemon in self._daemons if daemon.machine.name == leader), any_one)
 

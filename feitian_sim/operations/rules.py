@@ -1,7 +1,7 @@
-"""Rules of operations: which machines each selects, which are absent at the start, and which are impossible.
+"""Validates operations, and computes the machines they select and the machines absent at the start.
 
-Pure: computed from the scenario alone, so that an impossible operation is rejected, with its remedy, when the scenario is
-read.
+These pure functions depend only on the scenario, so an impossible operation is rejected, with a suggested fix, when the
+scenario is read.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ def added_later(operations: Sequence[Operation], where: Places) -> tuple[str, ..
 def check_operation(
     operation: Operation, cluster: ClusterConfig, roles: Mapping[str, Sequence[str]], master: str
 ) -> list[str]:
-    """Problems of one operation; ``master`` is the role whose machines may not be taken away."""
+    """Return the validation errors of one operation. Machines that run the role ``master`` may not be removed."""
     problems = check_target(cast(Any, operation), cluster, roles)
     if problems:
         return problems

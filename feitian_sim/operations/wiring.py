@@ -38,7 +38,7 @@ def prepare(
     operations: Sequence[Operation],
     roles: Mapping[str, Sequence[str]],
 ) -> Installed:
-    """Before anything is placed: draw the machines of each operation, and switch off those that are to be added."""
+    """Select each operation's machines and switch off those that are added later. Call before any placement."""
     streams = {
         position: sim.stream(f"operations.{operation.name or position}", "", "target")
         for position, operation in enumerate(operations)

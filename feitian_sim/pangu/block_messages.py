@@ -34,9 +34,9 @@ class CreateBlocks:
 
 @record
 class OpenBlocks:
-    """Client to master: from now on only this client may use the random access file. Answered by :class:`BlocksOpened`.
+    """Client to master: open a random access file for exclusive use. Answered by :class:`BlocksOpened`.
 
-    ``holder``: as in :class:`CreateBlocks`. ``takes_over``: also when another client has it and its lease is not over.
+    ``holder``: as in :class:`CreateBlocks`. ``takes_over``: open it even if another client still holds a lease on it.
     """
 
     path: str
@@ -88,7 +88,7 @@ class BlocksOpened:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and two entries a chunk."""
+        """Bytes on the wire: the headers plus two entries per chunk."""
         return _HEADER_BYTES + 2 * _BYTES_PER_ENTRY * len(self.chunks)
 
 
@@ -97,11 +97,11 @@ class BlocksOpened:
 
 @record
 class OpenReplica:
-    """Master to a replica of a random access file: take this version, and serve clients that have it.
+    """Master to a replica of a random access file: adopt ``version`` and serve the clients that present it.
 
-    Replicas of versions from ``floor`` on may take it. ``make``: "empty" makes a new replica; "copy" makes one that takes
-    writes, until a command to copy the rest arrives. Answered by :class:`feitian_sim.pangu.messages.VersionTaken` or
-    Failed.
+    Only replicas of version ``floor`` or later may adopt it. ``make``: "empty" creates a new replica; "copy" creates one
+    that accepts writes while it waits for a command to copy the older blocks. Answered by
+    :class:`feitian_sim.pangu.messages.VersionTaken` or Failed.
     """
 
     chunk: int
@@ -126,13 +126,13 @@ class WriteBlocks:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers, and the blocks with an entry each."""
+        """Bytes on the wire: the headers plus each block's data and entry."""
         return _HEADER_BYTES + sum([block.extent.length_bytes + _BYTES_PER_ENTRY for _, block in self.blocks])
 
 
 @record
 class PreloadBlocks:
-    """Client to replica: these blocks were written before the simulation. Answered by :class:`BlocksTaken`."""
+    """Client to replica: mark blocks as written before the run began. Answered by :class:`BlocksTaken`."""
 
     chunk: int
     version: int
@@ -141,9 +141,9 @@ class PreloadBlocks:
 
 @record
 class FlushBlocks:
-    """Client to replica: make all that the disk has accepted durable. Answered by :class:`BlocksTaken`.
+    """Client to replica: make all accepted writes durable. Answered by :class:`BlocksTaken`.
 
-    ``settled``: up to this number every write is durable on all replicas.
+    ``settled``: every write up to this number is durable on all replicas.
     """
 
     chunk: int
@@ -153,12 +153,12 @@ class FlushBlocks:
 
 @record
 class BlocksTaken:
-    """Replica to client: the blocks are written, or durable."""
+    """Replica to client: acknowledges a block write, preload or flush."""
 
 
 @record
 class BlocksRefused:
-    """Replica to client: it is not open under this version, or damaged, or its disk rejects the write."""
+    """Replica to client: the request failed because of a closed or damaged replica, or a disk error."""
 
     reason: str
     #: Whether the client must reopen the chunk at the master.
@@ -168,7 +168,7 @@ class BlocksRefused:
 
 @record
 class ReadBlocks:
-    """Client to replica: send ``count`` blocks from the place ``first`` on. Answered by :class:`BlocksRead`."""
+    """Client to replica: read ``count`` blocks starting at index ``first``. Answered by :class:`BlocksRead`."""
 
     chunk: int
     version: int
@@ -180,9 +180,9 @@ class ReadBlocks:
 
 @record
 class BlocksRead:
-    """Replica to reader: the blocks that were written, each with its place and checksum; the others are zeros.
+    """Replica to reader: the written blocks, each with its index and checksum. Omitted blocks are zeros.
 
-    ``size_bytes``: of the data in it, zeros included.
+    ``size_bytes``: the size of the data in the message, including the zeros.
     """
 
     blocks: Placed
@@ -194,7 +194,7 @@ class BlocksRead:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers, the data, and an entry a block."""
+        """Bytes on the wire: the headers, the data and one entry per block."""
         return _HEADER_BYTES + self.size_bytes + _BYTES_PER_ENTRY * len(self.blocks)
 
     def with_flipped_bits(self, uniform: float) -> BlocksRead:
@@ -206,9 +206,9 @@ class BlocksRead:
 
 @record
 class CompareBlocks:
-    """Client to replica: which blocks may differ from those of other replicas? Answered by :class:`BlockNumbers`.
+    """Client to replica: list the blocks that may differ between replicas. Answered by :class:`BlockNumbers`.
 
-    ``every``: which blocks were written at all?
+    ``every``: list all written blocks instead.
     """
 
     chunk: int
@@ -218,10 +218,9 @@ class CompareBlocks:
 
 @record
 class BlockNumbers:
-    """Replica to client: the places of blocks that were written after ``settled``, or of all, with the numbers of their
-    writes.
+    """Replica to client: the index and write number of each block written after ``settled``, or of all blocks.
 
-    ``highest``: the highest number of all its blocks.
+    ``highest``: the highest write number among all blocks of the replica.
     """
 
     numbers: tuple[tuple[int, int], ...]
@@ -230,7 +229,7 @@ class BlockNumbers:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and an entry a block."""
+        """Bytes on the wire: the headers plus one entry per block."""
         return _HEADER_BYTES + _BYTES_PER_ENTRY * len(self.numbers)
 
 

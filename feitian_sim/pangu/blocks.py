@@ -1,11 +1,11 @@
-"""The blocks of random access files: each has the content of its last write, its number, and a checksum.
+"""Blocks of random access files: each holds the content and number of its last write, and a checksum.
 
-The single writer of a file numbers its writes. So of two contents of a block the one with the higher number is always the
-newer: when a write is duplicated or late, while a replica is copied, and when another client takes the file over. A block
-that was never written takes no memory here, and reads as zeros.
+A file's single writer numbers its writes, so the higher number always identifies the newer content of a block. This holds
+for duplicate or late writes, while a replica is copied, and when another client takes the file over. A block that was
+never written takes no memory here, and reads as zeros.
 
-*Preloaded* blocks represent data that was written before the simulation. They take no memory and read as zeros too, but
-they are on the disk: reading or copying them costs what it costs for written blocks. Faults do not corrupt them.
+*Preloaded* blocks represent data that was written before the simulation. They also take no memory and read as zeros, but
+they are on the disk: reading or copying them costs the same as for written blocks. Faults do not corrupt them.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ class Block:
 
     @property
     def number(self) -> int:
-        """The number of the write that it is from."""
+        """The sequence number of the write that produced this block."""
         return self.extent.sequence
 
     @property
@@ -41,7 +41,7 @@ Placed = tuple[tuple[int, Block], ...]
 
 @record
 class Preloaded:
-    """The preloaded blocks of a chunk: ``count`` blocks of ``block_bytes`` each, starting at place ``first``."""
+    """The preloaded blocks of a chunk: ``count`` blocks of ``block_bytes`` each, starting at index ``first``."""
 
     first: int
     count: int
@@ -49,11 +49,14 @@ class Preloaded:
 
     @property
     def places(self) -> range:
-        """The places of these blocks."""
+        """The indexes of these blocks within the chunk."""
         return range(self.first, self.first + self.count)
 
     def unwritten_bytes(self, places: range, written: Placed) -> int:
-        """Bytes of the preloaded blocks in ``places``, except those overwritten by ``written``, a subset of them."""
+        """Return the bytes of preloaded blocks in ``places`` that were not overwritten by a block in ``written``.
+
+        All blocks in ``written`` must lie within ``places``.
+        """
         overlap = range(max(self.first, places.start), min(self.first + self.count, places.stop))
         return (len(overlap) - sum([place in overlap for place, _ in written])) * self.block_bytes
 
@@ -62,10 +65,10 @@ NOT_PRELOADED = Preloaded(0, 0, 0)
 
 
 class BlockTable:
-    """The blocks of one replica, as its disk holds them.
+    """The blocks of one replica, as stored on its disk.
 
-    ``version`` is that under which the replica was made. ``settled``: every write up to this number is on the disks of
-    all replicas, or was overwritten there.
+    ``version``: the chunk version at which the replica was created. ``settled``: every write up to this number is on the
+    disks of all replicas, or was overwritten there.
     """
 
     __slots__ = ("_blocks", "_damaged", "preloaded", "settled", "version")
@@ -82,7 +85,7 @@ class BlockTable:
         return len(self._blocks)
 
     def get(self, place: int) -> Block | None:
-        """The block at a place; None when it was never written."""
+        """Return the block at index ``place``, or None if it was never written."""
         return self._blocks.get(place)
 
     def put(self, place: int, block: Block) -> None:
@@ -93,7 +96,7 @@ class BlockTable:
             self._damaged.pop(place, None)
 
     def items(self) -> Iterator[tuple[int, Block]]:
-        """All blocks that were written, with their places."""
+        """Iterate over (index, block) for all written blocks."""
         return iter(self._blocks.items())
 
     # Damage
@@ -109,7 +112,7 @@ class BlockTable:
         return tuple([block.extent for block in self._blocks.values()])
 
     def alter(self, extents: Sequence[Extent]) -> None:
-        """Replace what the blocks hold, in the order of :attr:`extents`; their checksums stay as they were."""
+        """Overwrite the blocks' contents, in the order of :attr:`extents`, without updating their checksums."""
         for (place, old), extent in zip(tuple(self._blocks.items()), extents, strict=True):
             if extent != old.extent:
                 self._blocks[place] = block = Block(extent, old.crc)

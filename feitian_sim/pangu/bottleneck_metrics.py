@@ -1,4 +1,4 @@
-"""Metrics of the limits that bind repair (:mod:`.repair_limits`)."""
+"""Metrics for the share of repair time in which each limit was the bottleneck (:mod:`.repair_limits`)."""
 
 from __future__ import annotations
 

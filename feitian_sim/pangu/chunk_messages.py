@@ -27,7 +27,10 @@ class OpenWrite:
 
 @record
 class WriteOpened:
-    """Primary to client: the session is open, every replica has room. These disks take the bytes, the primary's first."""
+    """Primary to client: the write session is open, and every replica has reserved space.
+
+    ``disks``: the disks that will receive the data, the primary's first.
+    """
 
     session: int
     disks: tuple[str, ...]
@@ -53,7 +56,7 @@ class CommitWrite:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and 32 bytes an extent."""
+        """Bytes on the wire: the headers plus 32 bytes per extent."""
         return 256 + 32 * len(self.extents)
 
 
@@ -93,7 +96,7 @@ class Apply:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and 32 bytes an extent."""
+        """Bytes on the wire: the headers plus 32 bytes per extent."""
         return 256 + 32 * len(self.extents)
 
 
@@ -106,7 +109,7 @@ class Applied:
 
 @record
 class Abort:
-    """Primary to secondary: free the space that was reserved for a write; it will not come."""
+    """Primary to secondary: cancel a write and free the space reserved for it."""
 
     chunk: int
 
@@ -128,7 +131,7 @@ class AppendLog:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and the data."""
+        """Bytes on the wire: the headers plus the data."""
         return 256 + self.extent.length_bytes
 
 
@@ -143,7 +146,7 @@ class LogAppended:
 
 @record
 class AppendRefused:
-    """Replica to client: nothing can be added here. ``fenced``: the chunk is sealed, or its server has restarted."""
+    """Replica to client: the append is rejected. ``fenced``: the chunk is sealed, or its server has restarted."""
 
     server: int
     chunk: int
@@ -173,7 +176,7 @@ class PullChunk:
 
 @record
 class ChunkPulled:
-    """Replica to reader, after the bytes: what they were, with the checksum stored beside them."""
+    """Replica to reader, after the data transfer: the extents that were sent and their stored checksum."""
 
     version: int
     length_bytes: int
@@ -190,7 +193,7 @@ class ChunkPulled:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and 32 bytes an extent, and the data that is in the message."""
+        """Bytes on the wire: the headers, 32 bytes per extent, and any inline data."""
         return 256 + 32 * len(self.extents) + self.inline_bytes
 
     def with_flipped_bits(self, uniform: float) -> ChunkPulled:

@@ -45,7 +45,7 @@ def picked(column: Column, rows: Column) -> Column:
 
 
 def written(column: Column, row: int, value: int) -> Column:
-    """The column with ``value`` in a row: the same array, or a copy if it was read-only or its type too narrow."""
+    """Set ``column[row]`` to ``value`` and return the column, copied first if it is read-only or too narrow."""
     try:
         column[row] = value
     except ValueError:

@@ -123,7 +123,7 @@ class RepairConfig(StrictModel):
 
 
 class CodingConfig(StrictModel):
-    """Background coding: when replicated chunks become stripes, where ``pangu.redundancy`` is a code."""
+    """Settings for background erasure coding of replicated chunks, used if ``pangu.redundancy`` is a code."""
 
     delay: Duration = Field(
         default=written("5m"),
@@ -241,8 +241,10 @@ class ClientConfig(StrictModel):
 
 
 class RequestConfig(StrictModel):
-    """Fixed cost of one request at a chunk server, beside messages, disks and the flow of bytes; it grows when the server
-    or its machine is slow."""
+    """Fixed cost of one request at a chunk server, in addition to message, disk and transfer times.
+
+    It grows when the server or its machine is slow.
+    """
 
     read_cost: Duration = Field(
         default=written("0s"),
@@ -257,7 +259,7 @@ class RequestConfig(StrictModel):
 
 
 class LogFileConfig(StrictModel):
-    """Log files, which their client writes to all replicas itself."""
+    """Settings for log files, whose client writes directly to all replicas."""
 
     acknowledged_by: Literal["all", "majority"] = Field(
         default="all",
@@ -317,16 +319,16 @@ class SurveyConfig(StrictModel):
     )
 
     def failures(self, servers: int) -> tuple[int, ...]:
-        """The bursts as numbers of servers, each once, without those larger than the cluster."""
+        """Return the distinct burst sizes as server counts, omitting those larger than the cluster."""
         counts = [burst if isinstance(burst, int) else max(1, round(burst * servers)) for burst in self.bursts]
         return tuple(dict.fromkeys(count for count in counts if count <= servers))
 
 
 def _master_log() -> ReplogConfig:
-    """The masters' log. Nuwa elects its leader.
+    """Return the default configuration of the masters' log, whose leader is elected through Nuwa.
 
-    Standby masters need not learn at once that a record is chosen: the next record usually carries that, and a new leader
-    finds out itself. A standby of HDFS reads the journal once a minute (dfs.ha.tail-edits.period).
+    Standby masters need not learn at once that a record is committed: the next record usually tells them, and a new
+    leader finds out by itself. An HDFS standby reads the journal once a minute (dfs.ha.tail-edits.period).
     """
     return ReplogConfig(self_elect=False, announce_after=written("1s"))
 
@@ -356,7 +358,7 @@ class MasterElectionConfig(StrictModel):
 
 
 class HotConfig(StrictModel):
-    """Temporary copies of chunks that many clients read: when a chunk is hot, and how many it may have."""
+    """Settings for temporary copies of hot chunks: the read threshold and the maximum number of copies."""
 
     copies: int = Field(
         default=10,
@@ -492,7 +494,7 @@ class PanguConfig(StrictModel):
     @field_validator("log", mode="before")
     @classmethod
     def _keeps_log_defaults(cls, given: Any) -> Any:
-        """Setting one key of the log must not reset the others to those of a log that elects its own leader."""
+        """Merge the given ``log`` keys over the masters' defaults, so that unset keys keep those defaults."""
         if not isinstance(given, dict):
             return given
         return {**_master_log().model_dump(mode="json", exclude_defaults=True), **given}
@@ -511,7 +513,7 @@ class PanguConfig(StrictModel):
 
     @property
     def tolerated_losses(self) -> int:
-        """The number of servers whose loss all data survives, both while it is replicated and once it is coded."""
+        """The number of server losses that all data survives, whether it is still replicated or already coded."""
         return min(self.replicas, self.scheme.fewest_fatal) - 1
 
     @property
@@ -521,5 +523,5 @@ class PanguConfig(StrictModel):
 
     @property
     def code(self) -> Redundancy | None:
-        """The scheme if it is an erasure code."""
+        """The redundancy scheme if it is an erasure code, otherwise None."""
         return self.scheme if self.scheme.is_code else None

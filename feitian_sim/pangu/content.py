@@ -26,7 +26,7 @@ _length_bytes: Callable[[Extent], int] = attrgetter("length_bytes")
 
 @record
 class Extent:
-    """A run of bytes of one write."""
+    """A contiguous byte range of one write."""
 
     writer: str
     sequence: int
@@ -61,24 +61,24 @@ def total_bytes(extents: Iterable[Extent]) -> int:
 
 
 def dataset_extents(chunk: int, length_bytes: int) -> tuple[Extent, ...]:
-    """The content of a chunk of the preloaded dataset, by rule: one write of its own."""
+    """Generate the content of a preloaded dataset chunk: a single extent unique to that chunk."""
     return (Extent(DATASET, chunk, 0, length_bytes),)
 
 
 def unwritten(extents: Sequence[Extent], first: int, until: int) -> tuple[Extent, ...]:
-    """The extents after a lost write: those from ``first`` on, before ``until``, still have their old bytes."""
+    """Simulate a lost write: return the extents with ``extents[first:until]`` reverted to their old content."""
     holes = tuple(replace(extent, writer=f"{extent.writer}~before", value=b"") for extent in extents[first:until])
     return (*extents[:first], *holes, *extents[until:])
 
 
 def overwritten(extents: Sequence[Extent], hit: int, stray: Extent) -> tuple[Extent, ...]:
-    """The extents after a misdirected write has hit one of them; the length stays the same."""
+    """Simulate a misdirected write: return the extents with index ``hit`` replaced by ``stray``, same length."""
     landed = replace(stray, length_bytes=extents[hit].length_bytes)
     return (*extents[:hit], landed, *extents[hit + 1 :])
 
 
 def rotten(extents: Sequence[Extent], uniform: float) -> tuple[Extent, ...]:
-    """The extents after bits flipped in one of them, chosen by ``uniform``; none can rot in an empty replica."""
+    """Return the extents with bits flipped in the one chosen by ``uniform``. Empty input stays empty."""
     if not extents:
         return ()
     hit = int(uniform * len(extents))

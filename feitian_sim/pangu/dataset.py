@@ -22,7 +22,7 @@ _BLOCK_ROWS = 1 << 19
 
 @dataclass(frozen=True, slots=True)
 class Dataset:
-    """The files by number, and their chunks, which are numbered through the files."""
+    """The sizes of the dataset's files and chunks. Chunks are numbered consecutively across files."""
 
     file_sizes: Ints
     chunks_per_file: Column
@@ -57,11 +57,11 @@ def cut(sizes: Ints, chunk_size_bytes: int) -> Dataset:
 def laid_out(
     sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig, service_files: Ints | None = None
 ) -> tuple[Dataset, Servers | None]:
-    """The dataset and the servers of each group, int32[groups, width]; None where there is no chunk.
+    """Draw and place the dataset; return it and each group's servers, int32[groups, width], or None if empty.
 
-    A group is the replicas of a chunk or, under a code, a stripe of consecutive chunks (:func:`piece_lengths`). Raises
-    :class:`ScenarioError` when it cannot be placed. ``service_files``: sizes in bytes of the preloaded files of services,
-    which follow those of ``pangu.dataset``.
+    A group is the replicas of a chunk or, with erasure coding, a stripe of consecutive chunks (:func:`piece_lengths`).
+    Raises :class:`ScenarioError` if the dataset cannot be placed. ``service_files``: sizes in bytes of the preloaded
+    files of services, which follow those of ``pangu.dataset``.
     """
     scheme = config.scheme
     prepare(sim, view, policy, scheme)
@@ -86,9 +86,9 @@ def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme:
 
 
 def by_server(placed: Servers, server_count: int) -> deque[Column]:
-    """For each server the chunks that it holds, ascending, by ``placed``: a row of servers for each chunk.
+    """Invert ``placed``, a row of servers per chunk, into a sorted array of chunks per server.
 
-    A counting sort in blocks: one sort of all replicas would take three times the memory of the tables.
+    Uses a counting sort in blocks, since sorting all replicas at once would take three times the memory of the tables.
     """
     width, firsts = placed.shape[1], range(0, len(placed), _BLOCK_ROWS)
     counts = [np.bincount(placed[first : first + _BLOCK_ROWS].ravel(), minlength=server_count) for first in firsts]
@@ -105,20 +105,23 @@ def by_server(placed: Servers, server_count: int) -> deque[Column]:
 
 
 def group_lengths(lengths: Column, scheme: Redundancy) -> Ints:
-    """Bytes of the longest chunk of each group, by the ``lengths`` of the dataset's chunks. A parity is as long."""
+    """Return the size in bytes of each group's longest chunk, which is also the size of its parities."""
     if not scheme.is_code or not len(lengths):
         return lengths.astype(np.int64)
     return np.maximum.reduceat(lengths, np.arange(0, len(lengths), scheme.data_count)).astype(np.int64)
 
 
 def with_parities(lengths: Column, code: Redundancy) -> Column:
-    """The lengths of the dataset's chunks and, after them, of the parities of one stripe after the other."""
+    """Return the lengths of the data chunks followed by the lengths of all parities, stripe by stripe."""
     parities = np.repeat(group_lengths(lengths, code), code.width - code.data_count)
     return compact(np.concatenate([lengths, parities]))
 
 
 def by_chunk(stripes: Servers, chunks: int, code: Redundancy) -> Servers:
-    """The servers of the stripes of ``chunks`` chunks as one column, in the order of :func:`with_parities`."""
+    """Flatten the stripes' servers into one column, in the order of :func:`with_parities`.
+
+    ``chunks``: the number of data chunks.
+    """
     data, parities = stripes[:, : code.data_count], stripes[:, code.data_count :]
     return np.concatenate([data.ravel()[:chunks], parities.ravel()])[:, None]
 

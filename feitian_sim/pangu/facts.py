@@ -1,4 +1,4 @@
-"""Facts of Pangu. Times of tables are seconds; ``time_s`` is when the fact was published."""
+"""Facts published by Pangu. In tables, times are in seconds and ``time_s`` is the publication time."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Operation(Fact):
 
 @fact("pangu.server_dead", due_to="no pangu.heartbeat from {item.server}")
 class ServerDead(Fact):
-    """The master declared a silent chunk server dead; ``replicas`` are those that it was known to hold."""
+    """The master declared a silent chunk server dead; ``replicas`` counts the server's known replicas."""
 
     server: str
     replicas: int
@@ -36,7 +36,7 @@ class ServerDead(Fact):
 
 @fact("pangu.server_returned")
 class ServerReturned(Fact):
-    """A chunk server registered; counts of its replicas that are good, stale (dropped) or surplus (dropped)."""
+    """A chunk server registered; its good replicas were kept, and stale or surplus ones were dropped."""
 
     server: str
     kept: int
@@ -46,7 +46,10 @@ class ServerReturned(Fact):
 
 @fact("pangu.replicas_lost")
 class ReplicasLost(Fact):
-    """The master learned that replicas are gone from a server, and why: a silent server, a disk, damage."""
+    """The master learned that a server's replicas are lost.
+
+    ``cause`` is an unresponsive server, a failed disk or data corruption.
+    """
 
     server: str
     cause: str
@@ -55,10 +58,11 @@ class ReplicasLost(Fact):
 
 @fact("pangu.repair")
 class Repair(Fact):
-    """Missing replicas were restored; a batch restores several. ``copies_left`` counts before it.
+    """Missing replicas were restored, possibly several in one batch.
 
-    Of a piece of a stripe, ``copies_left`` is the fewest losses that would have destroyed data, and ``source`` is one of
-    the servers that were read (``pangu.piece_rebuilt``).
+    ``copies_left`` is the number of copies before the repair. For a piece of a stripe, it is the smallest number of
+    further losses that would have destroyed data, and ``source`` is one of the servers that were read
+    (``pangu.piece_rebuilt``).
     """
 
     chunk: int
@@ -73,7 +77,7 @@ class Repair(Fact):
 
 @fact("pangu.repair_limited", canonical=False)
 class RepairLimited(Fact):
-    """At the end: the time for which a limit was binding, while the master knew of replicas to repair."""
+    """Emitted at the end of a run: how long a limit held back repairs that the master knew were needed."""
 
     limit: str
     duration_ns: int
@@ -91,7 +95,7 @@ class RepairFailed(Fact):
 
 @fact("pangu.chunk_unavailable")
 class ChunkUnavailable(Fact):
-    """The master knows no live replica of the chunk; one may come back with a server."""
+    """The master knows of no live replica of the chunk; a returning server may still bring a replica back."""
 
     chunk: int
 
@@ -121,7 +125,7 @@ class CorruptionFound(Fact):
 
 @fact("pangu.corruption_repaired")
 class CorruptionRepaired(Fact):
-    """The chunk of a damaged replica is whole again, and the damaged replica is gone."""
+    """A chunk with a damaged replica is fully replicated again, and the damaged replica was removed."""
 
     server: str
     chunk: int
@@ -138,7 +142,7 @@ class WrongBytes(Fact):
 
 @fact("pangu.master_stopped")
 class MasterStopped(Fact):
-    """The active master's term ended: its process died, or another may have been elected."""
+    """The active master's term ended: its process died, or another master may have been elected."""
 
     machine: str
     epoch: int
@@ -146,7 +150,10 @@ class MasterStopped(Fact):
 
 @fact("pangu.master_ready")
 class MasterReady(Fact):
-    """An elected master serves, ``recovery_ns`` after its election; its state is that of ``records`` records."""
+    """A newly elected master started serving, ``recovery_ns`` after its election.
+
+    ``records`` is the number of log records applied to its state.
+    """
 
     machine: str
     records: int
@@ -156,7 +163,7 @@ class MasterReady(Fact):
 
 @fact("pangu.layout_surveyed", canonical=False)
 class LayoutSurveyed(Fact):
-    """Properties of the dataset's layout, as the survey finds them: shares of 1, and chunks."""
+    """Results of the survey of the dataset's layout, as fractions (0 to 1) and chunk counts."""
 
     chunks: int
     used_sd: float
@@ -180,7 +187,7 @@ class LayoutSurveyed(Fact):
 
 @fact("pangu.burst_surveyed", canonical=False)
 class BurstSurveyed(Fact):
-    """The risk when ``failures`` servers fail for good at one time: P(any loss) with its bounds."""
+    """Probability of any data loss, with bounds, if ``failures`` servers fail permanently at once."""
 
     failures: int
     any_loss: float
@@ -203,10 +210,10 @@ class Redundancy(Fact):
 
 @fact("pangu.short_chunks", canonical=False)
 class ShortChunks(Fact):
-    """Sampled, and emitted on change: number of under-replicated chunks on the disks of a server.
+    """Number of under-replicated chunks on a server's disks; sampled, and also emitted on change.
 
-    For the servers that ``cluster.sample_machines`` names, also while they are down. The missing replica may be on any
-    server. A piece of a stripe counts while the stripe is missing a piece.
+    Emitted for the servers listed in ``cluster.sample_machines``, even while they are down. The missing replica may be on
+    any server. A piece of a stripe counts while the stripe is missing a piece.
     """
 
     server: str
@@ -243,9 +250,9 @@ class RepairQueue(Fact):
 
 @fact("pangu.stored", canonical=False, detail=True)
 class ReplicaExtended(Fact):
-    """A chunk server's disk holds more of a chunk, durably, under this version; ``length_bytes`` in all.
+    """A chunk server durably extended its replica of a chunk to ``length_bytes``, under ``version``.
 
-    ``crc``: the checksum of all that it holds now.
+    ``crc`` is the checksum of the whole replica after the write.
     """
 
     server: str
@@ -257,11 +264,12 @@ class ReplicaExtended(Fact):
 
 @fact("pangu.chunk_told", canonical=False, detail=True)
 class ChunkTold(Fact):
-    """At the end: the holders of a sealed chunk according to the active master, and by ground truth.
+    """Emitted at the end of a run: a sealed chunk's believed and actual replica locations.
 
-    Servers are machines, separated by spaces. ``holders`` are up, and have the chunk whole and undamaged. ``promised``:
-    whether a client got an acknowledgement for data in it. ``alternatives``: if the believed servers violate the
-    placement policy, the servers of other racks that have room for a replica; otherwise empty.
+    Servers are given as machine names, separated by spaces. ``believed`` are the servers that the active master lists.
+    ``holders`` are up and have a complete, undamaged replica. ``promised``: whether a client got an acknowledgement for
+    data in the chunk. ``alternatives``: if the believed servers violate the placement policy, the servers of other racks
+    that have room for a replica; otherwise empty.
     """
 
     chunk: int
@@ -275,7 +283,10 @@ class ChunkTold(Fact):
 
 @fact("pangu.chunk_hot")
 class ChunkHot(Fact):
-    """A chunk is hot at one server, so another gets a temporary copy. ``served``: servers that had it."""
+    """A chunk is hot on ``server``, so ``target`` gets a temporary copy.
+
+    ``served`` is the number of servers that already had the chunk.
+    """
 
     chunk: int
     server: str
@@ -305,9 +316,9 @@ class HotCopyDropped(Fact):
 
 @fact("pangu.client_paused")
 class ClientPaused(Fact):
-    """A client's operation was interrupted: from the first failed attempt until progress or its end.
+    """A client's operation stalled, from its first failed attempt until it made progress or ended.
 
-    Progress means that data was read or is durable. A chunk lookup at the master does not end an interruption.
+    Progress means that data was read or became durable. A chunk lookup at the master does not end a stall.
     """
 
     client: str
@@ -317,10 +328,11 @@ class ClientPaused(Fact):
 
 @fact("pangu.shortage", canonical=False)
 class Shortage(Fact):
-    """Sampled: missing replicas known to the master, over the chunks of all files, lost chunks included.
+    """Sampled: number of replicas that the master knows are missing, including those of lost chunks.
 
-    ``replicas`` is counted in its table of locations. ``expected`` is its running balance: replicas found missing, less
-    those that were restored, came back or were deleted. A new master emits none until all servers have reported.
+    The count covers the chunks of all files. ``replicas`` is counted from the master's location table. ``expected`` is
+    the master's running total: replicas found missing, minus those that were restored, came back or were deleted. A new
+    master does not emit this fact until all servers have reported.
     """
 
     replicas: int
@@ -329,10 +341,11 @@ class Shortage(Fact):
 
 @fact("pangu.survival", canonical=False)
 class Survival(Fact):
-    """At the end: sealed chunks in the namespace, and how many have no good replica on any disk that has not failed.
+    """Emitted at the end of a run: the number of sealed chunks in the namespace, and how many are lost.
 
-    Disks of machines that are down count: what is on them may come back. ``under_replicated``: chunks of files that
-    are missing a replica on the machines that are up, or whose stripe is missing a piece; lost ones included.
+    A chunk is lost if no working disk has a good replica. Disks of machines that are down count as working, because their
+    data may come back. ``under_replicated``: chunks of files that are missing a replica on the machines that are up, or
+    whose stripe is missing a piece; lost chunks are included.
     """
 
     chunks: int
@@ -342,10 +355,10 @@ class Survival(Fact):
 
 @fact("pangu.promises", canonical=False)
 class Promises(Fact):
-    """At the end, by ground truth: files with acknowledged data, and how many of them the cell has lost.
+    """Emitted at the end of a run: the number of files with acknowledged data, and how many were lost.
 
-    ``lost_metadata`` counts files whose name or chunks are not in the master's durable log; ``lost_bytes`` files with an
-    acknowledged extent that no working disk holds undamaged.
+    The counts are ground truth. ``lost_metadata`` counts files whose name or chunks are not in the master's durable log.
+    ``lost_bytes`` counts files with an acknowledged extent that no working disk holds undamaged.
     """
 
     files: int

@@ -20,7 +20,7 @@ def has_size_limits(draft: LintContext, *sections: str) -> bool:
 
 
 def file_record_limit(draft: LintContext, path: KeyPath, what: str, size: int | Distribution) -> SizeLimit:
-    """A record of an ordinary file has up to a chunk."""
+    """Return the size limit of a record in an ordinary file: one chunk."""
     pangu = draft.config(PanguConfig)
     assert pangu is not None
     chunk_bytes = pangu.chunk_size
@@ -29,7 +29,7 @@ def file_record_limit(draft: LintContext, path: KeyPath, what: str, size: int | 
 
 
 def log_record_limit(draft: LintContext, path: KeyPath, what: str, size: int | Distribution) -> SizeLimit:
-    """A record of a log file has up to a quarter of a chunk, and travels in one message."""
+    """Return the size limit of a log record: a quarter of a chunk or one message, whichever is smaller."""
     chunk = file_record_limit(draft, path, what, size)
     reason = f"a log record may fill a quarter of a chunk, and pangu.chunk_size is {rounded_size(chunk.max_bytes)}"
     quarter = replace(chunk, max_bytes=chunk.max_bytes // 4, reason=reason)

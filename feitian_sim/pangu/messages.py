@@ -96,8 +96,7 @@ class TruncateFile:
 
 @record
 class SnapshotFile:
-    """Client to master: make another file with the present content of a file; the new path must be free. Answered by
-    :class:`Done`.
+    """Client to master: snapshot a file to ``new_path``, which must not exist. Answered by :class:`Done`.
 
     ``token`` names the attempt, as in :class:`CreateFile`.
     """
@@ -132,7 +131,7 @@ class OpenFile:
 
 @record
 class CloseFile:
-    """Client to master: ``client`` has written what it wanted; any client may write again. Answered by :class:`Done`.
+    """Client to master: release the write lease of ``client`` on the file. Answered by :class:`Done`.
 
     ``token`` names the attempt, as in :class:`CreateFile`.
     """
@@ -146,7 +145,7 @@ class CloseFile:
 class CreateLog:
     """Client to master: create a log file to which only ``client`` writes. Answered by :class:`Done`.
 
-    ``client`` names one writer and no other, so it is the token of the attempt too, as in :class:`CreateFile`.
+    ``client`` is unique to one writer, so it also serves as the idempotency token (see :class:`CreateFile`).
     """
 
     path: str
@@ -155,9 +154,9 @@ class CreateLog:
 
 @record
 class RecoverLog:
-    """Client to master: seal what a log file has, and let only ``client`` write to it. Answered by :class:`Done`.
+    """Client to master: seal a log's open chunk and make ``client`` the log's only writer.
 
-    ``client`` is as in :class:`CreateLog`.
+    Answered by :class:`Done`. ``client`` is as in :class:`CreateLog`.
     """
 
     path: str
@@ -166,10 +165,11 @@ class RecoverLog:
 
 @record
 class ExtendLog:
-    """Client to master: the writer of a log needs a new chunk, not on ``exclude``. Answered by :class:`ChunkCreated`.
+    """Client to master: add a chunk to a log, avoiding the servers in ``exclude``.
 
-    ``finished`` is the previous chunk, -1 if there is none, with ``length_bytes`` acknowledged; the servers of ``failed``
-    are missing some of it. ``writer`` is as in :class:`AddChunk`.
+    Answered by :class:`ChunkCreated`. ``finished`` is the previous chunk (-1 if there is none), which has
+    ``length_bytes`` acknowledged bytes; the servers in ``failed`` are missing some of these bytes. ``writer`` is as in
+    :class:`AddChunk`.
     """
 
     path: str
@@ -196,7 +196,7 @@ class ChunkCreated:
 
 @record
 class SealLog:
-    """Client to master: a log is complete. Answered by :class:`Done`.
+    """Client to master: seal a log permanently. Answered by :class:`Done`.
 
     ``finished``, ``length_bytes`` and ``failed`` are as in :class:`ExtendLog`.
     """
@@ -233,7 +233,7 @@ class Locate:
 
 @record
 class ChunkPlace:
-    """Place of a chunk: the chunk and the servers of its good replicas."""
+    """The location of a chunk: its version, its length, and the servers with a good replica."""
 
     chunk: int
     version: int
@@ -255,19 +255,19 @@ class Located:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers, an entry a chunk, and each stripe once."""
+        """Message size in bytes: a header, an entry per chunk, and the location of each distinct stripe."""
         stripes = {place.stripe.chunks: place.stripe.wire_bytes for place in self.places if place.stripe is not None}
         return _HEADER_BYTES + 2 * _BYTES_PER_ENTRY * len(self.places) + sum(stripes.values())
 
 
 @record
 class AddChunk:
-    """Client to master: add a chunk as number ``position`` of the file, not on ``exclude``. Answered by Leased.
+    """Client to master: add a chunk at index ``position`` of the file, avoiding the servers in ``exclude``.
 
-    An unsealed chunk that is there already is from an attempt whose answer got lost; it is abandoned. ``writer`` is the
-    client's machine, for policies that place the first replica near it. ``finished`` is the chunk that the client has
-    written before, if any, with ``length_bytes`` acknowledged: the same request seals it, as HDFS's addBlock commits the
-    block before.
+    Answered by :class:`Leased`. An unsealed chunk already at that position comes from an attempt whose answer was lost,
+    and is abandoned. ``writer`` is the client's machine, for policies that place the first replica near it. ``finished``
+    is the chunk that the client wrote before, if any, with ``length_bytes`` acknowledged. The same request seals that
+    chunk, as HDFS's addBlock commits the previous block.
     """
 
     path: str
@@ -349,8 +349,9 @@ class Failed:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Holdings:
-    """Chunk server to master, the chunk report: its sound replicas, as columns. ``first``: it registers, and reports all.
-    Later it reports those that have changed.
+    """Chunk server to master: a report of the server's undamaged replicas, as parallel arrays.
+
+    With ``first``, the server registers and reports all replicas. Later reports contain only the changed replicas.
     """
 
     server: int
@@ -367,13 +368,13 @@ class Holdings:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers, an entry a replica, and half an entry for one that is gone."""
+        """Message size in bytes: a header, one entry per replica, and half an entry per removed replica."""
         return _HEADER_BYTES + _BYTES_PER_ENTRY * len(self.chunks) + _BYTES_PER_ENTRY * len(self.gone) // 2
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class HoldingsRead:
-    """Master to chunk server: drop these replicas, which are stale, surplus, or of no file."""
+    """Master to chunk server: reply to a chunk report, listing stale, surplus and orphaned replicas to drop."""
 
     drop: Ints
     #: The master's incarnation, by which a server notices a new one; 0 when the server must register first.
@@ -409,15 +410,16 @@ class ReplicasGone:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and half an entry a replica."""
+        """Message size in bytes: a header and half an entry per replica."""
         return _HEADER_BYTES + _BYTES_PER_ENTRY * len(self.chunks) // 2
 
 
 @record
 class HeatReport:
-    """Chunk server to master: reads of a chunk here within a window; ``hot``: they are too many for one server.
+    """Chunk server to master: the number of reads of a chunk on this server within one time window.
 
-    A server with a temporary copy reports too while the copy is read. Answered by :class:`Done`.
+    ``hot`` means that the reads are too many for one server. A server with a temporary copy also reports while the copy
+    is being read. Answered by :class:`Done`.
     """
 
     server: int
@@ -433,9 +435,10 @@ class HeatReport:
 class ChangeMembership:
     """Operator to master: add these servers to the cell, drain them, or decommission them.
 
-    The command is applied to all at once, so that none of them takes another's data. ``token`` identifies the command, so
-    that a retry of one that was applied is not rejected. ``again``: another caller may have sent it before, so it is not
-    rejected for servers where it is already in effect. Answered by :class:`MembershipChanged`.
+    The command is applied to all servers at once, so that no data is moved between them. ``token`` identifies the
+    command, so that a retry of an applied command is not rejected. ``again`` means that another caller may already have
+    sent the command, so it is not rejected for servers where it is already in effect. Answered by
+    :class:`MembershipChanged`.
     """
 
     servers: tuple[int, ...]
@@ -445,7 +448,7 @@ class ChangeMembership:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and an entry a server."""
+        """Message size in bytes: a header and one entry per server."""
         return _HEADER_BYTES + _BYTES_PER_ENTRY * len(self.servers)
 
 
@@ -458,9 +461,10 @@ class MembershipChanged:
 
 @record
 class AwaitRetirement:
-    """Operator to master: answer when this server, which is to be emptied, may be switched off.
+    """Operator to master: reply once this draining server is empty and may be switched off.
 
-    Answered by :class:`Done` then, or by :class:`Failed` when the server is not being emptied, or no longer.
+    Answered by :class:`Done` at that time, or by :class:`Failed` if the server is not being drained or the drain is
+    cancelled.
     """
 
     server: int
@@ -533,10 +537,10 @@ class DropReplicas:
 
 @record
 class NewVersion:
-    """Master to a replica: raise the chunk's version; ``lease_until_ns`` is 0 unless this replica is the primary.
+    """Master to a replica: raise the chunk's version; ``lease_until_ns`` is 0 except for the primary.
 
-    Replicas of versions from ``floor`` on may take it. Answered by :class:`VersionTaken`, or :class:`Failed` when the
-    replica is older.
+    Only a replica whose version is at least ``floor`` may accept. Answered by :class:`VersionTaken`, or by
+    :class:`Failed` if the replica is older.
     """
 
     chunk: int
@@ -551,9 +555,9 @@ class NewVersion:
 
 @record
 class VersionTaken:
-    """Chunk server to master: the replica has taken the version, and has this length.
+    """Chunk server to master: the replica has accepted ``version`` and is ``length_bytes`` long.
 
-    ``was_ahead``: before, it had a version that is not in the master's log.
+    ``was_ahead``: whether the replica's previous version was one that is not in the master's log.
     """
 
     chunk: int

@@ -40,7 +40,7 @@ _LOSSES = ("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found")
 
 
 def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False) -> Callable[[Tables], Measured]:
-    """Compute a metric from the operations of the user's loads only, or from those of set-up and services only."""
+    """Wrap ``compute`` to see only user loads' operations or, with ``services``, only set-up and services'."""
 
     def measured(tables: Tables) -> Measured:
         def read(kind: str) -> Mapping[str, Column]:
@@ -62,14 +62,14 @@ def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False
 
 
 def latency_s(op: str, tables: Tables) -> Durations | None:
-    """Seconds from the call to the end of each operation that succeeded, and of the open ones."""
+    """Return the latencies in seconds of the successful and the unfinished operations of type ``op``."""
     done = tables.settled(_OPERATION, op=op, ok=True)
     ended = done["time_s"] - done["start_s"] if done and len(done["time_s"]) else None
     return tables.durations(ended, _OPERATION, op)
 
 
 def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
-    """Bytes of successful operations over the time after the warm-up; 0 if some started and none succeeded."""
+    """Return the throughput of successful ``ops`` after the warm-up; 0 if some started but none succeeded."""
     span_s = tables.duration_s - tables.warmup_s
     if span_s <= 0 or not _were_started(ops, tables):
         return None
@@ -83,9 +83,9 @@ def _were_started(ops: tuple[str, ...], tables: Tables) -> bool:
 
 
 def span_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
-    """Bytes of successful operations over the time from the first start to the last end; 0 if none succeeded.
+    """Return the throughput of successful ``ops`` from the first start to the last end; 0 if none succeeded.
 
-    If an operation is still open, the time runs until the end of the run.
+    If an operation is unfinished, the interval extends to the end of the run.
     """
     done = tables.settled(_OPERATION, op=ops, ok=True)
     if not done or not len(done["time_s"]):
@@ -97,12 +97,12 @@ def span_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
 
 
 def operations_failed(tables: Tables) -> Measured:
-    """Operations that ended with an error after the warm-up."""
+    """Return the number of operations that failed after the warm-up."""
     return float(len(tables.settled(_OPERATION, ok=False).get("time_s", ())))
 
 
 def operations_open(tables: Tables) -> float | None:
-    """Operations that had not ended when the run did."""
+    """Return the number of operations still in flight at the end of the run."""
     still = tables.durations(None, _OPERATION)
     return None if still is None and not tables.count(_OPERATION) else float(len(still or ()))
 
@@ -116,7 +116,10 @@ def longest_pause_s(tables: Tables) -> Measured:
 
 
 def repair_latency_s(op: str, tables: Tables) -> Measured:
-    """Seconds of each operation that succeeded and ended between the first detection and the last repair."""
+    """Return the latencies in seconds of the successful ``op`` operations that ended during repair.
+
+    The repair period runs from the first detection of a loss to the last repair.
+    """
     done, still = tables.settled(_OPERATION, op=op, ok=True), tables.durations(None, _REPAIR)
     queued_s, until_s = tables.column(_REPAIR, "queued_s"), tables.duration_s
     if still is not None:
@@ -137,14 +140,14 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
 
 
 def time_at_risk_s(tables: Tables) -> float:
-    """Seconds in which any chunk was missing a replica; a lower bound if one still is at the end."""
+    """Return the seconds during which any chunk lacked a replica; a lower bound if that lasts to the end."""
     spans_s = np.diff(tables.column(_AT_RISK, "since_s"), append=tables.duration_s)
     total_s = float(np.sum(spans_s * tables.column(_AT_RISK, "at_risk")))
     return AtLeast(total_s) if tables.last(_AT_RISK, "at_risk") else total_s
 
 
 def repair_total(amount: float, tables: Tables) -> float:
-    """A total over repairs, as a lower bound while repairs are open or a failure is yet to be detected."""
+    """Return ``amount``, marked as a lower bound if repairs are unfinished or a failure is still undetected."""
     return tables.bounded(amount, "hardware.traffic", "repair")
 
 
@@ -178,7 +181,7 @@ def detection_s(tables: Tables) -> Measured:
 
 
 def recovery_s(tables: Tables) -> Measured:
-    """Seconds from a chunk's entry into the repair queue to its restored copy, one value a chunk."""
+    """Return, per repaired chunk, the seconds from entering the repair queue until its copy was restored."""
     repairs = tables.columns(_REPAIR)
     found = tables.durations(repairs["time_s"] - repairs["queued_s"] if repairs else None, _REPAIR)
     return found.repeated(repairs["chunks"]) if repairs and found is not None else found
@@ -197,7 +200,7 @@ def restored_s(tables: Tables) -> float | None:
 
 
 def _between_incidents_s(tables: Tables, detected_s: Column) -> float:
-    """Seconds from each return to full redundancy until the next detection, after the first detection."""
+    """Return the total seconds between incidents: from each return to full redundancy to the next detection."""
     detected_s = np.sort(detected_s)
     restored = tables.column(_AT_RISK, "since_s")[tables.column(_AT_RISK, "at_risk") == 0]
     restored = restored[(restored > detected_s[0]) & (restored < detected_s[-1])]
@@ -206,7 +209,7 @@ def _between_incidents_s(tables: Tables, detected_s: Column) -> float:
 
 
 def repair_bytes_per_s(tables: Tables) -> Measured:
-    """Bytes copied by repairs over the time from the first detection to the last repair, or to the end of the run."""
+    """Return the repair throughput from the first detected loss to the last repair or the end of the run."""
     span_s = restored_s(tables)
     return tables.total(_REPAIR, "size_bytes") / float(span_s) if span_s else None
 
@@ -221,12 +224,15 @@ def replicas_missing(tables: Tables) -> Measured:
 
 
 def corruptions_unrepaired(tables: Tables) -> float:
-    """Corrupt replicas that were found and whose chunk is under-replicated at the end."""
+    """Return the number of detected corrupt replicas whose chunk is still under-replicated at the end."""
     return float(len(tables.durations(None, "pangu.corruption_repaired") or ()))
 
 
 def chunks_lost(tables: Tables) -> Measured:
-    """Chunks without a good replica at the end; without that survey, the chunks that the master gave up."""
+    """Return the number of chunks that have no good replica at the end of the run.
+
+    If the final survey of the disks is missing, count the chunks that the master declared lost.
+    """
     surveyed = tables.last("pangu.survival", "lost")
     return float(len(np.unique(tables.column("pangu.chunk_lost", "chunk")))) if surveyed is None else surveyed
 
@@ -238,7 +244,7 @@ def replicas_unaccounted(tables: Tables) -> Measured:
 
 
 def acknowledged_lost(tables: Tables) -> Measured:
-    """Files with acknowledged content of which something is lost in the last sample."""
+    """Return the number of files that have lost acknowledged data or metadata, as of the last sample."""
     names, contents = (tables.last("pangu.promises", column) for column in ("lost_metadata", "lost_bytes"))
     return None if names is None or contents is None else names + contents
 

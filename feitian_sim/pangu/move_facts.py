@@ -1,4 +1,4 @@
-"""Facts of moves, for balance, growth or shrinking. Servers are named by their machine."""
+"""Facts about replica moves for rebalancing, growth or shrinking. Servers are named by their machine."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ class DrainStarted(Fact):
 
 @fact("pangu.drain_blocked")
 class DrainBlocked(Fact):
-    """A drain is blocked: ``replicas`` replicas have no target; ``reason`` is that of one of them."""
+    """A drain is blocked because ``replicas`` replicas have no target; ``reason`` explains one of the cases."""
 
     server: str
     replicas: int
@@ -72,7 +72,7 @@ class DrainBlocked(Fact):
 
 @fact("pangu.drained")
 class ServerDrained(Fact):
-    """A server holds no replica any more that the cell needs; one to be decommissioned may be switched off."""
+    """A drain finished: the server holds no needed replica, and may be switched off if decommissioned."""
 
     server: str
     goal: str
@@ -81,7 +81,7 @@ class ServerDrained(Fact):
 
 @fact("pangu.operation_refused")
 class OperationRefused(Fact):
-    """The master rejected an operator command for a server: invalid in its mode, or not permitted."""
+    """The master rejected an operator command as unauthorized, or as invalid in the server's current mode."""
 
     server: str
     action: str
@@ -90,7 +90,7 @@ class OperationRefused(Fact):
 
 @fact("pangu.balance", canonical=False)
 class Balance(Fact):
-    """Sampled: disk use of the live servers in service, from what is on their working disks."""
+    """Sampled: statistics of the actual disk use of the live servers that are in service."""
 
     servers: int
     minimum: float
@@ -101,7 +101,7 @@ class Balance(Fact):
 
     @classmethod
     def of(cls, used_bytes: npt.NDArray[np.int64], capacity_bytes: npt.NDArray[np.int64]) -> Balance:
-        """The balance of one or more servers."""
+        """Compute the disk use statistics from the used bytes and capacities of one or more servers."""
         found = used_bytes.astype(np.float64) / capacity_bytes
         mean = float(used_bytes.astype(np.float64).sum() / capacity_bytes.sum())
         # One sort gives min, median and max, at a fifth of what numpy's three functions cost for a small cluster.

@@ -15,7 +15,7 @@ _HOT = "pangu.chunk_hot"
 
 
 def _move_total(amount: float, tables: Tables) -> float:
-    """A total over moves, as a lower bound while a move or a drain is unfinished."""
+    """Return ``amount``, marked as a lower bound if a move or a drain is unfinished."""
     return tables.bounded(tables.bounded(amount, _MOVE), "pangu.drained")
 
 
@@ -24,7 +24,7 @@ def _moved_bytes(tables: Tables, **values: object) -> float:
 
 
 def balancing_s(tables: Tables) -> Measured:
-    """Seconds from the start of the first move for balance to the end of the last."""
+    """Return the seconds from the start of the first rebalancing move to the end of the last."""
     moves, still = (
         rows(tables.columns(_MOVE) or tables.columns(_BATCH), reason="balance"),
         tables.durations(None, _MOVE, "balance"),
@@ -36,7 +36,7 @@ def balancing_s(tables: Tables) -> Measured:
 
 
 def servers_joining(tables: Tables) -> Measured:
-    """Machines that were off at the command to add them, and whose chunk server has not registered since."""
+    """Return the number of machines that were off when added and whose chunk server has not registered yet."""
     if not tables.count("operations.ordered", action="add"):
         return None
     added = _latest(tables, "operations.ordered", "machine", action="add")
@@ -47,13 +47,13 @@ def servers_joining(tables: Tables) -> Measured:
 
 
 def drains_unfinished(tables: Tables) -> float:
-    """Drains that a master has started and not ended, and those that no master has accepted yet."""
+    """Return the number of unfinished drains, including requested drains that no master has accepted yet."""
     waiting = tables.durations(None, "pangu.drained", "ordered")
     return float(tables.count("pangu.drain_started") - tables.count("pangu.drained") + len(waiting or ()))
 
 
 def _latest(tables: Tables, kind: str, machine: str, /, **values: object) -> dict[str, float]:
-    """By the machine in a column: when the last fact of a kind happened."""
+    """Return the time of the last fact of ``kind`` for each machine; ``machine`` is the column to group by."""
     found = rows(tables.columns(kind), **values)
     return dict(zip(found[machine].tolist(), found["time_s"].tolist(), strict=True)) if found else {}
 

@@ -55,10 +55,10 @@ class Operator:
         self._leaving: dict[int, str] = {}
 
     def order(self, machines: Sequence[Machine], action: Action, done: Callable[[Machine], object] | None = None) -> None:
-        """Add, drain or decommission servers: all at once, so that none of them takes another's data.
+        """Add, drain or decommission servers in a single command, so that no data is moved between them.
 
-        ``done(machine)``: a machine has been switched on, is empty, or has been switched off, or the command was
-        rejected.
+        ``done(machine)`` is called when a machine has been switched on, drained or switched off, or when the command was
+        rejected for it.
         """
         self._given += 1
         token = f"{self._endpoint.identity}~{self._given}"

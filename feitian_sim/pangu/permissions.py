@@ -1,8 +1,8 @@
-"""Permissions of Pangu: what each message needs, on a path, on the chunks, or on the servers.
+"""Permissions of Pangu: the permission that each message needs on a path, the chunks or the servers.
 
-Paths are resources of their own, so a capability can be for a directory. The number of a chunk does not identify its
-file: a client that may write files of the cell may write its chunks. Messages among servers and masters are for modules
-of the platform alone.
+Each path is a separate resource, so a capability can cover a directory. A chunk number does not identify its file, so a
+client that may write files of the cell may write the cell's chunks. Only platform modules may send the messages exchanged
+among servers and masters.
 """
 
 from __future__ import annotations

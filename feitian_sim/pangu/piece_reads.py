@@ -12,7 +12,7 @@ from feitian_sim.pangu.stripe_messages import StripePlace
 
 
 class PieceReads:
-    """A round of reads, by piece. It is passed to ``on_done`` when every read has succeeded or failed."""
+    """Parallel reads of several pieces of a stripe; calls ``on_done(self)`` when all have succeeded or failed."""
 
     def __init__(
         self,

@@ -1,4 +1,4 @@
-"""Which chunk servers the network connects to the masters. Both models of Pangu use this one definition."""
+"""Determines which chunk servers can reach the masters; shared by both models of Pangu."""
 
 from __future__ import annotations
 
@@ -15,11 +15,14 @@ class Reachability:
         self._masters = list(masters)
 
     def choose_master(self) -> None:
-        """After a change of the network: prefer the master that most machines reach, and on a tie the current one."""
+        """Select the master that most machines can reach, keeping the current one on a tie.
+
+        Call after each change of the network.
+        """
         network, machines = self._datacenter.network, self._datacenter.machines
         self._masters.sort(key=lambda master: -sum(network.connected(machine, master) for machine in machines))
 
     def reaches(self, machine: Machine) -> bool:
-        """Whether there is a path between the machine and that master in both directions."""
+        """Return whether ``machine`` and the selected master can reach each other in both directions."""
         network, master = self._datacenter.network, self._masters[0]
         return network.connected(machine, master) and network.connected(master, machine)

@@ -1,15 +1,16 @@
-"""The limits of repair, and the rule that decides which of them binds a copy. Both models use it.
+"""The limits on repair speed, and the rule that decides which limit is a copy's bottleneck.
 
-A limit binds if relaxing it would shorten the repair. While copies run, each accounts for an equal part of the time:
+Both models of Pangu use this rule. A limit is binding if relaxing it would shorten the repair. Time is divided equally
+among the running copies, and each copy's share is attributed as follows:
 
 - A copy that loses a quarter of its time to other transfers on a disk or link is bound by that disk or link. More slots
   would only lengthen the queue there.
-- Otherwise, while other chunks wait for a slot, it is bound by the slots of the cluster if all are taken, else by those
-  of servers. If the transfer takes nearly all of a slot's time, doubling its speed gains as much as doubling the slots;
-  this tie goes to the rate limit, disk or link if that is unusually slow.
-- While no chunk waits, it is bound by the larger part of its own time: the dispatch cost or the transfer.
+- Otherwise, while other chunks wait for a slot, the copy is bound by the cluster's slots if all are taken, else by the
+  servers' slots. If the transfer takes nearly all of a slot's time, doubling its speed gains as much as doubling the
+  slots; this tie goes to the rate limit, disk or link if that is unusually slow.
+- While no chunk waits, the copy is bound by the dispatch cost or the transfer, whichever takes longer.
 
-While no copy runs, the time counts for the reason why the missing replicas wait.
+While no copy runs, the time is attributed to the reason why the missing replicas wait.
 """
 
 from __future__ import annotations
@@ -64,10 +65,11 @@ _SLOW_BYTES_PER_S = 25e6
 def copy_limits(
     dispatch_ns: float, transfer_ns: float, alone_ns: float, size_bytes: float, slowest: int, busiest: int
 ) -> tuple[int, int]:
-    """The limit that binds a copy while no chunk waits for a slot, and while some do. numba compiles it, too.
+    """Return a copy's bottleneck limit in two cases: when no chunk waits for a slot, and when some do.
 
     The copy reads ``size_bytes`` in ``transfer_ns``. Without other transfers it would take ``alone_ns``, because of the
-    limit ``slowest``. ``busiest``: the limit at which it meets the most other transfers.
+    limit ``slowest``. ``busiest`` is the limit at which it competes with the most other transfers. This function is also
+    compiled by numba.
     """
     total_ns = dispatch_ns + transfer_ns
     if transfer_ns - alone_ns >= _CONTENDED * total_ns:
@@ -77,7 +79,7 @@ def copy_limits(
 
 
 def emit_limits(sim: Simulation, durations_s: Iterable[float]) -> None:
-    """Emit the time of each of ``LIMITS`` that was binding at all."""
+    """Emit a fact for each of ``LIMITS`` that was ever the bottleneck, with the time for which it was."""
     for limit, duration_s in zip(LIMITS, durations_s, strict=True):
         if duration_s > 0:
             sim.emit(RepairLimited(limit.name, round(duration_s * SECOND)))

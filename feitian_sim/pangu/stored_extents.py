@@ -15,9 +15,10 @@ from feitian_sim.pangu.content import Extent, checksum
 
 
 class StoredExtents(Sequence[Extent]):
-    """A sequence of extents that never changes.
+    """An immutable sequence of extents with their checksums.
 
-    Adding to it gives a longer one, which shares the lists of the shorter one. Each sees its own part of them.
+    Appending returns a longer sequence that shares its underlying lists with the original; each sequence sees only its
+    own prefix.
     """
 
     __slots__ = ("_checksums", "_count", "_extents", "_starts", "length_bytes")
@@ -32,7 +33,7 @@ class StoredExtents(Sequence[Extent]):
         self._starts = ends
 
     def added(self, extents: Sequence[Extent], checksums: Sequence[int]) -> StoredExtents:
-        """The extents with more at the end, each with its checksum."""
+        """Return a new sequence with ``extents`` and their ``checksums`` appended."""
         longer = object.__new__(StoredExtents)
         if self._count == len(self._extents):
             longer._extents, longer._starts, longer._checksums = self._extents, self._starts, self._checksums
@@ -52,7 +53,7 @@ class StoredExtents(Sequence[Extent]):
         return longer
 
     def altered(self, extents: Sequence[Extent]) -> StoredExtents:
-        """Damaged copy, as the disk gives it: other extents of the same lengths, and the checksums as they were."""
+        """Return a corrupted copy that holds ``extents``, of the same lengths, but keeps the old checksums."""
         assert len(extents) == self._count, f"{len(extents)} extents in place of {self._count}"
         damaged = object.__new__(StoredExtents)
         damaged._extents = list(extents)

@@ -1,9 +1,9 @@
-"""The content of parities, and decoding, on extents that stand for the bytes (:mod:`.content`).
+"""Models parity computation and decoding on symbolic extents instead of real bytes (:mod:`.content`).
 
-A parity is one extent whose value names the content of the chunks that it was computed from. Decoding gives that content
-back only where a real decoder would: the pieces that were read are enough by the rule of the code, and each is what it
-was when the stripe was coded. Otherwise it gives garbage, which a checksum computed afterwards does not show. The
-parities of the preloaded dataset have their content by rule, as its chunks have.
+A parity is one extent whose value describes the content of the chunks that it was computed from. Decoding returns that
+content only if a real decoder would: the pieces read are sufficient for the code, and none has changed since the stripe
+was encoded. Otherwise it returns garbage, which a checksum computed afterwards does not reveal. The content of the
+preloaded dataset's parities is derived from their chunk numbers, like that of its data chunks.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _GARBAGE = "garbage"
 
 
 def sealed_part(extents: Sequence[Extent], length_bytes: int) -> Extents:
-    """The extents up to the length at which their chunk was sealed; a replica may have more, of a failed write."""
+    """Return the extents within the chunk's sealed length; a failed write may have left more on a replica."""
     kept = []
     for extent in extents:
         if length_bytes <= 0:
@@ -46,7 +46,7 @@ def parity_of(code: Redundancy, stripe: StripePlace, parity: int, data: Mapping[
 
 
 def decoded(code: Redundancy, stripe: StripePlace, piece: int, read: Mapping[int, Sequence[Extent]]) -> Extents:
-    """The content of a piece, as decoding gives it from the content of other pieces."""
+    """Decode ``piece`` from the contents of the pieces in ``read``; return garbage if decoding would fail."""
     garbage = (Extent(_GARBAGE, stripe.chunks[piece], 0, stripe.lengths[piece]),)
     unread = mask_of(index for index, chunk in enumerate(stripe.chunks) if chunk != NONE and index not in read)
     if code.reads(piece, unread) is None:

@@ -1,4 +1,4 @@
-"""Facts of Pangu about stripes, and about what a scheme of redundancy gives and costs."""
+"""Facts of Pangu about stripes, and about the protection and the cost of a redundancy scheme."""
 
 from __future__ import annotations
 
@@ -7,7 +7,10 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.stripe_coded")
 class StripeCoded(Fact):
-    """Replicated chunks have become a stripe. ``sealed_ns``: since when this master knew all of them to be sealed."""
+    """Replicated chunks were encoded into a stripe.
+
+    ``sealed_ns`` is the time at which this master first knew that all of them were sealed.
+    """
 
     stripe: int
     encoder: str
@@ -52,9 +55,10 @@ class DegradedRead(Fact):
 
 @fact("pangu.exposure", canonical=False)
 class Exposure(Fact):
-    """The groups (stripes, and replicated chunks) that are at risk (``pangu.at_risk``) from ``since_ns`` on.
+    """The number of degraded groups (stripes and replicated chunks) from ``since_ns`` on.
 
-    ``critical``: those of them that one more loss can destroy, or that cannot be read in full.
+    Degraded means at risk as in ``pangu.at_risk``. ``critical`` counts the degraded groups that one more loss can
+    destroy, or that cannot be read in full.
     """
 
     since_ns: int
@@ -64,7 +68,7 @@ class Exposure(Fact):
 
 @fact("pangu.space", canonical=False)
 class Space(Fact):
-    """At the end: bytes of the sealed chunks of all files, those of them in stripes, and the bytes stored for them."""
+    """Emitted at the end of a run: the logical, erasure-coded and raw bytes of all files' sealed chunks."""
 
     data_bytes: int
     coded_bytes: int
@@ -73,7 +77,10 @@ class Space(Fact):
 
 @fact("pangu.piece_dropped", canonical=False, detail=True)
 class PieceDropped(Fact):
-    """A server drops a good copy of a piece on command. If it ``is_last``, ``missing`` pieces are then missing."""
+    """A server dropped a good copy of a stripe piece on the master's command.
+
+    If that was the piece's last copy (``is_last``), ``missing`` is the number of pieces that the stripe now lacks.
+    """
 
     server: str
     chunk: int
@@ -83,10 +90,11 @@ class PieceDropped(Fact):
 
 @fact("pangu.stripe_told", canonical=False, detail=True)
 class StripeTold(Fact):
-    """At the end: the state of a stripe on the disks of the machines that are up. Chunks are separated by spaces.
+    """Emitted at the end of a run: the state of a stripe on the disks of the machines that are up.
 
-    ``missing``: pieces without a good copy. ``mislisted``: pieces that are not where the master lists them. ``wrong``:
-    pieces that match their checksum, and differ from what the other pieces decode to. ``servers``: those listed.
+    Lists of chunks are separated by spaces. ``missing``: pieces without a good copy. ``mislisted``: pieces that are not
+    where the master lists them. ``wrong``: pieces that match their checksum, but differ from what the other pieces decode
+    to. ``servers``: the servers that the master lists for the pieces.
     """
 
     stripe: int

@@ -16,7 +16,7 @@ _BYTES_PER_PIECE = 32
 
 @record
 class StripePlace:
-    """Place of a stripe: for each piece its chunk, version, length and server.
+    """The location of a stripe: the chunk, version, length and server of each piece.
 
     A padding chunk of a short stripe counts as zeros. It is never missing, and reading it costs nothing.
     """
@@ -33,7 +33,7 @@ class StripePlace:
 
     @property
     def wire_bytes(self) -> int:
-        """An entry a piece."""
+        """Size in a message, in bytes: one entry per piece."""
         return _BYTES_PER_PIECE * len(self.chunks)
 
     def on(self, servers: Collection[int]) -> int:
@@ -67,15 +67,16 @@ class RebuildPiece:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and the stripe."""
+        """Message size in bytes: a header plus the stripe's location."""
         return _HEADER_BYTES + self.stripe.wire_bytes
 
 
 @record
 class EncodeStripe:
-    """Master to a chunk server: read the chunks of ``stripe``, compute its parities, and store each piece on its target.
+    """Master to a chunk server: compute the parities of ``stripe`` and store each piece on its target.
 
-    A chunk that is read from its target is there already. Answered by :class:`StripeEncoded` or CloneFailed.
+    The server reads the data chunks first; a chunk whose source is also its target is not copied. Answered by
+    :class:`StripeEncoded` or CloneFailed.
     """
 
     stripe: StripePlace
@@ -84,7 +85,7 @@ class EncodeStripe:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and the stripe."""
+        """Message size in bytes: a header plus the stripe's location."""
         return _HEADER_BYTES + self.stripe.wire_bytes
 
 
@@ -109,5 +110,5 @@ class StorePiece:
 
     @property
     def wire_bytes(self) -> int:
-        """Headers and 32 bytes an extent; the bytes are a flow."""
+        """Message size in bytes: a header plus 32 per extent; the data itself is sent as a separate flow."""
         return _HEADER_BYTES + 32 * len(self.extents)

@@ -1,4 +1,4 @@
-"""Pangu in the table of subsystems."""
+"""Pangu's entry in the registry of subsystems."""
 
 from __future__ import annotations
 

@@ -22,7 +22,7 @@ class SuspectList:
             self._until_ns[server] = now_ns + self._for_ns
 
     def answered(self, server: int) -> None:
-        """Clear a server that has answered a request."""
+        """Stop suspecting a server, because it has answered a request."""
         self._until_ns.pop(server, None)
 
     def avoided(self, now_ns: int) -> tuple[int, ...]:

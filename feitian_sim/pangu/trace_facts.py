@@ -1,7 +1,7 @@
-"""Trace facts of Pangu, for checkers: built only when a checker subscribes, and in no digest.
+"""Trace facts of Pangu, for checkers. They are built only if subscribed to, and are not part of digests.
 
-Servers are machines by name; several are separated by spaces. ``content``: extents in order, each as
-``writer#sequence+offset:length``, with ``=value`` in hexadecimal if it has one, separated by spaces.
+Servers are given as machine names, separated by spaces. ``content`` lists extents in order, separated by spaces, each as
+``writer#sequence+offset:length``, followed by ``=value`` in hexadecimal if the extent has a value.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from feitian_sim.pangu.content import Extent
 
 
 def content_of(extents: Iterable[Extent]) -> str:
-    """Extents in the text form of these facts."""
+    """Format extents as the ``content`` string of a trace fact."""
     return " ".join(map(_text, extents))
 
 
@@ -96,9 +96,9 @@ class RecordChosen(Fact):
 class TreeTold(Fact):
     """A hash of a master's state after ``records`` records.
 
-    The XOR of the 64-bit BLAKE2b hashes of its lines: ``d PATH`` of each directory; ``f PATH CHUNK CHUNK...`` of each
-    file, with ``CHUNK:BYTES`` where a truncation has left a prefix of one; ``c CHUNK VERSION LENGTH`` of each chunk of
-    these files, once for each file that has it, the length -1 while it is open. The preloaded dataset is left out.
+    ``sum`` is the XOR of the 64-bit BLAKE2b hashes of these lines: ``d PATH`` for each directory; ``f PATH CHUNK
+    CHUNK...`` for each file, with ``CHUNK:BYTES`` for a partly truncated chunk; and ``c CHUNK VERSION LENGTH`` for each
+    chunk, once per file that references it, with length -1 while the chunk is open. The preloaded dataset is left out.
     """
 
     member: str
@@ -124,11 +124,12 @@ class ReplicaDropped(Fact):
 
 @fact("pangu.drop_ordered", canonical=False, detail=True)
 class DropOrdered(Fact):
-    """The master of ``epoch`` has decided that a server drops its replica of a sealed chunk of this version and length.
+    """The master of ``epoch`` has ordered ``server`` to drop its replica of a sealed chunk.
 
-    ``wanted``: the copies that the chunk should have. ``listed``: the servers that the master lists for it afterwards,
-    without those that it has declared dead. ``is_new``: the master discards a copy that it has just requested. ``named``:
-    of a random access file, the servers that took the version by the log; other replicas of it are stale.
+    ``version`` and ``length_bytes`` describe the chunk. ``wanted``: the number of copies that the chunk should have.
+    ``listed``: the servers that the master lists for it afterwards, except those declared dead. ``is_new``: the master
+    discards a copy that it has just requested. ``named``: for a random access file, the servers that accepted the version
+    according to the log; all other replicas are stale.
     """
 
     epoch: int
@@ -155,11 +156,12 @@ class MasterHeard(Fact):
 
 @fact("pangu.replica_held", canonical=False, detail=True)
 class ReplicaHeld(Fact):
-    """The replica of a chunk, as a disk holds it.
+    """The state and content of one replica on disk.
 
     ``reason``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or
-    the run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the
-    end, the active master names it to clients. ``content`` is empty for a random access file.
+    the run has ``ended``. ``is_sound``: the replica is readable, matches its checksums and is not quarantined.
+    ``is_listed``: at the end of the run, the active master gives this location to clients. ``content`` is empty for a
+    random access file.
     """
 
     server: str
@@ -175,8 +177,11 @@ class ReplicaHeld(Fact):
 
 @fact("pangu.drop_surveyed", canonical=False, detail=True)
 class DropSurveyed(Fact):
-    """The disks at the instant of a :class:`DropOrdered`: the servers with a replica of the right version and length that
-    is ``good`` or ``damaged``, and those with a ``stale`` one."""
+    """The actual state of a chunk's replicas at the time of a :class:`DropOrdered`.
+
+    ``good`` and ``damaged`` list the servers whose replica has the right version and length; ``stale`` lists the other
+    holders.
+    """
 
     good: str
     damaged: str
@@ -185,7 +190,7 @@ class DropSurveyed(Fact):
 
 @fact("pangu.replicas_vanished", canonical=False, detail=True)
 class ReplicasVanished(Fact):
-    """A disk has failed or was emptied, with the replicas of these chunks."""
+    """A disk has failed or was wiped, destroying the server's replicas of these chunks."""
 
     server: str
     chunks: str
@@ -201,7 +206,7 @@ class ReportMade(Fact):
 
 @fact("pangu.read_without_disk", canonical=False, detail=True)
 class ReadWithoutDisk(Fact):
-    """A chunk server serves bytes that need no disk: they are in its journal's tail in memory, or were never written."""
+    """A chunk server served a read without disk I/O, from its in-memory journal tail or an unwritten range."""
 
     server: str
     size_bytes: int
@@ -224,7 +229,7 @@ class ReplicaServed(Fact):
 
 @fact("pangu.blocks_held", canonical=False, detail=True)
 class BlocksHeld(Fact):
-    """The durable values of a sound replica that counts, from block ``first`` of its random access file on."""
+    """The durable block values of an intact, current replica of a random access file, from block ``first`` on."""
 
     server: str
     path: str
@@ -234,7 +239,7 @@ class BlocksHeld(Fact):
 
 @fact("pangu.replicas_told", canonical=False, detail=True)
 class ReplicasTold(Fact):
-    """At the end: how many replicas are on a server that the active master knows, and which of them are orphaned."""
+    """Emitted at the end of a run: a registered server's replica count, and its orphaned replicas."""
 
     server: str
     replicas: int
@@ -243,7 +248,10 @@ class ReplicasTold(Fact):
 
 @fact("pangu.space_told", canonical=False, detail=True)
 class SpaceTold(Fact):
-    """At the end, where no hot chunks are copied: the used space of a server, and the size of its replicas."""
+    """Emitted at the end of a run: a server's used space, and the total size of its replicas.
+
+    Emitted only if the copying of hot chunks is disabled.
+    """
 
     server: str
     used_bytes: int
@@ -254,8 +262,8 @@ class SpaceTold(Fact):
 class CloneOrdered(Fact):
     """The master has sent the command to repair a replica.
 
-    The counts include this clone; ``most_...`` are the limits. ``instead``: a chunk with fewer copies that could have
-    been repaired from this source to this target in its place, -1 if there was none.
+    The counts include this clone; the ``max_...`` fields are their limits. ``instead`` is a chunk with fewer copies that
+    could have been repaired from this source to this target instead, or -1 if there was none.
     """
 
     epoch: int
@@ -277,7 +285,7 @@ class CloneOrdered(Fact):
 
 @fact("pangu.clone_stored", canonical=False, detail=True)
 class CloneStored(Fact):
-    """A server has cloned a replica, and how long its bytes took."""
+    """A server has stored a cloned replica; ``took_ns`` is the duration of the transfer."""
 
     server: str
     chunk: int
@@ -358,8 +366,7 @@ class RecordsRead(Fact):
 
 
 def values_of(values: Iterable[bytes]) -> str:
-    """Values of blocks in the text form of these facts: quoted as in a URL, separated by spaces; an empty one is
-    ``(zeros)``."""
+    """Format block values for a trace fact: URL-quoted, separated by spaces, with ``(zeros)`` for an empty one."""
     return " ".join([quote_from_bytes(value) or "(zeros)" for value in values])
 
 
@@ -417,7 +424,7 @@ class BlocksOpened(Fact):
 
 @fact("pangu.drain_status", canonical=False, detail=True)
 class DrainStatus(Fact):
-    """At an inspection: the maximum number of servers of a chunk or stripe, and how long an empty machine stays on."""
+    """Status for checkers: the most servers that a chunk or stripe uses, and how long drained machines stay on."""
 
     width: int
     linger_ns: int

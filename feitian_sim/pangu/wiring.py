@@ -1,7 +1,7 @@
-"""A Pangu cell on a data centre: masters on their machines, a chunk server on every machine that has disks, clients.
+"""Assembles a Pangu cell in a data centre: masters, a chunk server per machine with disks, and clients.
 
-At time 0 the cell has been running for a while: the dataset is placed, its replicas are registered, and all processes
-know each other, without a message.
+At time 0 the cell acts as if it had been running for a while: the dataset is placed, its replicas are registered, and all
+processes know each other, without any messages being simulated.
 """
 
 from __future__ import annotations
@@ -140,7 +140,7 @@ class PanguCell:
         return machine.name if machine is not None else None
 
     def _master_servers(self, machines: Sequence[Machine]) -> list[MasterServer]:
-        """The masters, all with the same log."""
+        """Create one master server per machine, all members of the same replicated log."""
         config, datacenter = self._config, self._datacenter
         addresses = {number: f"tcp://{machine.name}:{MASTER_PORT}" for number, machine in enumerate(machines)}
         parts = MasterContext(
@@ -281,18 +281,18 @@ class PanguCell:
         return self.operator_at(self._kuafu.endpoint(owner, machine, OPERATOR_PORT, self._identities.operator()))
 
     def operator_at(self, endpoint: Endpoint) -> Operator:
-        """An operator as a part of the process with this endpoint, whose credential must allow it."""
+        """Return an operator that uses an existing ``endpoint``, whose credential must permit operator commands."""
         finder = LeaderFinder(endpoint, self._election.directory_on(endpoint.machine))
         return Operator(self._sim, endpoint, finder, self._datacenter.machines, self._config)
 
     def client(self, machine: Machine, name: str, load: str = "", traffic_class: TrafficClass = "normal") -> PanguClient:
-        """A client process on ``machine``; its operations carry the name of the load, its transfers the class."""
+        """Start a client on ``machine``, using ``load`` for operations and ``traffic_class`` for transfers."""
         port = _FIRST_CLIENT_PORT + self._clients
         self._clients += 1
         return self._client(self._sim.owner(f"pangu.client.{name}"), machine, port, name, load, traffic_class)
 
     def client_of(self, owner: Owner, machine: Machine, name: str, traffic_class: TrafficClass = "normal") -> PanguClient:
-        """A client that is part of a process, and dies with it. ``name``: no other client ever has it."""
+        """Create a client that runs inside the process ``owner`` and dies with it. ``name`` must never be reused."""
         self._inner_clients += 1
         return self._client(owner, machine, _FIRST_INNER_PORT + self._inner_clients, name, "", traffic_class)
 
@@ -315,11 +315,11 @@ class PanguCell:
 
     @property
     def chunk_size_bytes(self) -> int:
-        """The largest chunk."""
+        """The maximum size of a chunk, in bytes."""
         return self._config.chunk_size
 
     def master_machines(self) -> list[Machine]:
-        """Machines of its masters."""
+        """Return the machines that run the cell's masters."""
         return [server.machine for server in self.masters.servers]
 
     def dataset_paths(self) -> int:
@@ -340,7 +340,7 @@ class PanguCell:
 
 
 class ActiveMaster:
-    """Applies elided heartbeats to the active master: which servers are alive, and their disk use."""
+    """Gives the active master the liveness and disk use from heartbeats that are not simulated as messages."""
 
     def __init__(
         self,
@@ -360,7 +360,7 @@ class ActiveMaster:
         self._due_ns = 0
 
     def elide(self, server: str, elided: bool) -> None:
-        """Elide the heartbeats of a server from now on, or send them again."""
+        """Stop (``elided=True``) or resume simulating the heartbeats of ``server`` as messages."""
         index = self._index[server]
         self._elided[index] = elided
         core = self._masters.core
@@ -368,13 +368,13 @@ class ActiveMaster:
             self._masters.run(core.elide(index, elided, self._sim.now))
 
     def record_contact(self, server: str, at_ns: int) -> None:
-        """The last elided heartbeat of a server arrived at ``at_ns``."""
+        """Tell the active master that the last unsimulated heartbeat of ``server`` arrived at ``at_ns``."""
         core = self._masters.core
         if core is not None:
             core.record_contact(self._index[server], at_ns)
 
     def catch_up(self) -> None:
-        """Before a decision of the master: apply the disk use that elided heartbeats have reported meanwhile."""
+        """Give the master the disk use that unsimulated heartbeats would have reported; call before a decision."""
         core = self._masters.core
         if core is None or self._sim.now < self._due_ns:
             return

@@ -61,7 +61,7 @@ class Acceptor:
         return True
 
     def _needs(self, ballot: Ballot, slot: int, value: Any) -> bool:
-        """Whether accepting changes anything.
+        """Return whether accepting ``value`` in ``slot`` under ``ballot`` would change the log.
 
         A chosen slot already holds the same value, which the leader found in its campaign.
         """
@@ -78,7 +78,7 @@ class Acceptor:
             self._write(AcceptedSlots(first, tuple(run), self.log.chosen))
 
     def learn(self, first: int, entries: Sequence[Entry]) -> bool:
-        """Store chosen entries from another member, from slot ``first`` on. Returns whether any was new and next."""
+        """Store chosen entries from another member, from slot ``first`` on; return whether the chosen prefix grew."""
         log = self.log
         if first > log.chosen + 1 or first + len(entries) - 1 <= log.chosen:
             return False
@@ -90,7 +90,7 @@ class Acceptor:
         return True
 
     def start_blank(self, members: tuple[int, ...]) -> None:
-        """The disk was lost: record first of all that this member does not vote any more."""
+        """Start a new journal after a disk loss, with a first record that marks this member as a non-voter."""
         assert not self.voter, "a member that votes has a journal"
         self._write(Base(0, members, NO_BALLOT, 0, (), voter=False))
 

@@ -1,9 +1,9 @@
 """A campaign (leader election): a member tries to become the leader, by a pre-vote and then Paxos phase 1.
 
-The pre-vote (Ongaro's thesis, 2014, sec. 9.6) checks whether the members would promise the ballot, and changes no state
-there. So a member that can send but not receive repeats it for ever and deposes no leader. If a quorum agrees, the member
-requests the promises. Each promise contains the values that its member has accepted. For each slot the new leader must
-take the value with the highest ballot.
+The pre-vote (Ongaro's thesis, 2014, sec. 9.6) checks whether the members would promise the ballot, without changing their
+state. So a member that can send but not receive repeats the pre-vote forever and deposes no leader. If a quorum agrees,
+the member requests the promises. Each promise contains the values that its sender has accepted. For each slot the new
+leader must take the value with the highest ballot.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Campaign:
 
     @classmethod
     def won(cls, context: ReplicaContext, ballot: Ballot) -> Campaign:
-        """The campaign of a group's first leader: all members have promised its ballot from the start."""
+        """Return an already won campaign for a group's first leader, whose ballot all members start out promising."""
         campaign = cls(context)
         campaign.ballot = ballot
         campaign.preparing = True
@@ -52,13 +52,13 @@ class Campaign:
             context.send(member, PreVote(self.ballot, context.acceptor.log.chosen))
 
     def granted(self, member: int) -> None:
-        """A member would promise the ballot."""
+        """Count the pre-vote of ``member``, and start phase 1 once a quorum has granted it."""
         self._granted |= 1 << member
         if not self.preparing and self._context.has_quorum(self._granted):
             self._prepare()
 
     def rejected(self, promised: Ballot) -> None:
-        """A member has promised ``promised``. If that is not below the requested ballot, try again with a higher one."""
+        """Handle a denied pre-vote: retry with a higher ballot if ``promised`` is at least the requested ballot."""
         if not self.preparing and promised >= self.ballot:
             self.ballot = promised.next_for(self._context.me)
             self._granted = 1 << self._context.me
@@ -83,12 +83,12 @@ class Campaign:
                 self._context.send(member, Prepare(self.ballot, self._context.acceptor.log.chosen + 1))
 
     def promise_from(self, member: int, entries: tuple[tuple[int, Entry], ...]) -> None:
-        """A member has promised the ballot, and reports the entries that it has accepted."""
+        """Count the promise of ``member``, and merge the accepted ``entries`` that it reports."""
         self.promised |= 1 << member
         self._take(entries)
 
     def own_durable(self) -> None:
-        """Count the own promise once it is durable."""
+        """Count this member's own promise once it is durable."""
         if self.preparing and self._context.durable >= self._own_record:
             self.promised |= 1 << self._context.me
 

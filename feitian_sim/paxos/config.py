@@ -87,9 +87,9 @@ class PaxosConfig(StrictModel):
 
     @property
     def drift_ppm(self) -> int:
-        """Maximum clock drift, in parts per million, before a leader's lease could outlast a member's.
+        """The maximum clock drift, in parts per million, at which a leader's lease cannot outlast a follower's.
 
-        The leader's lease, ``lease - clock_error`` on a slow clock, must be over within ``lease`` on a fast one.
+        The leader's lease, ``lease - clock_error`` on a slow clock, must end before ``lease`` has passed on a fast clock.
         """
         return 1_000_000 * self.clock_error // (2 * self.lease - self.clock_error)
 

@@ -43,7 +43,7 @@ class ReplicaContext:
 
     @property
     def members(self) -> tuple[int, ...]:
-        """The members as of the last chosen slot, ascending; empty while a newcomer does not know them."""
+        """The members as of the last chosen slot, ascending; empty until a newly added replica learns them."""
         return self._members
 
     @members.setter
@@ -58,7 +58,7 @@ class ReplicaContext:
 
     @property
     def is_member(self) -> bool:
-        """Whether it is a member itself, as far as it knows."""
+        """Whether this replica is in the membership list that it currently knows."""
         return bool(self.member_bits >> self.me & 1)
 
     def has_quorum(self, voters: int) -> bool:
@@ -75,10 +75,10 @@ class ReplicaContext:
         self.out.append(Send(to, message, 0))
 
     def send_durable(self, to: int, message: Message) -> None:
-        """Send a promise or an acceptance: it leaves when everything written so far is durable."""
+        """Send ``message`` once all records written so far are durable, as promises and acceptances require."""
         self.out.append(Send(to, message, 0 if self.durable >= self.written else self.written))
 
     def note_ballot(self, ballot: Ballot) -> None:
-        """Note a ballot used by another member."""
+        """Record a ballot seen from another member, keeping track of the highest."""
         if ballot > self.highest:
             self.highest = ballot

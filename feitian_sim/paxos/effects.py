@@ -1,7 +1,7 @@
-"""Effects: what a replica's driver must do. The replica returns them in order.
+"""Effects: the actions that a replica returns, in order, for its driver to execute.
 
-Each :class:`Send` states how many of the replica's records must be durable before it leaves. So no driver can send an
-answer that the disk does not hold yet.
+Each :class:`Send` states how many of the replica's records must be durable before the message is sent. So a driver cannot
+send an answer before the state behind it is on disk.
 """
 
 from __future__ import annotations
@@ -29,10 +29,11 @@ class Send(NamedTuple):
 
 
 class Apply(NamedTuple):
-    """Apply the value of slot ``slot``, which is chosen and next.
+    """Apply the value of ``slot``, the next chosen slot in the log.
 
-    ``ticket``: the ticket of a proposal made here, else None. No-ops and changes of members, which the state machine
-    does not see, are included for their tickets. ``ballot``: the ballot under which the value was accepted here.
+    ``ticket`` identifies the proposal if this member made it, and is None otherwise. No-ops and membership changes, which
+    the state machine does not see, are included so that their tickets complete. ``ballot`` is the ballot under which this
+    member accepted the value.
     """
 
     slot: int
@@ -42,7 +43,7 @@ class Apply(NamedTuple):
 
 
 class Lost(NamedTuple):
-    """The result of the proposal or read with this ticket is unknown here."""
+    """This member cannot determine the outcome of the proposal or read with this ticket."""
 
     ticket: Any
     reason: str
@@ -55,13 +56,13 @@ class Ready(NamedTuple):
 
 
 class Elected(NamedTuple):
-    """This member leads, and has applied everything chosen before its term."""
+    """This member has become the leader, and has applied all entries chosen before its term."""
 
     ballot: Ballot
 
 
 class Deposed(NamedTuple):
-    """This member no longer leads. It follows an :class:`Elected`."""
+    """This member is no longer the leader. Emitted only after an earlier :class:`Elected`."""
 
     ballot: Ballot
 
@@ -75,7 +76,7 @@ class TakeSnapshot:
 
 
 class Restore(NamedTuple):
-    """Save this snapshot. When it is durable, replace the state by it and call ``Replica.snapshot_saved``."""
+    """Save this snapshot; once it is durable, restore the state from it and call ``Replica.snapshot_saved``."""
 
     snapshot: Snapshot
 

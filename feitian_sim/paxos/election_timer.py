@@ -26,15 +26,18 @@ class ElectionTimer:
         self.due_ns = now_ns + self.timeout_ns
 
     def record_contact(self, at_ns: int) -> None:
-        """A message from the leader has arrived: renew the follower's lease and restart the timer."""
+        """Renew the follower's lease and restart the timer, on a message from the leader at ``at_ns``."""
         self.follower_lease.record_contact(at_ns)
         self.due_ns = at_ns + self.timeout_ns
 
     def extend(self, now_ns: int) -> None:
-        """Extend the timer after a promise to another candidate, so that it has time to win."""
+        """Postpone this member's election after it promised another candidate, to give that candidate time to win."""
         self.due_ns = max(self.due_ns, now_ns + self.timeout_ns)
 
     def release(self, now_ns: int) -> None:
-        """The leader has resigned: the member with the shortest timeout starts the next election."""
+        """Release the lease and shorten the timer after the leader resigns.
+
+        The member with the shortest timeout then starts the next election.
+        """
         self.follower_lease.released(now_ns)
         self.due_ns = now_ns + max(0, self.timeout_ns - self._config.election_timeout)

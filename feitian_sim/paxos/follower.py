@@ -23,8 +23,8 @@ from feitian_sim.paxos.role import Role
 class Follower:
     """One member's handlers for messages from candidates and the leader.
 
-    A rejection waits until the promise on which it is based is durable. Otherwise a member with a hanging disk, which
-    promises itself one ballot after another, would end every campaign of the others by its rejections.
+    A rejection is sent only once the promise on which it is based is durable. Otherwise a member with a hanging disk,
+    which keeps promising its own ever higher ballots, would abort every other member's campaign with its rejections.
     """
 
     __slots__ = ("_context", "_learner", "_role")
@@ -63,7 +63,7 @@ class Follower:
             context.send_durable(sender, Promise(message.ballot, log.accepted_from(message.first)))
 
     def resigned(self, sender: int, message: Resigned, now_ns: int) -> None:
-        """A leader has resigned."""
+        """Handle a leader's notice that it has resigned."""
         self._role.leader_resigned(sender, message.ballot, now_ns)
 
     # Messages from the leader
@@ -84,7 +84,7 @@ class Follower:
         learner.catch_up(sender, message.chosen, now_ns)
 
     def heartbeat(self, sender: int, message: Heartbeat, now_ns: int) -> None:
-        """The leader is alive."""
+        """Handle a leader's heartbeat: apply the newly chosen slots, reply, and fetch missing entries."""
         context, log, learner = self._context, self._context.acceptor.log, self._learner
         if not self._role.follow(sender, message.ballot, now_ns):
             context.send_durable(sender, Refused(message.ballot, context.acceptor.promised))

@@ -1,10 +1,10 @@
 """A leadership: one member's term as the leader under its ballot.
 
-The leader first proposes again the values found in its promises, with no-ops in the holes, then a no-op of its own.
-When that no-op is chosen, the leader has applied everything chosen before, and starts to serve. Proposals wait in a
-queue and leave in batches (one message to each member, one record, one sync: group commit), with a window of rounds in
-progress. A change of members is sent alone. Nothing is proposed after it until it is chosen and a quorum of the new
-members has promised the ballot.
+The leader first re-proposes the values reported in the promises that it received, with no-ops in the holes, and then
+proposes a no-op of its own. When that no-op is chosen, the leader has applied everything chosen before, and starts to
+serve. Proposals wait in a queue and are sent in batches (one message to each member, one record, one sync: group commit),
+with a bounded window of rounds in flight. A membership change is sent in a batch of its own. Nothing more is proposed
+until the change is chosen and a quorum of the new members has promised the ballot.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class Leadership:
 
     @classmethod
     def established_at_start(cls, context: ReplicaContext, campaign: Campaign, now_ns: int) -> Leadership:
-        """The leadership of a group's first leader. All members know its no-op in slot 1."""
+        """Return the established leadership of a group's first leader; all members hold its no-op in slot 1."""
         leadership = cls(context, campaign, now_ns)
         leadership.established = True
         leadership.own_noop = 1
@@ -117,7 +117,7 @@ class Leadership:
             self._send_round(batch, now_ns)
 
     def _next_batch(self) -> list[tuple[Any, int, Any]]:
-        """The next values with their tickets: recovered values, then the own no-op, then the queue."""
+        """Take the next batch to propose: recovered values first, then the leader's no-op, then queued commands."""
         config = self._context.config
         batch: list[tuple[Any, int, Any]] = []
         total_bytes = 0
@@ -173,20 +173,20 @@ class Leadership:
     # Answers
 
     def accepted(self, member: int, first: int, last: int) -> None:
-        """A member has accepted the slots ``first`` to ``last``."""
+        """Record that ``member`` has accepted the slots ``first`` to ``last``."""
         self._rounds.accepted(member, first, last)
 
     def own_durable(self) -> None:
-        """More of the leader's own records are durable."""
+        """Count the leader's own vote for the rounds whose records have become durable."""
         self._rounds.own_durable()
 
     def answered(self, member: int, chosen: int) -> None:
-        """A member has reported that it knows the log up to ``chosen``."""
+        """Record that ``member`` has learned the log up to slot ``chosen``."""
         if chosen > self.matched.get(member, 0):
             self.matched[member] = chosen
 
     def promise_from(self, member: int, entries: tuple[Any, ...], now_ns: int) -> None:
-        """A promise has arrived after the campaign was won, or after a change of members required it."""
+        """Handle a promise that arrives late, or that was requested after a membership change."""
         was_won = self._campaign.is_won
         self._campaign.promise_from(member, entries)
         if not was_won and self._campaign.is_won:
@@ -198,13 +198,16 @@ class Leadership:
         return self._rounds.take_chosen()
 
     def establish(self) -> None:
-        """The own no-op is chosen and everything before it is applied: the leader starts to serve."""
+        """Start serving as leader, once this leader's no-op is chosen and all earlier slots are applied."""
         assert not self.established, "established twice"
         self.established = True
         self._context.out.append(Elected(self.ballot))
 
     def round_was_chosen(self, round_: Round, members_before: tuple[int, ...], now_ns: int) -> None:
-        """A round has been applied. ``members_before``: the members that chose it."""
+        """Complete the pending membership change if the applied ``round_`` contained it.
+
+        ``members_before`` are the members that chose the round.
+        """
         if round_.first != self._barrier:
             return
         context = self._context
@@ -258,7 +261,7 @@ class Leadership:
     # Reading
 
     def read(self, ticket: Any, now_ns: int) -> None:
-        """Answer a read now if the lease allows it, else after a round that starts now or later."""
+        """Answer a read now if the lease is valid, or else after a quorum acknowledges a new heartbeat round."""
         if self.reads.add(ticket, now_ns, established=self.established):
             self.beat(now_ns)
             self.release_reads(now_ns)
@@ -269,7 +272,7 @@ class Leadership:
             self.beat(now_ns)
 
     def has_lost_quorum(self, now_ns: int) -> bool:
-        """Whether no quorum has answered for so long that another member may lead."""
+        """Return whether a quorum has been silent for so long that another member may have become the leader."""
         last_seen_ns = max(self._since_ns, self.lease.quorum_sent_ns(self._context.members, now_ns))
         config = self._context.config
         return now_ns - last_seen_ns > config.election_timeout + config.election_spread
@@ -298,7 +301,7 @@ class Leadership:
         )
 
     def end(self) -> None:
-        """The leadership has ended: waiting proposals and reads get no result here."""
+        """End the leadership, and report all pending proposals and reads as :class:`Lost`."""
         lost = [ticket for round_ in self._rounds.clear() for ticket in round_.tickets]
         lost += [ticket for _, _, ticket in self._queue]
         lost += self.reads.clear()

@@ -1,7 +1,8 @@
 """The learner: applies chosen entries in order, and handles catch-up of this member and of others.
 
-Entries that are cut from the log are sent as a snapshot. The log is cut at a snapshot only when that is durable,
-whichever member made it. While a snapshot is being installed, nothing else is applied.
+If requested entries have been compacted out of the log, a snapshot is sent instead. The log is compacted up to a snapshot
+only once that snapshot is durable, whichever member made it. While a snapshot is being installed, nothing else is
+applied.
 """
 
 from __future__ import annotations
@@ -36,13 +37,13 @@ class Learner:
             self._apply(slot, None)
 
     def advance(self, upto: int) -> None:
-        """The slots up to ``upto`` are chosen, with the values accepted here."""
+        """Mark the slots up to ``upto`` as chosen, and apply the values that this member accepted for them."""
         log = self._context.acceptor.log
         while log.chosen < upto:
             self.choose_next(None)
 
     def choose_next(self, ticket: Any) -> None:
-        """The next slot is chosen with the value accepted here."""
+        """Mark the next slot as chosen, and apply the value that this member accepted for it."""
         log = self._context.acceptor.log
         log.choose_next()
         self._apply(log.chosen, ticket)
@@ -64,7 +65,7 @@ class Learner:
     # Entries that this member is missing
 
     def catch_up(self, leader: int, chosen: int, now_ns: int) -> None:
-        """The leader knows the log up to ``chosen``: fetch missing entries, at most once per retry interval."""
+        """Fetch the missing entries up to slot ``chosen`` from ``leader``, at most once per retry interval."""
         context = self._context
         if chosen > context.acceptor.log.chosen and not self.installing and now_ns >= self._fetch_due_ns:
             self._fetch_due_ns = now_ns + context.config.retry
@@ -91,7 +92,10 @@ class Learner:
         return True
 
     def saved(self, snapshot: Snapshot, now_ns: int) -> None:
-        """A snapshot is durable. If it came from another member, the state machine has been replaced by it."""
+        """Compact the log up to a snapshot that has become durable.
+
+        If the snapshot came from another member, the state machine has already been restored from it.
+        """
         context, log = self._context, self._context.acceptor.log
         if snapshot.index == self.installing:
             self.installing = 0

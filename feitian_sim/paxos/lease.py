@@ -15,7 +15,10 @@ _NEVER = -(1 << 62)
 
 
 class LeaderLease:
-    """The leader's lease: for each member the sending time, by the leader's clock, of the last answered message."""
+    """The leader's lease, computed from the send time of the last message that each member has answered.
+
+    Times are on the leader's clock.
+    """
 
     __slots__ = ("_length_ns", "_me", "_sent_ns")
 
@@ -25,7 +28,7 @@ class LeaderLease:
         self._sent_ns: dict[int, int] = {}
 
     def answered(self, member: int, sent_ns: int) -> None:
-        """A member has answered a message sent at ``sent_ns``."""
+        """Record that ``member`` has answered a message sent at ``sent_ns``."""
         if sent_ns > self._sent_ns.get(member, _NEVER):
             self._sent_ns[member] = sent_ns
 
@@ -59,11 +62,11 @@ class FollowerLease:
         self.bound_until_ns = self._forgotten_until_ns
 
     def record_contact(self, at_ns: int) -> None:
-        """A message from the leader has arrived."""
+        """Renew the lease on a message that arrived from the leader at ``at_ns``."""
         self.bound_until_ns = max(self.bound_until_ns, at_ns + self._lease_ns)
 
     def released(self, now_ns: int) -> None:
-        """The leader has resigned."""
+        """End the lease early because the leader has resigned; the waiting period after a restart still applies."""
         self.bound_until_ns = max(now_ns, self._forgotten_until_ns)
 
     def is_free(self, now_ns: int) -> bool:

@@ -15,7 +15,7 @@ from feitian_sim.paxos.lease import LeaderLease
 
 
 class Reads:
-    """The waiting reads of one leadership."""
+    """The linearizable reads that are waiting for the leader to confirm its leadership."""
 
     __slots__ = ("_context", "_lease", "_requested_ns", "_waiting")
 

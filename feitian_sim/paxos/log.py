@@ -1,4 +1,4 @@
-"""One member's log: the accepted entries, the chosen prefix, and the base at which the log is cut."""
+"""One member's log: the accepted entries, the chosen prefix, and the slot up to which it is compacted."""
 
 from __future__ import annotations
 
@@ -8,7 +8,10 @@ from feitian_sim.paxos.log_entries import Ballot, Entry
 
 
 class Log:
-    """Slots are counted from 1. Those up to ``base`` are cut and held by a snapshot; ``base <= chosen``."""
+    """One member's log entries, in slots numbered from 1.
+
+    The slots up to ``base`` have been compacted into a snapshot; ``base <= chosen``.
+    """
 
     __slots__ = ("_entries", "base", "chosen", "last")
 
@@ -21,7 +24,7 @@ class Log:
         self.last = 0
 
     def entry(self, slot: int) -> Entry | None:
-        """The entry in ``slot``; None if it is empty or cut."""
+        """Return the entry in ``slot``, or None if the slot is empty or compacted."""
         return self._entries.get(slot)
 
     def put(self, slot: int, entry: Entry) -> None:
@@ -44,7 +47,7 @@ class Log:
         self.last = first + len(entries) - 1 if entries else self.last
 
     def learn(self, slot: int, entry: Entry) -> None:
-        """The next slot after the chosen prefix is known to be chosen with this entry."""
+        """Store ``entry`` as chosen in ``slot``, which must directly follow the chosen prefix."""
         assert slot == self.chosen + 1, f"slot {slot} learned where {self.chosen + 1} is next"
         self._entries[slot] = entry
         self.chosen = slot
@@ -52,9 +55,10 @@ class Log:
             self.last = slot
 
     def known_under(self, ballot: Ballot, upto: int) -> int:
-        """End of the chosen prefix, if the leader of ``ballot`` reports that all slots up to ``upto`` are chosen.
+        """Return the last slot known to be chosen, given the leader's report that slots up to ``upto`` are.
 
-        Only an entry accepted under that very ballot is certainly the leader's value. An older one may have lost.
+        Only an entry accepted under the leader's ``ballot`` is certain to hold the chosen value. An entry of an older
+        ballot may have been superseded.
         """
         slot = self.chosen
         while slot < upto:
@@ -65,7 +69,7 @@ class Log:
         return slot
 
     def choose_next(self) -> Entry:
-        """The next slot after the chosen prefix, which holds an entry here, is chosen."""
+        """Extend the chosen prefix by one slot, which must already hold an entry, and return that entry."""
         self.chosen = slot = self.chosen + 1
         assert slot in self._entries, f"slot {slot} is chosen and empty here"
         return self._entries[slot]
@@ -89,7 +93,7 @@ class Log:
         return tuple((slot, self._entries[slot]) for slot in range(first, self.last + 1) if slot in self._entries)
 
     def cut(self, index: int) -> None:
-        """A snapshot holds everything up to ``index``, whether or not that was known here: drop these slots."""
+        """Drop the slots up to ``index``, which a snapshot now covers, and mark them as chosen."""
         for slot in range(self.base + 1, min(index, self.last) + 1):
             self._entries.pop(slot, None)
         self.base = max(self.base, index)

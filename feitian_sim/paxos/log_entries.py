@@ -38,12 +38,12 @@ NO_BALLOT = Ballot(0, -1)
 
 @record
 class Noop:
-    """Fills a hole or starts a leader's term. The state machine does not see it."""
+    """A no-op entry, which fills a hole in the log or starts a leader's term; the state machine never sees it."""
 
 
 @record
 class Members:
-    """The members from the next slot on, in ascending order."""
+    """A membership change entry: the members from the next slot on, in ascending order."""
 
     members: tuple[int, ...]
 

@@ -13,7 +13,7 @@ HEADER_BYTES = 96
 
 
 class _Small:
-    """A message without values."""
+    """Base class of the fixed-size messages, which carry no log values."""
 
     __slots__ = ()
 
@@ -63,7 +63,7 @@ class Promise:
 
 @record
 class Refused(_Small):
-    """To the candidate or leader of ``ballot``: the sender has promised the higher ballot ``promised``."""
+    """Rejects the candidate or leader of ``ballot``: the sender has promised the higher ballot ``promised``."""
 
     ballot: Ballot
     promised: Ballot
@@ -71,9 +71,9 @@ class Refused(_Small):
 
 @record
 class TooFarBehind(_Small):
-    """To a candidate that must catch up first: the requested slots are cut from the sender's log.
+    """Tells a candidate to catch up first, because the sender has compacted the requested slots.
 
-    ``base``: the last slot that is cut.
+    ``base`` is the last compacted slot.
     """
 
     ballot: Ballot
@@ -82,9 +82,10 @@ class TooFarBehind(_Small):
 
 @record
 class Accept:
-    """Phase 2a, which also serves as a heartbeat: accept ``values`` (value, bytes) in the slots from ``first`` on.
+    """Phase 2a: a request to accept ``values``, as (value, size in bytes) pairs, from slot ``first`` on.
 
-    ``chosen``: the slots up to this one are chosen. ``sent_ns``: the leader's clock, returned by the answer.
+    It also serves as a heartbeat. The slots up to ``chosen`` are chosen. ``sent_ns`` is the time on the leader's clock,
+    which the answer echoes.
     """
 
     ballot: Ballot
@@ -129,10 +130,10 @@ class Heartbeat(_Small):
 
 @record
 class HeartbeatSeen(_Small):
-    """Answer to :class:`Heartbeat`: the sender knows the log up to ``chosen``.
+    """Answer to :class:`Heartbeat`: the sender has learned the log up to slot ``chosen``.
 
-    With ``bound`` it also supports no other candidate for the lease duration. A member that has lost its disk cannot
-    promise that.
+    If ``bound`` is set, the sender also promises to support no other candidate for the lease duration. A member that has
+    lost its disk cannot promise that.
     """
 
     ballot: Ballot
@@ -164,7 +165,7 @@ class Learn:
 
 @record
 class Install:
-    """To a member whose missing entries are cut from the sender's log: the state after slot ``snapshot.index``."""
+    """Carries a snapshot to a member whose missing entries the sender has already compacted."""
 
     snapshot: Snapshot
 
@@ -176,14 +177,14 @@ class Install:
 
 @record
 class Resigned(_Small):
-    """The leader of ``ballot`` has resigned: no member is bound to it any more."""
+    """The leader of ``ballot`` has resigned, and releases its followers from their leases."""
 
     ballot: Ballot
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Snapshot:
-    """The state machine after slot ``index``, and the members from there on."""
+    """A snapshot of the state machine after slot ``index``, with the membership at that slot."""
 
     index: int
     members: tuple[int, ...]

@@ -13,7 +13,7 @@ _HEADER_BYTES = 48
 
 @record
 class Promised:
-    """The member accepts nothing below ``ballot``."""
+    """Journal record of a promise: the member accepts no ballot below ``ballot``."""
 
     ballot: Ballot
 
@@ -52,10 +52,11 @@ class LearnedSlots:
 
 @record
 class Base:
-    """New start of the journal after the snapshot of slot ``index``. With both, no earlier record is needed.
+    """The record that restarts the journal after a snapshot of slot ``index``.
 
-    ``members``: the members after ``index``. A journal that does not start with a base is the remainder of a lost disk.
-    ``voter`` is False if a disk was lost before: it may have held promises that are unknown now.
+    This record and the snapshot replace all earlier records. ``members`` is the membership after ``index``. A journal
+    that does not start with such a record is the remainder of a lost disk. ``voter`` is False if this member once lost a
+    disk, which may have held promises that are now unknown.
     """
 
     index: int
@@ -75,10 +76,10 @@ Record = Promised | AcceptedSlots | LearnedSlots | Base
 
 
 def founding_record(members: tuple[int, ...], first_leader: int | None = None) -> Base:
-    """First record of a member's journal, so that an empty journal means a lost disk. A newcomer knows no members.
+    """Return the first record of a new member's journal, so that an empty journal always means a lost disk.
 
-    With a ``first_leader`` the group starts in the term of that leader: all members have promised its ballot and know its
-    no-op.
+    A newly added replica starts with an empty membership list. With a ``first_leader``, the group starts in that leader's
+    term: all members have promised its ballot and hold its no-op.
     """
     if first_leader is None:
         return Base(0, members, NO_BALLOT, 0, ())

@@ -44,12 +44,12 @@ NOT_LEADING = "this member does not lead"
 
 
 class Replica:
-    """One incarnation of a member.
+    """One member of the group, for the lifetime of one process (an incarnation).
 
-    ``records`` and ``snapshot`` are what its disk kept, all of it durable. A new member's disk holds the founding
-    record. A disk without any record was lost, with promises that are unknown now: such a member learns but never
-    votes. ``members``: the initial members, for a member that has lost its disk. ``first_leader``: all members start in
-    this leader's term, as if the group had been running before.
+    ``records`` and ``snapshot`` are the durable contents of its disk. A new member's disk holds the founding record, so a
+    disk without any record was lost, along with its promises: such a member learns chosen entries but never votes.
+    ``members`` is the initial membership, used by a member that has lost its disk. With ``first_leader``, all members
+    start in that leader's term, as if the group had been running before.
     """
 
     __slots__ = ("_context", "_follower", "_handlers", "_learner", "_role")
@@ -96,9 +96,9 @@ class Replica:
         }
 
     def start(self, now_ns: int, uniform: float) -> list[Effect]:
-        """The first effects: apply the known chosen entries again; a first leader leads.
+        """Start the replica: re-apply the chosen entries and, for the group's first leader, take the lead.
 
-        ``uniform`` in (0, 1) determines its first election timeout.
+        ``uniform`` in (0, 1) determines the first election timeout.
         """
         assert self._context.written <= 1, "started twice"
         self._role.timer.draw(uniform, now_ns)
@@ -111,27 +111,27 @@ class Replica:
 
     @property
     def ballot(self) -> Ballot:
-        """The highest ballot that it has promised."""
+        """The highest ballot that this replica has promised."""
         return self._context.acceptor.promised
 
     @property
     def leader(self) -> int | None:
-        """The member that it considers the leader."""
+        """The member that this replica considers the leader, or None."""
         return self._role.leader
 
     @property
     def acceptor(self) -> Acceptor:
-        """Its promises and accepted values."""
+        """This replica's acceptor, which holds its promises and accepted values."""
         return self._context.acceptor
 
     @property
     def is_leader(self) -> bool:
-        """Whether it leads and has applied everything chosen before its term."""
+        """Whether this replica is the leader and has applied all entries chosen before its term."""
         return self._role.leadership is not None and self._role.leadership.established
 
     @property
     def is_voter(self) -> bool:
-        """Whether it may promise. A member whose disk was lost may not."""
+        """Whether this replica may vote. A member whose disk was lost may not."""
         return self._context.acceptor.voter
 
     @property
@@ -141,12 +141,12 @@ class Replica:
 
     @property
     def chosen(self) -> int:
-        """Every slot up to this one is chosen and applied."""
+        """The last slot of the log prefix that is chosen and applied."""
         return self._context.acceptor.log.chosen
 
     @property
     def base(self) -> int:
-        """The slots up to this one are in a snapshot."""
+        """The last slot that has been compacted into a snapshot."""
         return self._context.acceptor.log.base
 
     @property
@@ -155,7 +155,7 @@ class Replica:
         return self._context.written
 
     def lease_until_ns(self, now_ns: int) -> int:
-        """Time until which it may answer reads from its own state; at most ``now_ns`` if it may not."""
+        """Return the time until which this replica may answer reads locally; at most ``now_ns`` if it may not."""
         leadership = self._role.leadership
         if leadership is None or not leadership.established:
             return now_ns
@@ -192,7 +192,10 @@ class Replica:
         return self._role.leadership is None and due_ns is not None and due_ns <= now_ns
 
     def woken(self, now_ns: int, uniform: float) -> list[Effect]:
-        """Handle the passage of time. ``uniform`` in (0, 1) is used if an election starts."""
+        """Handle a timer wake-up: send heartbeats, step down or start an election, whichever is due.
+
+        ``uniform`` in (0, 1) sets the next election timeout if an election starts.
+        """
         leadership = self._role.leadership
         if leadership is not None:
             if leadership.has_lost_quorum(now_ns):
@@ -205,7 +208,7 @@ class Replica:
         return self._taken()
 
     def campaign(self, now_ns: int) -> list[Effect]:
-        """Start an election now or when no lease forbids it, until this member leads or follows a newer leader."""
+        """Start an election as soon as no lease forbids it; retry until this member or a newer leader wins."""
         self._role.request_campaign(now_ns)
         return self._taken()
 
@@ -217,7 +220,7 @@ class Replica:
     # Proposals and reads
 
     def propose(self, ticket: Any, value: Any, size_bytes: int, now_ns: int) -> list[Effect]:
-        """Propose a command. Its ticket is returned once, by :class:`Apply` or :class:`Lost`."""
+        """Propose a command. Exactly one later :class:`Apply` or :class:`Lost` effect carries ``ticket``."""
         if self._role.leadership is None:
             self._context.out.append(Lost(ticket, NOT_LEADING))
         else:
@@ -225,7 +228,7 @@ class Replica:
         return self._taken()
 
     def read(self, ticket: Any, now_ns: int) -> list[Effect]:
-        """Check whether the state here is the newest. The ticket is returned by :class:`Ready` or :class:`Lost`."""
+        """Start a linearizable read. A :class:`Ready` or :class:`Lost` effect with ``ticket`` reports the result."""
         if self._role.leadership is None:
             self._context.out.append(Lost(ticket, NOT_LEADING))
         else:
@@ -233,7 +236,7 @@ class Replica:
         return self._taken()
 
     def change_members(self, ticket: Any, members: tuple[int, ...], now_ns: int) -> list[Effect]:
-        """Propose to add or remove one member. The ticket is returned as for a command."""
+        """Propose to add or remove one member. The result is reported with ``ticket``, as for :meth:`propose`."""
         reason = NOT_LEADING
         if self._role.leadership is not None:
             reason = self._role.leadership.change_members(ticket, members, now_ns)
@@ -248,20 +251,20 @@ class Replica:
         return self._taken()
 
     def known_by(self, member: int) -> int:
-        """At the leader: up to which slot a member or newcomer has reported to know the log."""
+        """Return the last chosen slot that ``member``, which may still be joining, has reported to this leader."""
         if member == self._context.me:
             return self.chosen
         return self._role.leadership.matched.get(member, 0) if self._role.leadership is not None else 0
 
     def is_held_by(self, members: tuple[int, ...], now_ns: int) -> bool:
-        """At the leader: whether a quorum of these members has answered recently enough to grant a lease."""
+        """Return whether a quorum of ``members`` has answered this leader recently enough to grant it a lease."""
         leadership = self._role.leadership
         return leadership is not None and now_ns < leadership.lease.until_ns(members, now_ns)
 
     # Disk
 
     def durable(self, count: int, now_ns: int) -> list[Effect]:
-        """The first ``count`` records of this incarnation are durable."""
+        """Handle the disk's confirmation that the first ``count`` records of this incarnation are durable."""
         context = self._context
         assert count <= context.written, "records are durable that were never written"
         context.durable = max(context.durable, count)
@@ -275,7 +278,10 @@ class Replica:
         return self._taken()
 
     def snapshot_saved(self, snapshot: Snapshot, now_ns: int) -> list[Effect]:
-        """A snapshot is durable. If it came from another member, the state machine has been replaced by it."""
+        """Handle the confirmation that ``snapshot`` is durable, and compact the log.
+
+        If the snapshot came from another member, the state machine must already have been restored from it.
+        """
         self._learner.saved(snapshot, now_ns)
         return self._taken()
 
@@ -367,7 +373,7 @@ class Replica:
             leadership.release_reads(now_ns)
 
     def _choose(self, now_ns: int) -> None:
-        """Apply the rounds that a quorum has accepted, then continue."""
+        """Apply the rounds that a quorum has accepted, then send further rounds and release waiting reads."""
         role, context = self._role, self._context
         leadership = role.leadership
         assert leadership is not None, "only a leader chooses"
@@ -394,14 +400,14 @@ class Replica:
     # Heartbeat elision
 
     def is_idle(self, listeners: Collection[int]) -> bool:
-        """Whether nothing is in progress except heartbeats, which only ``listeners`` receive."""
+        """Return whether only heartbeats are in progress; ``listeners`` are the members that receive them."""
         role = self._role
         if role.leadership is not None:
             return role.leadership.is_idle(listeners)
         return role.campaign is None and not self._learner.installing and role.leader is not None
 
     def assume_round(self, at_ns: int, listeners: Iterable[int]) -> None:
-        """At the leader: count an elided heartbeat, sent at ``at_ns`` and answered by ``listeners``."""
+        """Update the leader as if ``listeners`` had answered a heartbeat sent at ``at_ns``, without sending it."""
         leadership = self._role.leadership
         assert leadership is not None, "only a leader sends heartbeats"
         for member in listeners:
@@ -409,7 +415,7 @@ class Replica:
         leadership.next_beat_ns = at_ns + self._context.config.heartbeat
 
     def assume_heartbeat(self, at_ns: int) -> None:
-        """At a follower: count an elided heartbeat of its leader that would have arrived at ``at_ns``."""
+        """Update a follower as if a heartbeat from its leader had arrived at ``at_ns``."""
         assert self._role.leadership is None, "a leader receives no heartbeats"
         self._role.timer.record_contact(at_ns)
 

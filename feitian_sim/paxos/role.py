@@ -26,7 +26,7 @@ class Role:
         self.timer = timer
         self.campaign: Campaign | None = None
         self.leadership: Leadership | None = None
-        #: The member that it considers the leader.
+        #: The member that this replica considers the leader, or None.
         self.leader: int | None = None
         # The ballot promised when :meth:`request_campaign` was last called; None if it was not, or the request is done.
         self._requested_above: Ballot | None = None
@@ -35,7 +35,7 @@ class Role:
 
     @property
     def may_campaign(self) -> bool:
-        """Whether it may start an election when the timer ends."""
+        """Whether this member may start an election when its timer expires."""
         context = self._context
         wants = context.config.self_elect or self._requested_above is not None
         return wants and context.acceptor.voter and context.is_member and not self._learner.installing
@@ -48,14 +48,14 @@ class Role:
         return self.timer.due_ns if self.may_campaign else None
 
     def request_campaign(self, now_ns: int) -> None:
-        """Start an election now or when no lease forbids it, until this member leads or follows a newer leader."""
+        """Start an election as soon as no lease forbids it; retry until this member or a newer leader wins."""
         if self.leadership is None:
             self._requested_above = self._context.acceptor.promised
             if self.may_campaign:
                 self._start_campaign(now_ns)
 
     def election_timed_out(self, now_ns: int, uniform: float) -> None:
-        """The election timeout has passed without a message from a leader."""
+        """Draw a new timeout and start an election, because no leader was heard from within the timeout."""
         self.timer.draw(uniform, now_ns)
         self._start_campaign(now_ns)
 
@@ -89,7 +89,7 @@ class Role:
     # Leader
 
     def start_with_leader(self, ballot: Ballot, now_ns: int) -> None:
-        """The group starts in the term of ``ballot``'s proposer."""
+        """Initialize the role for a group that starts with the proposer of ``ballot`` as its leader."""
         context = self._context
         assert context.acceptor.promised == ballot, "the journal does not start in the first leader's term"
         self.leader = ballot.proposer
@@ -139,7 +139,7 @@ class Role:
         return sender != self.leader and not self.timer.follower_lease.is_free(now_ns)
 
     def adopt_ballot(self, ballot: Ballot, now_ns: int) -> None:
-        """A ballot of another member was promised: stop leading or campaigning under a lower one."""
+        """Stop leading or campaigning under a lower ballot, after promising another member's ``ballot``."""
         if self.leadership is not None and self.leadership.ballot < ballot:
             self.step_down(now_ns)
         if self.campaign is not None and self.campaign.ballot < ballot:
@@ -149,7 +149,7 @@ class Role:
         self.timer.extend(now_ns)
 
     def follow(self, leader: int, ballot: Ballot, now_ns: int) -> bool:
-        """Handle a leader's message. Returns whether to follow that leader, which includes promising its ballot."""
+        """Follow ``leader`` and promise its ``ballot``; return False if a higher ballot is already promised."""
         context = self._context
         context.note_ballot(ballot)
         assert leader == ballot.proposer, f"{leader} leads under {ballot}, which is another's"
@@ -167,7 +167,7 @@ class Role:
         return True
 
     def leader_resigned(self, sender: int, ballot: Ballot, now_ns: int) -> None:
-        """The leader of ``ballot`` has resigned. This releases only members that follow that leader."""
+        """Handle the resignation of the leader of ``ballot``: release the lease if this member follows it."""
         if sender != self.leader or ballot != self._context.acceptor.promised or self.leadership is not None:
             return
         self.leader = None

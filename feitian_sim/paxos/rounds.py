@@ -13,7 +13,11 @@ from feitian_sim.paxos.context import ReplicaContext
 
 
 class Round:
-    """One batch. ``tickets``: those of its proposals, by slot. ``record``: number of the leader's own record of it."""
+    """One batch of values proposed for consecutive slots, with the votes received for it.
+
+    ``tickets`` holds the ticket of each proposal, in slot order. ``record`` is the number of the leader's own journal
+    record for the batch.
+    """
 
     __slots__ = ("accepted", "first", "last", "record", "resent", "sent_ns", "tickets", "values")
 
@@ -51,7 +55,7 @@ class Rounds:
         self._open.append(round_)
 
     def accepted(self, member: int, first: int, last: int) -> None:
-        """A member has accepted the slots ``first`` to ``last``, durably."""
+        """Count the vote of ``member``, which has durably accepted the slots ``first`` to ``last``."""
         for round_ in self._open:
             if first <= round_.first and round_.last <= last:
                 round_.accepted |= 1 << member

@@ -1,7 +1,7 @@
-"""Trace facts about the records that are durable on members' disks and the reads that they allow, for checkers.
+"""Trace facts for checkers: the records that are durable on members' disks, and the reads allowed.
 
-The facts follow the disk's report that a sync has ended, not the protocol's belief: a checker compares the two. No
-member listens to them.
+A fact is emitted when the disk reports that a sync has completed, regardless of what the protocol believes; a checker
+compares the two. Members do not subscribe to these facts.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ TRACED_FACTS = (AcceptanceDurable, LearnedDurable, PromiseDurable, ReadAgain, Re
 
 
 class Texts:
-    """The text of each value, made once for all members, since they hold the same objects."""
+    """Caches the ``repr`` of each log value for all members, which share the same value objects."""
 
     __slots__ = ("_known",)
 
@@ -30,7 +30,7 @@ class Texts:
         self._known: dict[int, tuple[Any, str]] = {}
 
     def of(self, value: Any) -> str:
-        """The text of a value."""
+        """Return the cached ``repr`` of ``value``."""
         known = self._known.get(id(value))
         if known is None:
             known = self._known[id(value)] = (value, repr(value))
@@ -50,11 +50,11 @@ class DurabilityTrace:
         self._waiting: deque[Record] = deque()
 
     def written(self, record: Record) -> None:
-        """A record was passed to the disk."""
+        """Track a record that was submitted to the disk and is not durable yet."""
         self._waiting.append(record)
 
     def durable(self, count: int) -> None:
-        """The next ``count`` records are durable."""
+        """Emit the facts for the next ``count`` records, which have become durable."""
         for _ in range(count):
             self._emit(self._waiting.popleft())
 

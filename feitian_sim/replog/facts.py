@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("replog.leader_elected")
 class LeaderElected(Fact):
-    """A member leads and has applied everything chosen before; ``ballot`` grows with every leader."""
+    """A member became the leader and applied all earlier chosen entries; ``ballot`` grows with each leader."""
 
     group: str
     member: int
@@ -25,8 +25,11 @@ class LeaderDeposed(Fact):
 
 @fact("replog.leader_absent", canonical=False)
 class LeaderAbsent(Fact):
-    """A log has a working leader again. It had none since ``start_ns``, when the last one died, was deposed, was paused
-    or lost its majority. ``elected``: whether an election ended that; otherwise the same leader continues."""
+    """A leaderless period that began at ``start_ns`` has ended.
+
+    It began when the last leader died, was deposed, was paused or lost its majority. ``elected``: whether an election
+    ended the period; otherwise the same leader continues.
+    """
 
     group: str
     start_ns: int
@@ -117,7 +120,7 @@ class LearnedDurable(Fact):
 
 @fact("replog.batch_durable", canonical=False, detail=True)
 class BatchDurable(Fact):
-    """One sync of a member's log has ended, with ``records`` records, ``waited_ns`` after the first was written."""
+    """A member's log sync has completed; it covered ``records`` records, the first written ``waited_ns`` ago."""
 
     group: str
     member: int
@@ -127,7 +130,7 @@ class BatchDurable(Fact):
 
 @fact("replog.read_allowed", canonical=False, detail=True)
 class ReadAllowed(Fact):
-    """A member's state was confirmed as the newest, for a read that started at ``requested_ns``."""
+    """A member confirmed that its state is up to date, and may answer a read requested at ``requested_ns``."""
 
     group: str
     member: int
@@ -144,7 +147,7 @@ class GroupFounded(Fact):
 
 @fact("replog.read_again", canonical=False, detail=True)
 class ReadAgain(Fact):
-    """A restart has found a slot's value on the member's disk, whether or not the previous process knew of it."""
+    """A restarted member found a slot's value on its disk, even if the earlier sync was never acknowledged."""
 
     group: str
     member: int

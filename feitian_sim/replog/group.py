@@ -14,10 +14,10 @@ if TYPE_CHECKING:
 
 
 class Group:
-    """Members by number, each with its address ``tcp://machine:port``.
+    """The members of one replicated log, by number, each with its address ``tcp://machine:port``.
 
-    ``first_leader``: the member that leads the group at time 0, as if it had been running before. ``running`` serves
-    only heartbeat elision (:mod:`.heartbeat_elision`) and measurement; the protocol does not use it.
+    ``first_leader`` is the member that leads the group at time 0, as if it had been running before. ``running`` is used
+    only for heartbeat elision (:mod:`.heartbeat_elision`) and measurement, not by the protocol.
     """
 
     def __init__(self, name: str, addresses: dict[int, str], first_leader: int | None = None) -> None:

@@ -1,14 +1,14 @@
-"""Heartbeat elision: the heartbeats of an idle, healthy group take no events (DESIGN rule 5).
+"""Heartbeat elision: skip the events for the heartbeats of an idle, healthy group (DESIGN rule 5).
 
-A heartbeat that cannot be missed has only two effects: it renews the leader's lease, and it restarts the followers'
+A heartbeat that is certain to arrive has only two effects: it renews the leader's lease, and it restarts the followers'
 election timers. Heartbeats are elided while every running member is reachable over paths without faults, follows the
-leader, and knows everything that the leader knows. As soon as anything changes (a member dies or boots, a path fails or
-degrades), each member gets the time of its last elided heartbeat, and heartbeats are sent again. Members that are down or
-completely unreachable would receive nothing in either case. They do not prevent elision until another member receives a
-message from them.
+leader, and has caught up with the leader. As soon as anything changes (a member dies or boots, a path fails or degrades),
+each member is told the time of its last elided heartbeat, and real heartbeats resume. Members that are down or completely
+unreachable would receive nothing in either case. They do not prevent elision until another member receives a message from
+them.
 
-What this ignores: the load of the heartbeats, and their latency of some ten microseconds, by which detection times may
-differ.
+Elision ignores the load that heartbeats cause and their latency of some ten microseconds, so failure detection times may
+differ by that much.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class HeartbeatElision:
-    """Elision of one leader's heartbeats. Each member has such an object, but only a leader's is ever active."""
+    """Tracks whether a leader's heartbeats are elided. Every member has one; only the leader's is active."""
 
     __slots__ = ("_group", "_heartbeat_ns", "_listeners", "_network", "_since_ns")
 
@@ -42,7 +42,7 @@ class HeartbeatElision:
 
     @property
     def numbers(self) -> tuple[int, ...]:
-        """The members that would receive the elided heartbeats."""
+        """The numbers of the members that would receive the elided heartbeats."""
         return tuple(listener.me for listener in self._listeners)
 
     def reaches(self, member: ReplicatedLog | None) -> bool:
@@ -50,7 +50,7 @@ class HeartbeatElision:
         return member in self._listeners
 
     def start(self, leader: ReplicatedLog) -> bool:
-        """Elide heartbeats from now on if none can be missed. Returns whether it does."""
+        """Start eliding heartbeats if they are certain to arrive. Return whether elision started."""
         if self._network.affects_messages and len(leader.replica.members) > 1:
             return False
         if not leader.replica.is_idle(()):
@@ -78,7 +78,7 @@ class HeartbeatElision:
         )
 
     def _listeners_of(self, leader: ReplicatedLog) -> tuple[ReplicatedLog, ...] | None:
-        """The running members that receive every heartbeat. None if a member's path is lossy or works one way only."""
+        """Return the running members that receive every heartbeat, or None if a path is lossy or one-way."""
         found: list[ReplicatedLog] = []
         if leader.is_paused:
             return None

@@ -21,7 +21,7 @@ Member = tuple[str, int]
 
 
 class _Operation(Protocol):
-    """``nuwa.operation``."""
+    """The fields of the ``nuwa.operation`` fact that these invariants read."""
 
     owner: str
     op: str
@@ -31,7 +31,7 @@ class _Operation(Protocol):
 
 
 class Agreement(Invariant):
-    """NW1: agreement."""
+    """NW1: all members agree on the value chosen for each log slot."""
 
     id = "NW1"
     name = "replog.agreement"
@@ -53,7 +53,7 @@ class Agreement(Invariant):
 
 
 class PromisesAreKept(Invariant):
-    """NW2: promises are kept, also across restarts, unless the disk was lost."""
+    """NW2: a member's promised ballot never decreases, even across restarts, unless its disk was lost."""
 
     id = "NW2"
     name = "replog.monotonic-ballots"
@@ -87,7 +87,10 @@ class PromisesAreKept(Invariant):
 
 
 class LogsSurviveRestarts(Invariant):
-    """NW2R: accepted slots survive restarts. A loss breaks agreement only if the other holders miss an election."""
+    """NW2R: durably accepted slots survive a member's restart.
+
+    Losing a slot breaks agreement only if the other members that store the slot miss an election.
+    """
 
     id = "NW2R"
     name = "replog.log-survives-restart"
@@ -128,7 +131,7 @@ class LogsSurviveRestarts(Invariant):
 
 
 class NothingBelowAPromise(Invariant):
-    """NW2a: the rule of the acceptor."""
+    """NW2a: an acceptor accepts no value under a ballot lower than the ballot it has promised."""
 
     id = "NW2a"
     name = "replog.no-accept-below-promise"
@@ -231,7 +234,10 @@ class AppliedPrefix(Invariant):
 
 
 class AcknowledgedIsDurable(KnowsMembers):
-    """NW5: checked against the disks at the time of the reply. A disk that was lost meanwhile still counts."""
+    """NW5: a write is durable on a majority of disks when it is acknowledged.
+
+    A disk that stored the write and was lost before the reply still counts.
+    """
 
     id = "NW5"
     name = "replog.acknowledged-writes-durable"
@@ -268,7 +274,7 @@ class AcknowledgedIsDurable(KnowsMembers):
 
 
 class MembersChangeByOne(KnowsMembers):
-    """NW14: membership changes."""
+    """NW14: each membership change adds or removes exactly one member."""
 
     id = "NW14"
     name = "replog.single-member-changes"
@@ -297,8 +303,8 @@ Ballot = tuple[str, int, int]
 class PromisedBeforeUsed(KnowsMembers):
     """NW2b: phase 1 of Paxos ends before phase 2 starts (Lamport, "Paxos made simple", 2001).
 
-    A promise that is not durable does harm only if its member dies at that moment and two leaders meet afterwards.
-    Premature use of a ballot, however, is visible at once on the disks.
+    A promise that is not durable causes harm only if the member dies at that moment and two leaders compete afterwards.
+    This invariant checks the disks instead, where premature use of a ballot is visible at once.
     """
 
     id = "NW2b"
@@ -342,7 +348,7 @@ class PromisedBeforeUsed(KnowsMembers):
 
     @staticmethod
     def _founds(ballot: Ballot) -> bool:
-        """Whether it is the ballot of a group's first leader, which all members have promised before the run starts."""
+        """Return whether this is the first leader's ballot, which all members promise before the run starts."""
         return ballot[1] == 1
 
 

@@ -1,4 +1,4 @@
-"""Metrics of replicated logs: Nuwa's and that of Pangu's masters."""
+"""Metrics of the replicated logs of Nuwa and of the Pangu masters."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted
 
 
 def elections(tables: Tables) -> Measured:
-    """Leaders elected after the first of each log."""
+    """Count the leader elections, excluding the first election of each log."""
     groups = tables.column("replog.leader_elected", "group").astype(str)
     return float(len(groups) - len(np.unique(groups)))
 

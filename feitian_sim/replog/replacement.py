@@ -1,7 +1,7 @@
-"""Replacement of a member by a newcomer, in steps between which the group always has its full majority. Pure.
+"""Pure logic for replacing a group member in steps that always preserve a majority.
 
-The newcomer learns the log first, then it becomes a member, and then the other member leaves. Without a newcomer a
-member only leaves, and without a leaving member one only joins.
+The new member first catches up with the log, then joins, and then the old member leaves. The same steps also cover only
+removing or only adding a member.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ def next_members(
     has_learned: bool,
     is_held_by: Callable[[tuple[int, ...]], bool],
 ) -> tuple[tuple[int, ...] | None, str]:
-    """The next membership, or None; and what the replacement waits for, empty when it is done.
+    """Return the next membership (or None) and the condition that the replacement is waiting for.
 
-    ``has_learned``: whether the newcomer knows the log; ``is_held_by(members)``: whether a majority of these has answered
-    recently.
+    The condition is empty when the replacement is done. ``has_learned`` is whether the new member has caught up with the
+    log. ``is_held_by(members)`` returns whether a majority of ``members`` has answered recently.
     """
     if joining in members and leaving not in members:
         return None, ""

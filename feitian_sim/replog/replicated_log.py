@@ -64,7 +64,7 @@ class StateMachine(Protocol):
     """The replicated state. It is deterministic: the same commands give the same state and results on every member."""
 
     def apply(self, index: int, command: Any) -> Any:
-        """Apply the next command. Its proposer gets the result."""
+        """Apply the next command and return the result for its proposer."""
         ...
 
     def image(self) -> tuple[Any, int]:
@@ -72,16 +72,18 @@ class StateMachine(Protocol):
         ...
 
     def restore(self, image: Any) -> None:
-        """Replace the state by an image."""
+        """Replace the state with a copy returned by :meth:`image`."""
         ...
 
 
 class ReplicatedLog:
-    """One incarnation of one member. ``on_lead(epoch)``, ``on_follow()`` and ``on_members()``, when the members have
-    changed, are lists of callbacks.
+    """One incarnation (process lifetime) of a member of a replicated log.
 
-    Leases and election timers are measured by the monotonic reading of the machine's own clock. The replica states when
-    it must be woken. While heartbeats are elided (:mod:`.heartbeat_elision`) that is hardly ever.
+    ``on_lead(epoch)``, ``on_follow()`` and ``on_members()`` are lists of callbacks, called when this member becomes
+    leader, when it is deposed, and when the membership changes.
+
+    Leases and election timers use the machine's own monotonic clock. The replica reports when it must next be woken,
+    which is rarely while heartbeats are elided (:mod:`.heartbeat_elision`).
     """
 
     __slots__ = (
@@ -235,27 +237,27 @@ class ReplicatedLog:
 
     @property
     def is_paused(self) -> bool:
-        """Whether its process is paused."""
+        """Whether this member's process is paused."""
         return self._owner.paused
 
     @property
     def is_leader(self) -> bool:
-        """Whether it leads and has applied everything chosen before its term."""
+        """Whether this member is the leader and has applied all slots chosen before its term."""
         return self.ready and self.replica.is_leader
 
     @property
     def is_up_to_date(self) -> bool:
-        """Whether it has recovered its log and knows a leader. A newcomer that is no member yet needs no leader."""
+        """Whether this member has recovered its log and knows a leader. A non-member needs no leader."""
         return self.ready and (self.replica.leader is not None or self.me not in self.replica.members)
 
     @property
     def leader(self) -> int | None:
-        """The member that it considers the leader."""
+        """The number of the member that this member considers the leader."""
         return self.replica.leader
 
     @property
     def epoch(self) -> int:
-        """Number of the current leader, which grows with every leader: a fencing token."""
+        """The current ballot number, which increases with every new leader and serves as a fencing token."""
         return self.replica.ballot.number
 
     @property
@@ -265,9 +267,9 @@ class ReplicatedLog:
 
     @property
     def lease_until_ns(self) -> int:
-        """Time, by its machine's clock, until which it may answer reads from its own state.
+        """The time, on the machine's clock, until which this member may serve reads from its local state.
 
-        It is not in the future if the member may not.
+        Without a valid lease, this time is not in the future.
         """
         self._count_elided_heartbeats()
         return self.replica.lease_until_ns(self._clock.monotonic_ns)
@@ -292,7 +294,7 @@ class ReplicatedLog:
         self._execute(self.replica.propose(ticket, command, size_bytes, self._clock.monotonic_ns))
 
     def read(self, on_ready: Callable[[], object], on_lost: Callable[[str], object]) -> None:
-        """Call ``on_ready`` when this member's state is the newest: at once under the lease, else after a round."""
+        """Call ``on_ready`` when the local state is current: at once under a lease, else after a quorum round."""
         if not self.ready:
             on_lost(RECOVERING)
             return
@@ -310,7 +312,10 @@ class ReplicatedLog:
         self._resume_heartbeats()
 
     def replace_member(self, leaving: int | None, joining: int | None) -> str:
-        """At the leader: advance a member replacement by one step. Returns what it waits for; empty when done."""
+        """Advance a member replacement by one step. Call this on the leader.
+
+        Return the condition that the replacement is waiting for, or an empty string when it is done.
+        """
         self._count_elided_heartbeats()
         now_ns, replica = self._clock.monotonic_ns, self.replica
         if joining is not None and self._newcomer[0] != joining:
@@ -491,7 +496,7 @@ class ReplicatedLog:
         self._timer = self._clock.timer(self._owner, due_ns, self._woken)
 
     def _arm_announcement(self) -> None:
-        """Set the timer for announcing the chosen slots to the others, which elided heartbeats do not do."""
+        """Set the timer for announcing chosen slots to the followers, since elided heartbeats announce nothing."""
         due_ns = self.replica.announce_due_ns
         if due_ns is not None and (self._timer is None or not self._timer.active):
             self._timer_due_ns = due_ns
@@ -529,7 +534,7 @@ class ReplicatedLog:
             self._arm_answer_timer()
 
     def _clock_changed(self) -> None:
-        """The machine's clock was changed: reset the timers."""
+        """Reset the timers after the machine's clock has changed."""
         for timer in (self._timer, self._answer_timer):
             if timer is not None:
                 timer.cancel()
@@ -550,12 +555,12 @@ class ReplicatedLog:
         )
 
     def _leader_elides(self) -> bool:
-        """Whether its leader elides the heartbeats to it, so that silence means nothing."""
+        """Return whether the leader elides its heartbeats to this member, in which case silence is expected."""
         leader = self._leader()
         return leader is not None and leader is not self and leader.elides_for(self)
 
     def _leader(self) -> ReplicatedLog | None:
-        """The running member that it considers the leader, perhaps itself."""
+        """Return the running member that this member considers the leader, possibly itself."""
         number = self.replica.leader
         return self._group.running.get(number) if number is not None else None
 
@@ -564,10 +569,10 @@ class ReplicatedLog:
         return self._elision.is_active and self._elision.reaches(member)
 
     def _resume_leader_heartbeats(self, sender: int = -1) -> None:
-        """Resume the leader's heartbeats before handling a message from a ``sender`` that they do not reach.
+        """Resume the leader's heartbeats if ``sender`` is not among the receivers of the elided heartbeats.
 
-        A candidate that the leader does not reach may reach this member, which is bound to its leader by elided
-        heartbeats. Those must be counted first.
+        A candidate that is cut off from the leader may still reach this member. The elided heartbeats commit this member
+        to its leader, so they must be accounted for before the message is handled.
         """
         leader = self._leader() if self._group.eliding else None
         if (
@@ -584,14 +589,14 @@ class ReplicatedLog:
             self._timer = None
 
     def _count_elided_heartbeats(self) -> None:
-        """Renew the lease by the heartbeats elided so far."""
+        """Renew the lease as if the heartbeats elided so far had been sent."""
         if self._elision.is_active:
             sent_ns = self._elision.last_elided_ns(self._clock.monotonic_ns)
             if sent_ns >= 0:
                 self.replica.assume_round(sent_ns, self._elision.numbers)
 
     def _review(self, _: Machine | None = None) -> None:
-        """The state of the data centre has changed: check whether the leader can work, and elision may continue."""
+        """After a change in the data centre, recheck whether the leader can work and elision may continue."""
         if self._vacancy.holder is self:
             members, running = self.replica.members, self._group.running
             reached = sum(self._reaches(running[member]) for member in members if member in running)
@@ -610,7 +615,7 @@ class ReplicatedLog:
             member._review()
 
     def _resume_heartbeats(self) -> None:
-        """Send heartbeats from now on. Each follower gets the time of the last elided one."""
+        """Resume sending heartbeats, and tell each follower the time of the last elided heartbeat."""
         if not self._elision.is_active:
             return
         if self.replica.is_leader:

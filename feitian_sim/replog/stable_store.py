@@ -1,10 +1,10 @@
-"""A member's data on its disk: the journal of its records, and its snapshots, with group commit.
+"""A member's durable storage: a journal of records with group commit, and snapshots.
 
-Records written while a sync runs wait for the next sync, so the disk determines how many are committed together. The
-journal is cut only at a durable record that replaces everything before it.
+Records written during a sync wait for the next sync, so the disk's speed determines the batch size. The journal is
+compacted only at a durable record that supersedes all earlier records.
 
-A tail torn off by a crash is normal: no other member relied on it. If a record that had been durable cannot be read,
-further promises may be lost as well. Both journals then start empty, and the member counts as one that has lost its
+A torn tail after a crash is normal: no other member relied on those records. If a previously durable record cannot be
+read, later promises may be lost as well. Both journals then start empty, and the member is treated as having lost its
 disk.
 """
 
@@ -87,7 +87,7 @@ class StableStore:
         self._before = self._journal.appended_count
 
     def kept(self) -> tuple[list[Any], Snapshot | None]:
-        """The records and the newest snapshot that a restart finds."""
+        """Return the records and the newest snapshot that are on the disk at a restart."""
         snapshots: list[Any] = self._snapshots.records()
         self.snapshot = max(snapshots, key=lambda snapshot: snapshot.index) if snapshots else None
         return self._journal.records(), self.snapshot
@@ -123,7 +123,7 @@ class StableStore:
         self._on_durable(covered)
 
     def cut_before(self, record: int) -> None:
-        """Drop the records before record ``record`` of this incarnation, once that one is durable."""
+        """Drop all records before this incarnation's record number ``record``, once that record is durable."""
         if record <= self.durable:
             self._cut(record)
         else:

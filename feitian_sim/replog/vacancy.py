@@ -1,4 +1,4 @@
-"""Leaderless time (a vacancy): from the loss of a leader until a leader works again, measured while it lasts."""
+"""Measures vacancies: the periods from the loss of a leader until a leader works again."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.kernel import Simulation
 
 
 class Vacancy:
-    """Vacancies of one leadership. ``fact(name, start_ns, elected)`` is emitted at the end of each.
+    """Tracks a group's leaderless periods, emitting ``fact(name, start_ns, elected)`` at the end of each.
 
     A vacancy starts when the leader dies, is deposed, or can no longer work (:meth:`review`), whichever is first. The
     time until the first election is start-up: it counts only if the run ends before any leader is elected.
@@ -28,13 +28,13 @@ class Vacancy:
         self._start()
 
     def taken(self, holder: object) -> None:
-        """A leader was elected."""
+        """Record that ``holder`` was elected leader, which ends the vacancy."""
         self._end(elected=True)
         self.holder = holder
         self._had_leader = True
 
     def left(self, holder: object) -> None:
-        """A leader has died or was deposed; no effect if another has been elected since."""
+        """Start a vacancy because ``holder`` died or was deposed, unless a new leader was already elected."""
         if holder is self.holder:
             self.holder = None
             self._start()

@@ -1,12 +1,12 @@
-"""Report: the figures and the HTML page of a results folder. It reads files and knows no model.
+"""Builds the figures and the HTML page of a results folder from its files, without using the models.
 
-Facts become series (:mod:`.series`). Series become panels of a figure, which records every number that it draws
-(:mod:`.figure_builder`). Each file of :mod:`.figures` is one figure. :mod:`.timeline` has
-what figures over time share: shaded fault windows and the phases of a recovery. ``report.html`` (:mod:`.html`) shows
-the same figures with the summary, the scenario and how to repeat the run.
+Facts are converted to series (:mod:`.series`). Series are drawn in the panels of a figure, which records every number
+that it draws (:mod:`.figure_builder`). Each file of :mod:`.figures` is one figure. :mod:`.timeline` draws the elements
+common to figures over time: shaded fault windows and the phases of a recovery. ``report.html`` (:mod:`.html`) shows the
+same figures with the summary, the scenario and how to repeat the run.
 
-``report(folder)`` writes everything, ``render(folder)`` the figures alone, and ``Plots(folder)`` draws one figure at a
-time for a notebook.
+``report(folder)`` writes everything, ``render(folder)`` writes only the figures, and ``Plots(folder)`` draws one figure
+at a time for a notebook.
 """
 
 from feitian_sim.report.comparison import ComparisonPlots

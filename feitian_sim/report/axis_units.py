@@ -25,7 +25,7 @@ _ROUND_S = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 36
 
 
 def run_time(duration_s: float) -> Scale:
-    """Unit of the time axis of a run; the next larger one is used above 300 s, 300 min and 120 h."""
+    """Return the unit of a run's time axis: s up to 300 s, min up to 300 min, h up to 120 h, then days."""
     limits_s = (300.0, 300 * 60.0, 120 * 3600.0)
     for scale, limit_s in zip(_RUN_TIMES, limits_s, strict=False):
         if duration_s <= limit_s:
@@ -50,7 +50,7 @@ def latency(typical_s: float) -> Scale:
 
 
 def scale_of(unit: str, largest: float) -> Scale:
-    """Unit of an axis for a metric with that unit."""
+    """Return the axis scale for a metric that is measured in ``unit`` and has values up to ``largest``."""
     if unit == "s":
         return latency(largest) if largest < 120 else run_time(10 * largest)
     if unit == "B":

@@ -88,7 +88,7 @@ class Compared:
 
     @property
     def labels(self) -> tuple[str, ...]:
-        """The variants, in order."""
+        """The labels of the variants, in order."""
         return tuple(self.document["variants"])
 
     def style_of(self, label: str) -> SeriesStyle:
@@ -98,7 +98,7 @@ class Compared:
         return SeriesStyle(base.colour, base.dash, base.width, MARKERS[number % len(MARKERS)])
 
     def row(self, metric: str) -> Mapping[str, Any] | None:
-        """A metric's row; None when no run has it."""
+        """Return a metric's row of the comparison, or None if no run measured the metric."""
         return next((row for row in self.document["metrics"] if row["name"] == metric), None)
 
     def values(self, metric: str) -> dict[str, tuple[float, float, float]]:
@@ -122,7 +122,7 @@ class Compared:
         return _Variant(self.folder, plan["points"][self.labels.index(label)]["axes"])
 
     def facts(self, label: str, kind: str) -> list[Mapping[str, Any]]:
-        """The columns of one kind of facts, for each run of a variant that has any."""
+        """Return the columns of the facts of ``kind``, for each run of a variant that recorded such facts."""
         plan = json.loads((self.folder / "plan.json").read_text(encoding="utf-8"))
         number = self.labels.index(label)
         axes = plan["points"][number]["axes"]
@@ -154,7 +154,7 @@ def _is_at(path: Path, folder: Path, axes: Mapping[str, str]) -> bool:
 
 
 def front(compared: Compared) -> Drawing | Omitted:
-    """Pareto fronts: pairs of goals against each other; variants that no other beats in both are ringed."""
+    """Draw pairs of goals against each other, with a ring around each Pareto-optimal variant."""
     pairs = _trade_offs(compared)
     if not pairs:
         return Omitted("no two goals were measured on which the variants differ")
@@ -179,7 +179,10 @@ def front(compared: Compared) -> Drawing | Omitted:
 
 
 def _trade_offs(compared: Compared) -> list[tuple[Part, Part]]:
-    """Pairs of goals in which different variants lead, most important first; else the first two that differ."""
+    """Return the pairs of goals whose best variants differ, most important first.
+
+    If there is no such pair, return the first two goals whose values differ between variants.
+    """
     names = dict.fromkeys((*compared.document["cited"], *compared.document["goals"]))
     rows = [row for name in names if (row := compared.row(name)) and row["better"] and _differs(compared.values(name))]
     significant = [row for row in rows if is_significant(row) or row["name"] in compared.document["cited"]]
@@ -206,7 +209,10 @@ def _costs(compared: Compared, row: Part) -> dict[str, float]:
 
 
 def pareto_optimal(compared: Compared, across: Part, up: Part) -> list[str]:
-    """The Pareto-optimal variants in two metrics, among those that meet the expectations and are not mere bounds."""
+    """Return the variants that are Pareto-optimal in two metrics.
+
+    Variants that miss an expectation, or whose values are only bounds, are excluded.
+    """
     xs, ys = _costs(compared, across), _costs(compared, up)
     eligible = [label for label in across["eligible"] if label in up["eligible"] and label in xs and label in ys]
     points = {label: (xs[label], ys[label]) for label in eligible}
@@ -239,7 +245,7 @@ def _front_panel(builder: FigureBuilder, compared: Compared, across: Part, up: P
 
 
 def _point(panel: Panel, x: Floats, y: Floats, series_style: SeriesStyle, is_bound: bool) -> None:
-    """A mean with its intervals; ``x`` and ``y`` are mean, low and high in the units of the axes."""
+    """Draw a mean with error bars. ``x`` and ``y`` each hold mean, low and high in axis units."""
     drawn = panel.axes.errorbar(
         x[0],
         y[0],
@@ -302,7 +308,7 @@ def _latency_panel(builder: FigureBuilder, compared: Compared, metric: str) -> N
 
 
 def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float], from_zero: bool) -> None:
-    """Use a logarithmic axis where the variants differ by decades; leave room around the points in any case."""
+    """Use a logarithmic axis if values differ by orders of magnitude, and leave room around the points."""
     if min(values) > 0 and max(values) > 20 * min(values):
         getattr(axes, f"set_{which}scale")("log")
         axis = axes.xaxis if which == "x" else axes.yaxis
@@ -330,7 +336,7 @@ def _scale(compared: Compared, metric: str) -> Scale:
 
 
 def recovery_curves(compared: Compared) -> Drawing | Omitted:
-    """The share of the lost replicas that was restored within a time after their loss was detected."""
+    """Draw the share of lost replicas restored against the time since their loss was detected."""
     shown: dict[str, Series] = {}
     for label in compared.labels:
         runs = [
@@ -454,7 +460,7 @@ def _has_line(curves: Mapping[int, Series]) -> bool:
 
 
 def _online(data: RunData) -> dict[str, Took]:
-    """The operations for which users wait, by their names in the figure."""
+    """Return a latency extractor for each user-facing operation, keyed by its label in the figure."""
     for fact in _TENANTS:
         if any(run.count(fact) for run in data.runs):
             subject = fact.partition(".")[0].upper()
@@ -464,7 +470,7 @@ def _online(data: RunData) -> dict[str, Took]:
 
 
 def detection_of_variants(compared: Compared) -> Drawing | Omitted:
-    """Detection of each kind of fault, by the rules of each variant."""
+    """Draw how well the alarm rules of each variant detect each kind of fault."""
     names = [str(row["name"]) for row in compared.document["metrics"] if row["name"].startswith("shennong.")]
     values = {name: compared.values(name) for name in names}
     return detection.draw_detection(

@@ -29,7 +29,7 @@ _PLAIN_REQUEST = "hardware.request"
 
 @dataclass(frozen=True, slots=True)
 class Curves:
-    """The curves of one plot. Each value holds from its time to the next one; NaN where there is none."""
+    """The curves of one plot. Each value applies until the next timestamp; missing values are NaN."""
 
     title: str
     #: ``s``, ``B/s``, ``/s``, ``%``, or empty for a count.
@@ -40,7 +40,7 @@ class Curves:
 
 
 def curves_of(run: StoredRun) -> list[Curves]:
-    """The plots of a run, those that show harm first. A plot of zeros is left out."""
+    """Return the plots of a run, with plots of failures and damage first. All-zero plots are omitted."""
     found: list[Curves] = []
     for source in _SOURCES:
         with suppress(NotRecorded):
@@ -67,7 +67,7 @@ def _reduced(curves: Curves, run: StoredRun) -> Curves:
 
 
 def _levels(title: str, steps: Mapping[str, tuple[Floats, Floats]]) -> Curves:
-    """Counts that change by steps: for each label their times and sizes."""
+    """Build running counts from ``steps``, which maps each label to the times and sizes of its changes."""
     times_s = np.unique(np.concatenate([[0.0], *(at_s for at_s, _ in steps.values())]))
     values = {
         label: np.cumsum(np.bincount(np.searchsorted(times_s, at_s), sizes, len(times_s)), dtype=np.float64)
@@ -77,7 +77,7 @@ def _levels(title: str, steps: Mapping[str, tuple[Floats, Floats]]) -> Curves:
 
 
 def _in_category(changes: Changes, category: int) -> tuple[Floats, Floats]:
-    """The steps of the number of machines in a category."""
+    """Return the times and sizes of the changes in the number of machines in a category."""
     is_in = (changes.values == category).astype(np.float64)
     was_in = np.where(np.diff(changes.places, prepend=-1) == 0, np.roll(is_in, 1), 0)
     moves = is_in != was_in
@@ -91,7 +91,10 @@ def _machines(run: StoredRun) -> Iterator[Curves]:
 
 
 def _loads(run: StoredRun) -> Iterator[tuple[str, Column, Column, Column, Column]]:
-    """Label of each load; start, end and failure of its requests that have ended; which unfinished work belongs to it."""
+    """Yield each load's label, the start, end and failure flag of its ended requests, and a mask.
+
+    The mask selects the rows of unfinished work that belong to the load.
+    """
     kinds_of_load = Counter(requests.load for requests in run.requests)
     ends_as, loads = (column.astype(object) for column in run.columns(Unfinished.kind, "ends_as", "load"))
     for load, kind, rows in run.requests:
@@ -126,7 +129,7 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
 
 
 def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, dict[str, Floats]]:
-    """A table of samples as one curve for each label."""
+    """Split a table of samples into one curve per label."""
     at_s = np.unique(times_s)
     return at_s, {
         str(label): series.held(times_s[labels == label], values[labels == label].astype(np.float64), at_s)

@@ -1,4 +1,7 @@
-"""Figures and page of a durability study, from its ``durability.json``: Pareto front and the three methods."""
+"""Draws the figures and page of a durability study from its ``durability.json``.
+
+The figures show the Pareto front and compare the three estimation methods.
+"""
 
 from __future__ import annotations
 
@@ -34,13 +37,13 @@ _PLAIN = Scale(1.0, "")
 
 
 def read(folder: Path) -> Part:
-    """The document of a results folder."""
+    """Read ``durability.json`` from a results folder."""
     document: Part = json.loads((folder / DOCUMENT).read_text(encoding="utf-8"))
     return document
 
 
 def _point(figures: Part, name: str) -> np.ndarray[tuple[int], np.dtype[np.float64]] | None:
-    """Value, low and high; None where there is no finite value. An end that is not finite is drawn at the value."""
+    """Return a metric's value, low and high, or None if it is not finite. Infinite limits become the value."""
     cell = figures.get(name)
     if cell is None or cell["value"] is None:
         return None
@@ -50,7 +53,7 @@ def _point(figures: Part, name: str) -> np.ndarray[tuple[int], np.dtype[np.float
 
 
 def pareto(document: Part) -> Drawing | Omitted:
-    """Durability against cost and against repair traffic; the variants that no other beats are ringed and joined."""
+    """Draw durability against cost and repair traffic, with Pareto-optimal variants ringed and joined."""
     variants = document["variants"]
     shown = [variant for variant in variants if _point(variant["figures"], _NINES) is not None]
     if not shown:
@@ -121,7 +124,7 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
 
 
 def methods(document: Part) -> Drawing | Omitted:
-    """The expected loss by each applicable method, as a multiple of the answer."""
+    """Draw the expected loss from each applicable method, as a multiple of the study's reported estimate."""
     lost = "durability.lost_bytes"
     variants = [variant for variant in document["variants"] if (variant["figures"].get(lost) or {}).get("value")]
     if not any(sum(bool(found["figures"]) for found in variant["methods"].values()) > 1 for variant in variants):

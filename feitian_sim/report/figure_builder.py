@@ -50,7 +50,7 @@ Row = tuple[str, str, float, str, float | None, str, float | None, float | None]
 
 @dataclass(frozen=True)
 class Omitted:
-    """A figure without data, with the reason."""
+    """Placeholder for a figure that has no data, with the reason."""
 
     reason: str
 
@@ -69,12 +69,12 @@ class Drawing(Figure):
         return f"Drawing(name={self.name!r}, title={self.title!r})"
 
     def savefig(self, *arguments: Any, **options: Any) -> None:
-        """Save it like any Figure, in the style in which it was drawn."""
+        """Save the figure using the style in which it was drawn."""
         with paper_style():
             super().savefig(*arguments, **options)
 
     def image(self, image_format: str) -> bytes:
-        """The picture as svg, pdf or png; each is made once, and again after a change."""
+        """Render the figure as svg, pdf or png. The result is cached until the figure changes."""
         if self.stale:
             self._images.clear()
         if image_format not in self._images:
@@ -98,7 +98,7 @@ class Drawing(Figure):
         return [*paths, write_file(folder, f"{self.name}.csv", self.csv())]
 
     def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
-        """The picture for notebooks: on a screen one and a half times as wide as in print."""
+        """Return a PNG for notebooks, displayed at 1.5 times the print width."""
         return self.image("png"), {"width": round(150 * self.get_size_inches()[0])}
 
 
@@ -138,7 +138,7 @@ class Panel:
         self.builder.note(self, label, series)
 
     def open_mark(self, label: str, x: float, y: float, colour: str) -> None:
-        """Draw a hollow triangle for an operation that had taken this long at the end of the run and had not ended."""
+        """Draw a hollow triangle that marks the age of an operation still unfinished at the end of the run."""
         series_style: dict[str, Any] = {"marker": "^", "markersize": 5, "markerfacecolor": "white", "linestyle": "none"}
         (mark,) = self.axes.plot(
             [x / self.x_scale.factor], [y / self.y_scale.factor], color=colour, clip_on=False, zorder=4, **series_style
@@ -158,7 +158,7 @@ class Panel:
         self.axes.set_ylim(0, 1.6 * max(1.0, largest))
 
     def limit_axes(self, rows: Sequence[Row]) -> None:
-        """End an axis of shares at 100 % unless a value in ``rows`` is larger; start a linear axis of durations at 0."""
+        """Cap percentage axes at 100 % unless ``rows`` has a larger value; start linear duration axes at 0."""
         axes = self.axes
         if self.y_scale.unit in _TIME_UNITS and axes.get_yscale() == "linear" and axes.get_ylim()[0] > 0:
             axes.set_ylim(bottom=0)
@@ -197,7 +197,7 @@ class FigureBuilder:
     """A figure under construction: its panels from top to bottom, its legend entries and its data so far."""
 
     def __init__(self, heights: Sequence[float], width_in: float = COLUMN_IN, columns: int = 1) -> None:
-        """``heights``: of each row of panels, in inches; ``columns``: panels side by side, filled row by row."""
+        """Create a grid of panels, filled row by row. ``heights`` holds the height of each row in inches."""
         self.width_in = width_in
         self.heights_in = list(heights)
         self.label_break = " " if len(heights) == 1 else "\n"
@@ -215,7 +215,7 @@ class FigureBuilder:
         self._rows: list[Row] = []
 
     def panel(self, name: str, x_scale: Scale, y_scale: Scale, y_label: str) -> Panel:
-        """The next panel, row by row from the top."""
+        """Create the next panel, filling the grid row by row from the top."""
         panel = Panel(self, self._free.pop(0), name, x_scale, y_scale, y_label)
         self.panels.append(panel)
         return panel
@@ -230,7 +230,7 @@ class FigureBuilder:
         self._free.pop(0).set_axis_off()
 
     def mark(self, label: str, artist: Artist) -> None:
-        """Name a fault window or a phase in the legend below the panels; a label appears once."""
+        """Add a fault window or a phase to the legend below the panels. Each label appears once."""
         self._marks.setdefault(label, artist)
 
     def mark_hollow(self, label: str = "hollow: lower bound") -> None:
@@ -242,7 +242,7 @@ class FigureBuilder:
         self.mark("Pareto-optimal", Line2D([], [], linestyle="none", **{**RING, "markersize": 7}))
 
     def mark_series(self, label: str, series_style: SeriesStyle) -> None:
-        """Name a series of points in the legend, with a filled marker even if some of its points are hollow."""
+        """Add a series of points to the legend, with a filled marker even if some of its points are hollow."""
         self.mark(
             label, Line2D([], [], color=series_style.colour, linestyle="none", marker=series_style.marker, markersize=4)
         )
@@ -310,6 +310,6 @@ def short_count(value: float) -> str:
 
 
 def base_unit(unit: str) -> str:
-    """The unit of recorded data: seconds, bytes, bytes per second or ratios, whatever unit the axis shows."""
+    """Return the base unit in which data for an axis ``unit`` is recorded: seconds, bytes, bytes/s or ratio."""
     parsed = parse_numbers([f"1{unit.removeprefix('1')}"])
     return unit if parsed is None else parsed[0]

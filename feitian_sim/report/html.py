@@ -1,7 +1,7 @@
-"""HTML page of a result: one file with everything about it, which opens offline and can be printed.
+"""Builds the HTML report of a result: one self-contained file that opens offline and can be printed.
 
-Figures are the same SVG as in ``figures/``, inline and with ids of their own; the page refers to no other address. All
-its content comes from the results folder, so that the page and the tables cannot differ.
+Figures are the same SVG as in ``figures/``, inlined with unique ids. The page loads no external resource. All its content
+comes from the results folder, so the page and the tables cannot differ.
 """
 
 from __future__ import annotations
@@ -99,7 +99,7 @@ def shown_figure(drawing: Drawing) -> dict[str, Any]:
 
 
 def _quantity_rows(quantities: Iterable[Quantity]) -> list[dict[str, Any]]:
-    """A row for each value; a definition that the statistics of one metric share is shown once, in the first row."""
+    """Return a table row for each value. A definition shared by a metric's statistics appears only once."""
     rows = []
     for (_, definition), group in groupby(quantities, key=lambda row: (part_of(row.metric), row.definition)):
         members = list(group)
@@ -159,7 +159,7 @@ def _opening(data: RunData) -> dict[str, Any]:
 
 
 def _rollout_rows(data: RunData) -> list[dict[str, Any]]:
-    """The rollouts of run 0: how each ended, and its batches, those of a role together."""
+    """Return the outcome of each rollout in run 0, with its batches grouped by role."""
     return [
         {
             "what": rollout.what,

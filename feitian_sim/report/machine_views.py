@@ -29,7 +29,7 @@ _WHOLE = 10_000
 
 
 class Category(NamedTuple):
-    """A value of a view: its name, its colour as the style sheet calls it, and a sign that does not need colour."""
+    """A discrete value of a view: its label, its colour name in the style sheet, and a symbol."""
 
     label: str
     tone: str
@@ -52,7 +52,10 @@ _VERSION_TONES = (("blue", "●"), ("green", "■"), ("purple", "▲"), ("sky", 
 
 
 class Changes(NamedTuple):
-    """From ``times_s`` on the machine at ``places`` has ``values``. Sorted by place, then by time."""
+    """Value changes as parallel arrays: machine index ``places[i]`` has ``values[i]`` from ``times_s[i]`` on.
+
+    Entries are sorted by machine index, then by time.
+    """
 
     places: Ints
     times_s: Floats
@@ -61,7 +64,10 @@ class Changes(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """A view, with its changes for each choice that it offers; no choices if the run did not record its facts."""
+    """A per-machine quantity over time, with a list of changes for each option that the user can choose.
+
+    ``choices`` is empty if the run did not record the required facts.
+    """
 
     id: str
     title: str
@@ -85,7 +91,7 @@ def changes_of(places: npt.ArrayLike, times_s: npt.ArrayLike, values: npt.ArrayL
 
 
 def listed_changes(rows: Iterable[tuple[int, float, int]]) -> Changes:
-    """The same as :func:`changes_of`, from rows of place, time and value."""
+    """Like :func:`changes_of`, but takes rows of machine index, time and value."""
     return changes_of(*np.array(list(rows), dtype=np.float64).reshape(-1, 3).T)
 
 
@@ -148,7 +154,7 @@ def _shares(parts: Column, wholes: Column) -> Ints:
 
 
 def _sampled(run: StoredRun, used: str, installed: str) -> Changes:
-    """A column of the samples of machines, as a share of what is installed."""
+    """Return each machine's sampled ``used`` column as a share of its ``installed`` capacity."""
     if "hardware.machine_use" not in run.facts:
         raise NotRecorded(f"This run has no samples of single machines. Run it again with {SAMPLE_OPTION}")
     names, amounts = run.columns("hardware.machine_installed", "machine", installed)

@@ -37,7 +37,7 @@ _PACKETS_AT_ONCE = 20_000
 
 @dataclass(frozen=True, slots=True)
 class Exported:
-    """A trace that was written. ``slices``: by category; those of facts have no duration."""
+    """Summary of an exported trace. ``slices`` counts slices by category; fact slices have no duration."""
 
     path: Path
     machines: int
@@ -70,7 +70,10 @@ def check_installed() -> None:
 def write_trace(
     run: StoredRun, recording: CallRecording, output: Path | None = None, from_s: float = 0.0, to_s: float = inf
 ) -> Exported:
-    """Write what a run did between two times, by default into its results folder. Raises EnvironmentFailure."""
+    """Write a Perfetto trace of a run from ``from_s`` to ``to_s``, by default into its results folder.
+
+    Raises EnvironmentFailure.
+    """
     check_installed()
     path = output or child(run.results.directory, f"trace{f'-{run.number}' if run.number else ''}.pftrace")
     sources = (
@@ -119,7 +122,7 @@ def _faults(run: StoredRun) -> Iterator[_Slice]:
 
 
 def _fields(run: StoredRun, kind: str, rows: Any) -> Iterator[dict[str, Any]]:
-    """Some facts of a kind, each with the name by which ``feitian why`` knows it."""
+    """Yield the fields of the given rows of a fact table, each with its id for ``feitian why``."""
     columns = run.facts[kind]
     for row, *values in zip(rows.tolist(), *(column[rows].tolist() for column in columns.values()), strict=True):
         yield {"fact": f"{kind}:{row}", **dict(zip(columns, values, strict=True))}
@@ -205,7 +208,7 @@ class _Writer:
         self._lanes: dict[tuple[str, str], list[tuple[float, int]]] = {}
 
     def group(self, name: str) -> int:
-        """The track of a machine or another group."""
+        """Return the id of the track for a machine or another group, creating the track if needed."""
         if name not in self._groups:
             track = self._track()
             self._groups[name] = track.uuid
@@ -213,7 +216,7 @@ class _Writer:
         return self._groups[name]
 
     def slice(self, slice_: _Slice) -> None:
-        """Write a slice. Slices come in the order of their starts."""
+        """Write a slice. Slices must be passed in order of start time."""
         lanes = self._lanes.setdefault((slice_.group, slice_.track), [])
         is_instant = slice_.end_ns == slice_.start_ns
         if lanes and lanes[0][0] < slice_.start_ns:

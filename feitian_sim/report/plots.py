@@ -79,7 +79,7 @@ class Plots:
         return self.draw("completion", width_in, baseline)
 
     def job_gantt(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Gantt chart of the most eventful job."""
+        """Gantt chart of the job with the most failed and backup attempts."""
         return self.draw("job-gantt", width_in, baseline)
 
     def job_dag(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
@@ -111,7 +111,7 @@ class Plots:
         return self.draw("instances", width_in, baseline)
 
     def migrations(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Rounds of live migrations, and how long they took and paused their instances."""
+        """Pre-copy rounds, duration and downtime of live migrations."""
         return self.draw("migrations", width_in, baseline)
 
     def databases(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
@@ -119,7 +119,7 @@ class Plots:
         return self.draw("databases", width_in, baseline)
 
     def pages(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Pages of web applications, how long users wait for them, and the instances behind them, over time."""
+        """Page rate, page latency and serving instances of web applications, over time."""
         return self.draw("pages", width_in, baseline)
 
     def layers(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
@@ -131,7 +131,7 @@ class Plots:
         return self.draw("queries", width_in, baseline)
 
     def waiting(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Share of requests that wait longer than a time."""
+        """Tail distribution of the time that requests wait for a CPU core."""
         return self.draw("waiting", width_in, baseline)
 
     def coordination(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:

@@ -1,7 +1,7 @@
-"""Data of a results folder for figures and the HTML page.
+"""Loads the data of a results folder for figures and the HTML page.
 
-The report knows files and facts, never a model. It reads the tables of each run, the baseline (the same scenario without
-its faults, where it was run), the summary with its verdicts, and the resolved scenario.
+The report uses only files and facts, never a model. It reads the tables of each run, the baseline (the same scenario
+without its faults, if that was run), the summary with its verdicts, and the resolved scenario.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class RunData:
 
     def __init__(self, folder: str | Path) -> None:
         self.folder = check_tree(Path(folder))
-        #: The manifest: how, from what and with which versions the results were made.
+        #: The manifest, which records the command, inputs and package versions that produced the results.
         self.manifest = _document(self.folder / "manifest.json")
         self._summary = _document(self.folder / "summary.json")
 
@@ -118,7 +118,7 @@ class RunData:
 
     @cached_property
     def warmup_s(self) -> float:
-        """Length of the warm-up, which metrics leave out; that of run 0 if it was detected run by run."""
+        """Length of the warm-up, which metrics exclude. If it was detected per run, this is the value of run 0."""
         found = self.folder / "runs" / "base" / "run=0000" / "summary.json"
         if self.scenario.get("warmup_rule") == "mser-5" and found.is_file():
             return float(_document(found)["warmup_s"])

@@ -124,7 +124,7 @@ def _servers(folder: Path, axes: Mapping[str, str]) -> int:
 
 
 def _column(points: Sequence[Mapping[str, Any]], metric: str, what: str) -> Floats:
-    """A metric at all points; the limits of its interval equal its value where there is only one run."""
+    """Return a metric's value, low or high limit at each sweep point. With one run, limits equal the value."""
     found = []
     for point in points:
         row = next((row for row in point["metrics"] if row["name"] == metric), None)

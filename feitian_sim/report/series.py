@@ -59,12 +59,12 @@ def spread_rate(start_s: Floats, end_s: Floats, amounts: Floats, window_edges: F
 
 
 def counts(times_s: Floats, window_edges: Floats) -> Floats:
-    """Number of instants in each window."""
+    """Count the timestamps that fall in each window."""
     return np.histogram(times_s, bins=window_edges)[0].astype(np.float64)
 
 
 def peaks(times_s: Floats, steps: Floats, window_edges: Floats) -> Floats:
-    """The highest value in each window of a count that changes by steps; at one instant, decreases come first."""
+    """Return each window's peak of a counter that changes by ``steps``. On ties, decreases apply first."""
     order = np.lexsort((steps, times_s))
     times_s, levels = times_s[order], np.cumsum(steps[order])
     highest = held(times_s, levels, window_edges[:-1])
@@ -73,7 +73,7 @@ def peaks(times_s: Floats, steps: Floats, window_edges: Floats) -> Floats:
 
 
 def window_of(times_s: Floats, window_edges: Floats) -> npt.NDArray[np.int64]:
-    """The window of each instant; the end of the run belongs to the last window."""
+    """Return the window index of each timestamp. The end of the run belongs to the last window."""
     index = np.searchsorted(window_edges, times_s, side="right") - 1
     return np.clip(index, 0, len(window_edges) - 2).astype(np.int64)
 
@@ -96,14 +96,14 @@ def window_percentiles(times_s: Floats, values: Floats, window_edges: Floats, pe
 
 
 def window_largest(times_s: Floats, values: Floats, window_edges: Floats) -> Floats:
-    """The largest of the values in each window, none of them negative; NaN where there is none."""
+    """Return the maximum of the non-negative ``values`` in each window, or NaN for an empty window."""
     found = np.full(len(window_edges) - 1, -1.0)
     np.maximum.at(found, window_of(times_s, window_edges), values)
     return np.where(found < 0, np.nan, found)
 
 
 def held(times_s: Floats, values: Floats, at_s: Floats, before: float = 0.0) -> Floats:
-    """The last known value at each instant; ``before`` until the first one is known."""
+    """Return the latest value at each time in ``at_s``, or ``before`` for times before the first value."""
     if not len(times_s):
         return np.full(len(at_s), before)
     index = np.searchsorted(times_s, at_s, side="right") - 1
@@ -124,7 +124,10 @@ def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
 
 
 def thinned(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, Floats]:
-    """At most ``points`` of a curve by rank, with both ends: half evenly spaced, half denser towards the end."""
+    """Downsample a curve to at most ``points`` points, keeping both ends.
+
+    Half of the points are evenly spaced by rank, and half become denser towards the end.
+    """
     if len(x) <= points:
         return x, y
     evenly = np.linspace(0, len(x) - 1, points // 2)

@@ -39,10 +39,10 @@ class NotRecorded(Exception):
 
 
 class StoredRun:
-    """Run number ``number`` of a results folder, counted over all variants.
+    """One finished run of a results folder. ``number`` is the run's index, counted over all variants.
 
-    Raises EnvironmentFailure for a folder that is no result, is incomplete or has another format, and ScenarioError for
-    a number that it does not have.
+    Raises EnvironmentFailure if the folder holds no results, is incomplete or has another format. Raises ScenarioError if
+    there is no run with that number.
     """
 
     def __init__(self, directory: str | Path, number: int = 0) -> None:
@@ -85,7 +85,10 @@ class StoredRun:
             raise ScenarioError(f"--from is {format_seconds(from_s)}: it must be before {end}")
 
     def columns(self, kind: str, *names: str) -> tuple[Column, ...]:
-        """Some columns of a table; empty if no such fact happened. Raises NotRecorded if a column is missing."""
+        """Return the named columns of a fact table, or empty columns if no fact of ``kind`` was recorded.
+
+        Raises NotRecorded if the table lacks a column.
+        """
         found = self.facts.get(kind)
         if not found:
             return tuple(np.zeros(0) for _ in names)
@@ -110,7 +113,7 @@ class StoredRun:
 
     @cached_property
     def servers(self) -> list[str]:
-        """The servers, rack by rack; also those that join later."""
+        """The names of the servers in rack order, including servers that join during the run."""
         kinds = ("hardware.disk_use", "hardware.machine_switched_off")
         return sorted({name for kind in kinds for (name,) in self.rows(kind, "machine")}, key=natural_order)
 

@@ -31,7 +31,7 @@ _DECADES = 50
 
 @dataclass(frozen=True, slots=True)
 class _Axis:
-    """A numeric axis: its key, the number of each value in the base unit, and the unit in which values were written."""
+    """A numeric sweep axis: its key, its values converted to the base unit, and the unit they were written in."""
 
     key: str
     numbers: Mapping[str, float]

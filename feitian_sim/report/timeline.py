@@ -62,7 +62,7 @@ def time_scale(data: RunData) -> Scale:
 
 
 def draw_timeline(builder: FigureBuilder, data: RunData) -> None:
-    """Shade the faults, mark the phases, and use the same time axis for all panels of the sheet."""
+    """Shade the faults, mark the phases, and give all panels of the figure the same time axis."""
     if not data.runs:
         return
     scale = time_scale(data)
@@ -91,7 +91,7 @@ def draw_span(builder: FigureBuilder, data: RunData, start_s: float, end_s: floa
 
 
 def draw_time_axis(builder: FigureBuilder, data: RunData) -> None:
-    """The same time axis for all panels of the sheet, with the warm-up shaded."""
+    """Give all panels of the figure the same time axis, and shade the warm-up."""
     scale = time_scale(data)
     for panel in builder.panels:
         panel.axes.set_xlim(0, data.duration_s / scale.factor)
@@ -105,7 +105,7 @@ def draw_time_axis(builder: FigureBuilder, data: RunData) -> None:
 
 
 def draw_instants(builder: FigureBuilder, label: str, times_s: list[float], marker: str, colour: str) -> None:
-    """Mark instants in a row above the top panel: by ticks (``|``), or else with a line through all panels."""
+    """Draw markers at ``times_s`` above the top panel. Markers other than ``|`` also get a vertical line."""
     if not times_s:
         return
     scale = builder.panels[0].x_scale
@@ -139,7 +139,7 @@ def _faults(builder: FigureBuilder, windows: tuple[Window, ...], scale: Scale) -
 def _shade(
     builder: FigureBuilder, label: str, window: Window, scale: Scale, fill: tuple[str, str], *, is_veil: bool = False
 ) -> None:
-    """Shade a window in all panels. ``is_veil``: over the other windows, which show through."""
+    """Shade a time window in all panels. With ``is_veil``, draw it translucently over the other windows."""
     colour, hatch = fill
     series_style: dict[str, Any] = {"facecolor": colour, "hatch": hatch, "edgecolor": "#BBBBBB"}
     series_style |= {"alpha": 0.45} if is_veil else {}

@@ -1,8 +1,8 @@
-"""Export of a job that ran as WfFormat 1.5 (WfCommons), from facts alone.
+"""Exports a simulated job as WfFormat 1.5 (WfCommons), using only the recorded facts.
 
-An instance of a task becomes a task of the workflow. It depends on every instance of the tasks that its own task depends
-on, as in a shuffle. Where that would give more than a million edges, each task becomes a single one, with its wall time.
-Facts do not include the bytes, so there are no files. Simulated time 0 is the Unix epoch.
+Each task instance becomes a workflow task. It depends on every instance of the tasks that its own task depends on, as in
+a shuffle. If that would create more than a million edges, each task becomes a single workflow task with its wall time.
+Facts do not record data sizes, so the workflow has no files. Simulated time 0 is the Unix epoch.
 """
 
 from __future__ import annotations
@@ -28,7 +28,10 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 def export_job(folder: Path, job: str | None = None) -> tuple[str, dict[str, Any]]:
-    """A job of run 0 and its document; without a name the most eventful one. Raises ScenarioError if there is none."""
+    """Return the name and the WfFormat document of a job of run 0.
+
+    The default is the job with the most failed and backup attempts. Raises ScenarioError if there is no such job.
+    """
     data = RunData(folder)
     run = data.runs[0] if data.runs else None
     columns = run.columns(STARTED) if run is not None else {}

@@ -1,7 +1,7 @@
-"""The active leader of a service, as the simulation itself sees it, and its receipt of elided heartbeats.
+"""The simulator's ground-truth view of a service's active leader, which receives elided heartbeats.
 
-No process of the platform uses this: each finds the leader through Nuwa. Heartbeat elision (:mod:`.heartbeats`) checks
-here whether a heartbeat would certainly arrive.
+No simulated process uses this view: each finds the leader through Nuwa. Heartbeat elision (:mod:`.heartbeats`) uses it to
+check whether a heartbeat would certainly arrive.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from feitian_sim.runtime.elected_server import ElectedServer
 
 
 class Numbered(Protocol):
-    """A term with its epoch."""
+    """A leader's term, identified by its epoch."""
 
     @property
     def epoch(self) -> int:
@@ -33,7 +33,7 @@ class ActiveLeader(Generic[Term]):
 
     @property
     def serving(self) -> ElectedServer[Term] | None:
-        """The server that leads; the newest if several consider themselves the leader; None when there is none."""
+        """The current leader, or None. If several servers claim leadership, the highest epoch wins."""
         return max((server for server in self._servers if server.term is not None), key=_epoch, default=None)
 
     @property
@@ -57,13 +57,13 @@ class ActiveLeader(Generic[Term]):
         return self._network.reachable(machine, serving.machine) and not self._network.impaired(machine, serving.machine)
 
     def elide(self, server: str, elided: bool) -> None:
-        """From now on the heartbeats of a server are elided, or are simulated again.
+        """Record whether a server's heartbeats are elided from now on.
 
         Leaders that only acknowledge heartbeats need not override this or :meth:`record_contact`.
         """
 
     def record_contact(self, server: str, at_ns: int) -> None:
-        """The last elided heartbeat of a server arrived at ``at_ns``."""
+        """Record that a server's last elided heartbeat arrived at ``at_ns``."""
 
 
 def _epoch(server: ElectedServer[Term]) -> int:

@@ -1,4 +1,4 @@
-"""What a subsystem's cell is built from: the simulation, Kuafu, credentials, and the cells that were built before."""
+"""The inputs for building a subsystem's cell: the simulation, Kuafu, credentials, and earlier cells."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ Vacate = Callable[[Endpoint, str, bool, Callable[[], object]], object]
 
 
 class CellContext:
-    """Builds the cells of one simulation, and keeps what the rest of the platform needs of them.
+    """Builds the cells of one simulation and collects their processes, leaders and hooks.
 
-    ``policies`` returns a new object of the user's own class at a key of the scenario, or None if there is none.
-    ``programs`` are the users' own classes that loads name, by their references. ``added_later``: machines that may be
-    absent at the start. ``data_file``: the path of a file that the scenario names.
+    ``policies(key)`` returns a new instance of the user-defined class at a scenario key, or None if there is none.
+    ``programs`` holds the user-defined classes that loads name, keyed by reference. ``added_later`` lists machines that
+    may be absent at the start. ``data_file(name)`` returns the path of a file that the scenario names.
     """
 
     def __init__(
@@ -104,8 +104,7 @@ class CellContext:
         return found
 
     def policy(self, key: str, default: Callable[[], Any] = lambda: None) -> Any:
-        """An object of the user's own class at a key of the scenario (``pangu.placement``), else what ``default``
-        makes."""
+        """Return the user-defined policy at a scenario key such as ``pangu.placement``, or else ``default()``."""
         own = self._policies(key)
         return own if own is not None else default()
 
@@ -121,11 +120,12 @@ class CellContext:
         leads: Callable[[T], object] | None = None,
         name: str = "",
     ) -> list[T]:
-        """A server on each machine of a role, made by ``make(machine, number)``. They start when the cell is built.
+        """Create a server on each machine of a role by calling ``make(machine, number)``.
 
-        A server has its process as ``daemon``, or ``boot(owner)``, which starts an incarnation, and perhaps the ``disk``
-        of its journal. ``name`` is then that of the processes, by default the role with a number. ``leads(server)`` says
-        whether a server is the leader, where the role elects one.
+        The servers start when the cell is built. Each server must provide either its process as ``daemon``, or a method
+        ``boot(owner)`` that starts an incarnation and optionally the ``disk`` of its journal. In the second case ``name``
+        is the process name, by default the role with a number. For a role that elects a leader, ``leads(server)`` returns
+        whether a server is the leader.
         """
         places = [(make(machine, number), machine) for number, machine in enumerate(self.machines(role))]
         for number, (server, machine) in enumerate(places):
@@ -140,17 +140,17 @@ class CellContext:
         return [server for server, _ in places]
 
     def host(self, daemon: Daemon) -> None:
-        """Start a process when the cell is built, and let faults reach it."""
+        """Register a process as a fault target, and start it when the cell is built."""
         self.daemons.append(daemon)
         self._hosted.append(daemon)
 
     def installed_later(self, daemon: Daemon) -> None:
-        """Let faults reach a process that is installed during the run."""
+        """Register a process that is installed during the run as a fault target."""
         for installed in self.on_installed:
             installed(daemon)
 
     def election(self, service: str, directory: str, session_ns: int) -> LeaderElection:
-        """The election of the leader of ``nuwa://cell/service``; candidates have sessions of ``session_ns``."""
+        """Create the leader election of ``nuwa://cell/service``, with a session timeout of ``session_ns``."""
         election = LeaderElection(self.sim, self.cell(NuwaCell), service, directory, session_ns)
         self.datacenter.on_change(lambda _: election.review(self.datacenter.network))
         return election

@@ -1,4 +1,4 @@
-"""Nuwa in the table of subsystems. It is declared here because its package lies below this one."""
+"""Declares the Nuwa subsystem. The declaration is here because Nuwa's package is in a lower layer."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _OPERATOR_PORT = 7204
 
 
 def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
-    """A Nuwa cell. Its servers start last, when all sessions and files that exist since before time 0 are prepared."""
+    """Build a Nuwa cell. Its servers start last, after all initial sessions and files have been prepared."""
     from feitian_sim.nuwa.member_changes import MemberChanges
     from feitian_sim.nuwa.wiring import NuwaCell
 

@@ -1,4 +1,4 @@
-"""Users' own classes as a scenario names them, before they are loaded."""
+"""References to user-defined classes in a scenario, before the classes are loaded."""
 
 from __future__ import annotations
 
@@ -11,8 +11,7 @@ from feitian_sim.runtime.lint import KeyPath
 
 @dataclass(frozen=True, slots=True)
 class Named:
-    """A class that a scenario names: its key and options, the class that it must extend, and the methods that it must
-    have."""
+    """A reference to a user-defined class: its scenario key, options, required base class and methods."""
 
     path: KeyPath
     reference: str
@@ -24,7 +23,7 @@ class Named:
 
 
 def taken_apart(value: str | Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
-    """The reference and the options of ``file.py:Class`` or ``{kind: file.py:Class, ...}``."""
+    """Split ``file.py:Class`` or ``{kind: file.py:Class, ...}`` into the class reference and its options."""
     if isinstance(value, str):
         return value, {}
     return str(value["kind"]), {name: option for name, option in value.items() if name != "kind"}

@@ -21,7 +21,10 @@ _TERMS = 1 << 16
 
 
 class ElectedServer(ABC, Generic[Term]):
-    """One process of an elected service, through all its restarts. ``rejection``: its error code while not leading."""
+    """One process of a service that elects a leader, across all its restarts.
+
+    ``rejection`` is the error code with which it rejects requests while it is not the leader.
+    """
 
     def __init__(self, process: ServerProcess, election: LeaderElection, rejection: str) -> None:
         self.process = process
@@ -41,7 +44,7 @@ class ElectedServer(ABC, Generic[Term]):
     def serve(
         self, message_class: type, handler: Callable[[Term, IncomingCall], object], need: Need, *, once: bool = False
     ) -> None:
-        """Have ``handler(term, call)`` called for each permitted request of this class that reaches the leader."""
+        """Register ``handler(term, call)`` for permitted ``message_class`` requests that reach the leader."""
 
         def served(call: IncomingCall) -> None:
             if self.term is None:
@@ -73,34 +76,35 @@ class ElectedServer(ABC, Generic[Term]):
 
     @property
     def is_elected(self) -> bool:
-        """Whether this server is elected, and no other can be."""
+        """Whether this server is currently the only elected leader."""
         return self._candidacy.is_leader
 
     @property
     def epoch(self) -> int:
-        """The number of its current term; 0 while it is not elected.
+        """The number of this server's current term, or 0 while it is not elected.
 
-        It grows with every leader, and also when a leader resumes after its session was uncertain for a while.
+        The epoch increases with every new leader, and also when a leader resumes after its session was temporarily in
+        doubt.
         """
         token = self._candidacy.candidate.token
         return token * _TERMS + self._terms if token else 0
 
     @property
     def recovering_since_ns(self) -> int | None:
-        """When the server was elected, while it does not serve yet; None otherwise."""
+        """The time of this server's election if it is still recovering and not yet serving; otherwise None."""
         return self._elected_ns if self._elected_ns >= 0 and self.term is None and self.process.alive else None
 
     @property
     def client(self) -> NuwaClient:
-        """The session that won the election: what is written in it fails after another process has been elected."""
+        """The Nuwa session that won the election. Its writes fail once another process has been elected."""
         return self._candidacy.client
 
     def announce(self) -> None:
-        """Register the server as the leader, so that every machine finds it: it serves from now on."""
+        """Register this server as the leader, so that every machine can find it and send it requests."""
         self._candidacy.announce()
 
     def step_down(self) -> None:
-        """Give up the leadership, and become the last of the candidates."""
+        """Give up the leadership and rejoin the election at the back of the queue."""
         self._was_deposed()
         self._candidacy.step_down()
 
@@ -114,10 +118,10 @@ class ElectedServer(ABC, Generic[Term]):
 
     @abstractmethod
     def elected(self) -> None:
-        """The server has been elected: recover the state, set :attr:`term`, then :meth:`announce`."""
+        """Handle winning the election: recover the state, set :attr:`term`, then call :meth:`announce`."""
 
     def deposed(self) -> None:
-        """Another server may be elected from now on, and the term is over: stop any other leader-only work."""
+        """Handle losing the leadership: stop any remaining leader-only work, as another server may be elected."""
 
     def ended(self, term: Term) -> None:
-        """The server no longer serves, because it was deposed or died: end the term's in-flight work."""
+        """End the in-flight work of ``term`` after the server was deposed or died."""

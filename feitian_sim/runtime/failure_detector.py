@@ -25,25 +25,28 @@ class FailureDetector:
         self._is_fresh = False
 
     def record_contact(self, server: int, at_ns: int) -> None:
-        """A heartbeat arrived."""
+        """Record that a heartbeat from ``server`` arrived at ``at_ns``."""
         self._last_seen_ns[server] = max(int(self._last_seen_ns[server]), at_ns)
         self._watched[server] = True
         self._is_fresh = self._is_fresh and bool(self._elided[server])
 
     def elide(self, server: int, elided: bool) -> None:
-        """The server's heartbeats are elided from now on, or explicit again."""
+        """Set whether the server's heartbeats are elided. A server with elided heartbeats never times out."""
         self._elided[server] = elided
         self._is_fresh = False
 
     def silent(self, now_ns: int) -> list[int]:
-        """Servers to declare dead at this scan, ascending; each once, until its next heartbeat."""
+        """Return the servers that have newly timed out, in ascending order.
+
+        A server is not returned again until after its next heartbeat.
+        """
         late = self._watched & ~self._elided & (self._last_seen_ns + self._timeout_ns <= now_ns)
         self._watched[late] = False
         self._is_fresh = False
         return [int(server) for server in np.flatnonzero(late)]
 
     def next_check_ns(self, now_ns: int) -> int | None:
-        """When to scan again: the first tick at which a server might be silent for too long; None if none can."""
+        """Return the first scan time at which a server could time out, or None if no server can."""
         if not self._is_fresh:
             open_ends = self._last_seen_ns[self._watched & ~self._elided]
             self._oldest_ns = int(open_ends.min()) if len(open_ends) else None

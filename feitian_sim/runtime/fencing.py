@@ -10,7 +10,7 @@ from __future__ import annotations
 
 
 class Fence:
-    """The newest epoch that one process has seen."""
+    """Tracks the newest epoch that one process has seen, and rejects requests with older epochs."""
 
     __slots__ = ("epoch", "rejected")
 
@@ -37,7 +37,7 @@ class FencedResource:
         self.rejected: list[int] = []
 
     def touch(self, token: int) -> bool:
-        """Use the resource under a lock's token; False for an old one, and for 0, which no holder has."""
+        """Access the resource with a fencing token. Return False if the token is stale or is 0 (never issued)."""
         admitted = token > 0 and self._fence.admits(token)
         (self.accepted if admitted else self.rejected).append(token)
         return admitted

@@ -1,16 +1,16 @@
-"""Heartbeats of workers to their leader: real messages while one could be lost, and elided while none could.
+"""Worker heartbeats to the leader: sent as messages if they could be lost, and elided otherwise.
 
-Every worker server sends its heartbeats at ``phase + n * every`` on the simulation's clock; the phase is keyed by its
-name. An explicit heartbeat is a call to the leader. While the worker and the leader run and the path between them is
-clean, every heartbeat would arrive, and it would change nothing but the worker's last-heartbeat time at the leader. Such
-heartbeats are *elided*: no event happens. When anything changes (a process dies, the leader restarts, a machine or link
-goes down or becomes lossy or slow), the leader is given the time of the last heartbeat that would have arrived before,
-and heartbeats are explicit again until one is answered over a clean path.
+Every worker server sends its heartbeats at ``phase + n * every`` on the simulation's clock. The phase is drawn from a
+random stream keyed by the server's name. An explicit heartbeat is a call to the leader. While the worker and the leader
+run and the path between them has no fault, every heartbeat would arrive and would only update the worker's last-heartbeat
+time at the leader. Such heartbeats are *elided*: no event is simulated. When anything changes (a process dies, the leader
+restarts, a machine or link goes down or becomes lossy or slow), the leader is told when the last elided heartbeat would
+have arrived. Heartbeats are then explicit until one is answered over a fault-free path.
 
-Detection times stay equal: the leader declares a worker dead at the same instant either way, because its scan compares
-times of arrival, and phases keep a margin from the scan's ticks that is far larger than a message's latency. What is
-lost: the load of the heartbeats themselves (20 us of CPU time and 256 bytes each), and their content (disk use) reaches
-the leader when it next decides something, not at the heartbeat.
+Elision does not change detection times. The leader's scan compares arrival times, and heartbeats keep a margin from the
+scan's ticks that is far larger than a message's latency. Elision has two side effects: the load of the heartbeats (20 us
+of CPU time and 256 bytes each) is omitted, and their content (disk use) reaches the leader at its next decision instead
+of at the heartbeat.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class BeatTimes:
         self._phases: dict[str, int] = {}
 
     def phase_ns(self, server: str) -> int:
-        """The first heartbeat of ``server``, in [0, every), away from the ticks of the scan."""
+        """Return the time of a server's first heartbeat, in [0, every) and clear of the leader's scan ticks."""
         phase = self._phases.get(server)
         if phase is None:
             phase = int(self._sim.stream(self._stream, server).uniform() * self._every_ns)
@@ -53,7 +53,7 @@ class BeatTimes:
         return f"no {self._stream} from {server}"
 
     def after(self, server: str, now_ns: int) -> int:
-        """The first heartbeat after ``now_ns``."""
+        """Return the time of the server's first heartbeat after ``now_ns``."""
         phase = self.phase_ns(server)
         if now_ns < phase:
             return phase
@@ -66,11 +66,11 @@ class BeatTimes:
 
 
 class BeatingServer(Protocol):
-    """A worker server, as its heartbeats see it."""
+    """The interface that :class:`Heartbeats` needs from a worker server."""
 
     @property
     def name(self) -> str:
-        """Name of its machine."""
+        """The name of the server's machine."""
         ...
 
     @property
@@ -79,7 +79,7 @@ class BeatingServer(Protocol):
         ...
 
     def later(self, delay_ns: int, callback: Callable[..., object], *args: object) -> Timer:
-        """A timer that dies with the process."""
+        """Start a timer that is cancelled when the process dies."""
         ...
 
     def beat(self) -> None:
@@ -91,7 +91,7 @@ class BeatingServer(Protocol):
         ...
 
     def elide(self, elided: bool) -> None:
-        """Its heartbeats are elided from now on, or explicit again."""
+        """Tell the server whether its heartbeats are elided from now on."""
         ...
 
 
@@ -99,11 +99,11 @@ class Listener(Protocol):
     """The leader, if there is one, as the receiver of elided heartbeats."""
 
     def elide(self, server: str, elided: bool) -> None:
-        """The server's heartbeats are elided from now on, or explicit again."""
+        """Record whether the server's heartbeats are elided from now on."""
         ...
 
     def record_contact(self, server: str, at_ns: int) -> None:
-        """The last elided heartbeat arrived at ``at_ns``."""
+        """Record that the server's last elided heartbeat arrived at ``at_ns``."""
         ...
 
 
@@ -123,12 +123,12 @@ class Heartbeats:
         self._timers: dict[str, Timer] = {}
 
     def start(self, server: BeatingServer) -> None:
-        """A worker has started: send heartbeats from now on."""
+        """Start sending heartbeats for a worker that has just started."""
         self._elided.pop(server.name, None)
         self._arm(server)
 
     def stop(self, server: BeatingServer) -> None:
-        """A worker has died: report the arrival time of its last heartbeat to the leader."""
+        """Stop a dead worker's heartbeats, and tell the leader when the last one arrived."""
         timer = self._timers.pop(server.name, None)
         if timer is not None:
             timer.cancel()
@@ -136,7 +136,7 @@ class Heartbeats:
         self._materialise(server.name)
 
     def answered(self, server: BeatingServer) -> None:
-        """The leader has answered and knows the server: elide its next heartbeats if none can be lost."""
+        """Handle the leader's acknowledgement of a server: elide further heartbeats if they cannot be lost."""
         if self._elide and server.alive and server.reaches_leader():
             timer = self._timers.pop(server.name, None)
             if timer is not None:
@@ -156,10 +156,10 @@ class Heartbeats:
         return server.name in self._elided
 
     def review(self, machine: Machine | None = None) -> None:
-        """Make the heartbeats explicit that may be lost after a change.
+        """After a change, resume explicit heartbeats for every server whose heartbeats could now be lost.
 
-        ``machine``: the only machine that has changed. Unless a leader may run there, only its own heartbeats are
-        affected.
+        ``machine``, if given, is the only machine that changed. Unless a leader may run there, only that machine's
+        heartbeats are checked.
         """
         if machine is None or machine.name in self._leaders:
             concerned = list(self._elided.items())
@@ -172,7 +172,7 @@ class Heartbeats:
                     self._arm(server)
 
     def resume(self, server: BeatingServer) -> None:
-        """The leader no longer knows this server: its heartbeats are explicit from now on."""
+        """Resume explicit heartbeats for a server that is no longer registered with the leader."""
         if server.name in self._elided:
             self._materialise(server.name)
             self._arm(server)

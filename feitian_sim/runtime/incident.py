@@ -17,7 +17,7 @@ _MAX_WAVES = 2
 
 @dataclass(frozen=True, slots=True)
 class Incident:
-    """The facts of a run from its trigger on."""
+    """The facts of a run from the start of the event that triggered an incident."""
 
     run: Tables
     start_s: float
@@ -25,7 +25,7 @@ class Incident:
     end_s: float
 
     def after(self, kind: str, **equal: object) -> dict[str, Column]:
-        """The facts of a kind since the trigger, of those with these values."""
+        """Return the facts of ``kind`` since the trigger, filtered to the column values in ``equal``."""
         found = rows(self.run.columns(kind), **equal)
         if not found:
             return {}
@@ -48,7 +48,7 @@ def last_time(found: Mapping[str, Column], column: str = "time_s") -> float:
 
 
 def overall_span(what: str, start_s: Floats, end_s: Floats, cause: str) -> Span:
-    """One span from the first start to the last end; an end at infinity is one that did not come."""
+    """Return a span from the earliest start to the latest end. Its end is None if any end is infinite."""
     return what, float(start_s.min()), float(end_s.max()) if np.isfinite(end_s).all() else None, cause
 
 
@@ -60,7 +60,10 @@ def counted(count: int, noun: str) -> str:
 def waves(
     what: str, start_s: Floats, end_s: Floats, cause: Callable[[int], str], max_waves: int = _MAX_WAVES
 ) -> Iterator[Span]:
-    """Requests grouped into waves with quiet time between them; ``cause`` describes a wave by its number of requests."""
+    """Yield a span for each burst of requests, where bursts are separated by quiet periods.
+
+    ``cause(count)`` returns the description of a burst of ``count`` requests.
+    """
     if not len(start_s):
         return
     order = np.argsort(start_s, kind="stable")

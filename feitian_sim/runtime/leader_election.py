@@ -1,9 +1,10 @@
 """Leader election: one of the processes of a service leads, and every machine can find it.
 
-Each process has its own session in Nuwa and is a candidate in the directory of the election. The leader, once it serves,
-registers as ``nuwa://cell/service``. The processes of a machine watch that name through one session of the machine. At
-time 0 this state already exists: the first candidate is elected and registered, and the machines know it. On bare
-machines it is all established by messages. Pangu's masters, FuxiMasters and Zhongkui's authority are elected this way.
+Each process has its own Nuwa session and is a candidate in the election's directory. Once the leader is ready to serve,
+it registers as ``nuwa://cell/service``. The processes of a machine watch that name through one shared session. At time 0
+this state already exists: the first candidate is elected and registered, and all machines know its address. On machines
+that start without software, this state is established by messages. Pangu's masters, FuxiMasters and Zhongkui's authority
+are elected this way.
 """
 
 from __future__ import annotations
@@ -64,7 +65,7 @@ class Candidacy:
         self._on_deposed()
 
     def _session_expired(self) -> None:
-        """The candidacy has ended with the session. If the process is alive, it starts a new one."""
+        """Rejoin the election with a new session after the old one expired, if the process is alive."""
         if self._owner.alive:
             self._join()
             self.enter()
@@ -75,7 +76,7 @@ class Candidacy:
 
     @property
     def is_leader(self) -> bool:
-        """Whether the process is elected, as the first one is at time 0."""
+        """Whether the process is elected. The first candidate is already elected at time 0."""
         return self.candidate.holds
 
     @property
@@ -88,12 +89,12 @@ class Candidacy:
         return not self._owner.paused and not self._cell.group.is_cut_off(self._endpoint.machine, network)
 
     def announce(self) -> None:
-        """Register the leader's address: it serves from now on."""
+        """Register the leader's address in Nuwa, so that clients can find it."""
         if self._sim.now:
             self._registration.register()
 
     def step_down(self) -> None:
-        """Give up the leadership, and become the last of the candidates."""
+        """Give up the leadership and rejoin the election at the back of the queue."""
         self._registration.withdraw()
         self.candidate.resign()
         self.candidate.join_election()
@@ -113,7 +114,7 @@ class LeaderDirectory:
         )
 
     def report_silent(self, address: str) -> None:
-        """A process at ``address`` did not answer, or does not lead. Nuwa's watch reports the next leader by itself."""
+        """Ignore a report that ``address`` is silent or not the leader: Nuwa's watch reports the next leader."""
 
 
 class LeaderElection:
@@ -142,7 +143,7 @@ class LeaderElection:
     def join_election(
         self, owner: Owner, endpoint: Endpoint, on_elected: Callable[[], object], on_deposed: Callable[[], object]
     ) -> Candidacy:
-        """Make a process a candidate. ``on_deposed`` is called in time: before another process can be elected."""
+        """Make a process a candidate. ``on_deposed`` is always called before another process can be elected."""
         candidacy = Candidacy(self._sim, self._cell, self, owner, endpoint, on_elected, on_deposed)
         self._latest[endpoint.machine.name] = candidacy
         if self._cell.started:
@@ -152,7 +153,7 @@ class LeaderElection:
         return candidacy
 
     def review(self, network: Network) -> None:
-        """The data centre has changed: count the time as leaderless if the leader is paused or cut off from Nuwa."""
+        """After a change in the data centre, count a leader that is paused or cut off from Nuwa as absent."""
         leader = self.vacancy.holder
         if isinstance(leader, Candidacy):
             self.vacancy.review(works=leader.can_lead(network))
@@ -183,7 +184,7 @@ class LeaderElection:
         return LeaderDirectory(resolver, self.service)
 
     def _enter_before_start(self, candidacy: Candidacy, endpoint: Endpoint) -> None:
-        """The first candidate was elected and registered before time 0; each of the others watches the one before it."""
+        """Set up a candidacy for time 0: the first candidate leads, and each later one watches its predecessor."""
         cell, client = self._cell, candidacy.client
         cell.since_before(client)
         path = cell.make_ephemeral(client.session, f"{self.directory}candidate-", b"", sequential=True)

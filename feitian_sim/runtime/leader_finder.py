@@ -1,8 +1,8 @@
-"""Leader lookup: where one process finds the leader of a service, as Nuwa last reported it.
+"""Leader lookup: sends a process's calls to the service leader that Nuwa last reported.
 
-A call goes to the known leader. A call that is in flight when another leader is reported fails at once, since its answer
-would be useless, and so does a call while no leader is known. The caller decides whether to retry. When a leader does not
-answer, or says that it does not lead, the process resolves the name again.
+A call in flight fails at once when another leader is reported, since its answer would be useless. A call also fails at
+once if no leader is known. The caller decides whether to retry. When a leader does not answer, or replies that it is not
+the leader, the process resolves the name again.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from feitian_sim.runtime.leader_election import LeaderDirectory
 
 
 class LeaderFinder:
-    """The leader as one process knows it. ``on_move(address)`` is called with each new address."""
+    """Tracks the leader's address for one process. ``on_move(address)`` is called with each new address."""
 
     def __init__(
         self, endpoint: Endpoint, directory: LeaderDirectory, on_move: Callable[[str], object] | None = None

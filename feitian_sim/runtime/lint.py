@@ -29,9 +29,9 @@ KeyPath = tuple[str | int, ...]
 
 @dataclass(frozen=True, slots=True, order=True)
 class Position:
-    """A place in a file; lines and columns count from 1, line 0 means the whole of ``file``.
+    """A position in a file. Lines and columns count from 1; line 0 refers to the whole ``file``.
 
-    ``text``: how a single value is written there, since 1.10 is 1.1 as a number.
+    ``text`` is the original spelling of a scalar value, which parsing can lose: 1.10 is read as the number 1.1.
     """
 
     file: str
@@ -56,7 +56,7 @@ class Problem:
 
 
 class ScenarioProblems(ScenarioError):
-    """Everything that is wrong with one scenario, in order of position. ``unchecked``: as ``Loaded.unchecked``."""
+    """All problems of one scenario, in order of position. For ``unchecked``, see ``Loaded.unchecked``."""
 
     def __init__(self, problems: Iterable[Problem], unchecked: tuple[Problem, ...] = ()) -> None:
         self.unchecked = unchecked
@@ -75,7 +75,7 @@ class SourceMap(Protocol):
 
 
 class LintContext(Protocol):
-    """What the lint rules of a subsystem can read: the scenario without the keys that have errors."""
+    """The view of a scenario that a subsystem's lint rules read. Keys with errors are left out."""
 
     @property
     def source(self) -> SourceMap:
@@ -106,7 +106,10 @@ class LintContext(Protocol):
         """The items of a list section, such as ``load``, each with its key path."""
 
     def is_valid(self, *paths: KeyPath) -> bool:
-        """Whether there is no error at, above or below any of ``paths``. A rule must check this for what it reads."""
+        """Return whether there is no error at, above or below any of ``paths``.
+
+        A rule must call this for the keys that it reads.
+        """
 
     def data_file(self, name: str) -> Path:
         """The path of a data file. Raises ScenarioError if it is missing."""
@@ -120,12 +123,12 @@ LintRule = Callable[[LintContext], Iterable[Problem]]
 
 
 def in_order(problems: Iterable[Problem]) -> tuple[Problem, ...]:
-    """Sorted by position, each once."""
+    """Return the problems sorted by position, without duplicates."""
     return tuple(sorted(set(problems)))
 
 
 def dotted(path: KeyPath) -> str:
-    """``("faults", 0, "target")`` as ``faults[0].target``."""
+    """Format a key path as text: ``("faults", 0, "target")`` becomes ``faults[0].target``."""
     text = ""
     for part in path:
         if isinstance(part, int):
@@ -138,7 +141,7 @@ def dotted(path: KeyPath) -> str:
 
 
 def nearest(name: str, candidates: Iterable[str]) -> str | None:
-    """The candidate most like ``name``, if any is like it at all; case and separators count little."""
+    """Return the closest match to ``name``, ignoring case and separator style, or None if nothing is close."""
     plain = {_plain(candidate): candidate for candidate in sorted(candidates, reverse=True)}
     near = difflib.get_close_matches(_plain(name), sorted(plain), n=1, cutoff=0.6)
     return plain[near[0]] if near else None
@@ -149,7 +152,7 @@ def _plain(name: str) -> str:
 
 
 def suggestion(name: str, candidates: Iterable[str]) -> str:
-    """``; did you mean 'x'? (allowed: ...)``, leaving out the parts that are empty."""
+    """Return the hint ``; did you mean 'x'? (allowed: ...)``, leaving out the parts that are empty."""
     names = sorted(set(candidates))
     near = nearest(name, names)
     text = f"; did you mean {near!r}?" if near else ""
@@ -157,6 +160,6 @@ def suggestion(name: str, candidates: Iterable[str]) -> str:
 
 
 def shortened(names: Sequence[str], limit: int = 40) -> str:
-    """Names joined by commas, the end of a long list left out but counted."""
+    """Join names with commas, replacing those beyond ``limit`` with their count."""
     shown = ", ".join(names[:limit])
     return shown if len(names) <= limit else f"{shown}, ... {len(names) - limit} more"

@@ -1,7 +1,7 @@
-"""The requests of loads to a service, from the facts of a run: their latency, the availability, and the longest pause.
+"""Computes the latency, availability and longest pause of workload requests from the facts of a run.
 
-A request that failed, was dropped or never finished must not improve any of these. So all three are computed from the
-same list, which has the unanswered requests as well as the answered ones.
+A request that failed, was dropped or never finished must not improve any of these metrics. So all three are computed from
+one list, which includes both answered and unanswered requests.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ NOT_REQUESTS = ("", "hold")
 
 
 def has_requests(kind: str, columns: Collection[str]) -> bool:
-    """Whether the facts of this kind, which have these columns, report the ends of requests of loads."""
+    """Return whether facts of ``kind`` with these columns report the completion of workload requests."""
     return "start_s" in columns and ("load" in columns or "owner" in columns) and kind != Unfinished.kind
 
 
@@ -36,7 +36,7 @@ def loads_of(columns: Mapping[str, Column]) -> Column:
 
 
 def _load_of(owner: str) -> str:
-    """The load whose client has this name; empty for other owners."""
+    """Return the name of the load that has a client named ``owner``, or "" if ``owner`` is no such client."""
     load, _, number = owner.rpartition("-")
     return load if number.isdigit() and "@" not in load else ""
 
@@ -71,10 +71,11 @@ class LoadRequests:
         op_column: str = "op",
         is_setup: Callable[[str, str], bool] | None = None,
     ) -> LoadRequests | None:
-        """The requests that end as facts of ``kind``, with the columns ``load``, ``start_s`` and ``error``.
+        """Collect the requests whose completion is reported by facts of ``kind``, or return None if there are none.
 
-        ``is_failure(code)``: whether an error is the service's fault. Requests without a load are the platform's own and
-        are left out, as are those for which ``is_setup(load, op)`` holds. None if no request is left.
+        The facts must have the columns ``load``, ``start_s`` and ``error``. ``is_failure(code)`` returns whether an error
+        is the service's fault. Requests without a load are internal to the platform and are excluded, as are requests for
+        which ``is_setup(load, op)`` is true.
         """
 
         def of_users(columns: Mapping[str, Column], op: str) -> dict[str, Column]:
@@ -108,12 +109,12 @@ class LoadRequests:
 
     @property
     def answered(self) -> Column:
-        """Whether the service answered each request, with a result or by rejecting it as wrong."""
+        """A mask of the requests that the service answered, either with a result or with a client error."""
         answered: Column = ~self.failed & ~self.in_flight
         return answered
 
     def where(self, column: str, condition: Callable[[Column], Column]) -> Column:
-        """Whether each request has ended with a fact whose ``column`` meets the condition."""
+        """Return a mask of the ended requests whose fact satisfies ``condition`` on ``column``."""
         chosen = np.zeros(len(self.load), dtype=np.bool_)
         if self.facts:
             chosen[: len(self.facts[column])] = condition(self.facts[column])
@@ -124,9 +125,10 @@ class LoadRequests:
         return self.where("error", lambda errors: errors == "")
 
     def with_op(self, op: str) -> Column:
-        """Whether each request is of this operation.
+        """Return a mask of the requests whose operation is ``op``.
 
-        The operation of a dropped arrival is never drawn. Each operation gets its share of the load's dropped arrivals.
+        A dropped arrival is never assigned an operation, so each operation gets a proportional share of its load's
+        dropped arrivals.
         """
         chosen: Column = self.op == op
         dropped = self.op == ""
@@ -136,10 +138,10 @@ class LoadRequests:
         return chosen
 
     def overdue(self) -> Column:
-        """Whether each request was in flight at the end of the run, and had been for too long.
+        """Return a mask of the requests that had been in flight for too long at the end of the run.
 
-        That is ten times the median latency of the same operation of its load, and at least ``min_overdue_s``; ten times
-        ``min_overdue_s`` if no such request was answered.
+        The threshold is ten times the median latency of the same operation in the same load, and at least
+        ``min_overdue_s``. If no such request was answered, it is ten times ``min_overdue_s``.
         """
         lasted_s, answered, overdue = self.end_s - self.start_s, self.answered, np.zeros_like(self.in_flight)
         late = self.in_flight & (lasted_s > self.min_overdue_s)
@@ -150,10 +152,10 @@ class LoadRequests:
         return overdue
 
     def latency(self, chosen: Column) -> Durations | None:
-        """The latencies of the chosen requests; None if there is none.
+        """Return the latencies of the ``chosen`` requests, or None if no request is chosen.
 
-        A failed request never got its answer. It is an open duration, and ranks with the slowest of the chosen requests
-        that were answered, so that failing fast does not look fast.
+        A failed request never got its answer, so its latency is a lower bound. It counts as at least as slow as the
+        slowest answered request among those chosen, so that failing fast does not improve latency.
         """
         if not chosen.any():
             return None
@@ -188,9 +190,10 @@ class LoadRequests:
         return max(0.0, 1 - down_s / total_s)
 
     def longest_pause_s(self) -> float:
-        """The longest time from a request until the next answer to any request of its load.
+        """Return the longest time that a load waited, from a request until the next answer to any of its requests.
 
-        Time in which a load requests nothing does not start a pause. A lower bound if the longest had not ended.
+        Time in which a load sends no requests does not start a pause. The result is a lower bound if the longest pause
+        had not ended.
         """
         closed_s = open_s = 0.0
         answered = self.answered
@@ -213,14 +216,14 @@ class LoadRequests:
 
 
 def _part(load: Column, *others: object) -> list[Column]:
-    """Columns of equal length, from columns and single values."""
+    """Return ``load`` and ``others`` as columns of equal length, broadcasting single values."""
     return [load, *(np.broadcast_to(np.asarray(column), load.shape) for column in others)]
 
 
 def measured(
     requests: Callable[[Tables], LoadRequests | None], measure: Callable[[LoadRequests], float | Durations | None]
 ) -> Callable[[Tables], float | Durations | None]:
-    """The computation of a metric from requests; the metric is absent where there are none."""
+    """Return a function that applies ``measure`` to a run's requests, or returns None if there are none."""
 
     def compute(tables: Tables) -> float | Durations | None:
         found = requests(tables)

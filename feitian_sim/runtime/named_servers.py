@@ -47,7 +47,7 @@ class NamedServers:
         self._first[entry] = process.address
 
     def withdraw(self, process: ServerProcess) -> None:
-        """Take a server off the list until it starts again."""
+        """Deregister a server until it next starts."""
         client = self._sessions.pop(process, None)
         if client is not None:
             client.close()
@@ -57,7 +57,7 @@ class NamedServers:
         return [process.machine.name for process in self._sessions if process.alive]
 
     def absent(self) -> list[str]:
-        """None: there is no election."""
+        """Return an empty list: this service has no election from which a candidate could be absent."""
         return []
 
     def addresses(self) -> list[str]:
@@ -65,7 +65,7 @@ class NamedServers:
         return [process.address for process in self._sessions if process.alive]
 
     def resolver(self, machine: Machine) -> NameResolver:
-        """The resolver of a machine, which knows the servers."""
+        """Return a machine's name resolver, preloaded with the servers' addresses if the run has not started."""
         resolver = self._nuwa.agent(machine).resolver
         if not self._nuwa.started:
             resolver.know(self._service, tuple([address for _, address in sorted(self._first.items())]))

@@ -33,7 +33,10 @@ class Rule(Generic[_Context]):
 def ineffective_keys(
     draft: LintContext, rules: Sequence[Rule[_Context]], context: _Context, more: Iterable[tuple[KeyPath, BaseModel]] = ()
 ) -> Iterator[Problem]:
-    """A warning for each changed key to which a rule applies. ``more``: models that the scenario holds as plain data."""
+    """Yield a warning for each non-default key that has no effect according to ``rules``.
+
+    ``more`` lists additional models to check, which the scenario holds as plain data.
+    """
     for path, model in (*draft.models(), *more):
         for rule in rules:
             if rule.model in type(model).__mro__ and rule.applies(model, context):

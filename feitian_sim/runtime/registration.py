@@ -20,10 +20,10 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 
 class ObservedLeader(Protocol):
-    """The leader as the simulation itself sees it: for the state at time 0 and for elided heartbeats."""
+    """The simulator's ground-truth view of the leader, used for the state at time 0 and elided heartbeats."""
 
     def epoch(self) -> int:
-        """The number of its term; 0 while no server leads."""
+        """Return the leader's epoch, or 0 if there is no leader."""
         ...
 
     def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
@@ -39,7 +39,7 @@ class Worker(Protocol):
         ...
 
     def registered(self, reply: Any) -> int:
-        """The leader has answered a registration: returns its epoch, or 0 if a newer leader is known."""
+        """Handle the reply to a registration. Return the leader's epoch, or 0 if a newer leader is known."""
         ...
 
     def heartbeat(self) -> object:
@@ -97,7 +97,7 @@ class WorkerRegistration:
             self.register()
 
     def _forgotten(self) -> None:
-        """No leader knows this incarnation: its heartbeats are explicit from now on."""
+        """Mark this incarnation as unregistered, and resume explicit heartbeats."""
         self.known_to = 0
         self._hearts.resume(self)
 
@@ -109,7 +109,10 @@ class WorkerRegistration:
             self.report(self._worker.hello())
 
     def report(self, message: object, on_lost: Callable[[], object] = lambda: None) -> None:
-        """Send a message whose answer is that of a registration. ``on_lost()``: a later report was not answered."""
+        """Send a report to the leader, and handle the reply like a registration reply.
+
+        ``on_lost()`` is called if the call fails while no registration is in progress.
+        """
         sent_ns = self._process.machine.sim.now
 
         def answered(reply: Any) -> None:
@@ -131,7 +134,7 @@ class WorkerRegistration:
 
     @property
     def name(self) -> str:
-        """Name of its machine."""
+        """The name of the worker's machine."""
         return self._process.machine.name
 
     @property
@@ -140,11 +143,11 @@ class WorkerRegistration:
         return self._owner.alive
 
     def later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
-        """A timer that dies with the process."""
+        """Start a timer that is cancelled when the process dies."""
         return self._owner.timer(delay_ns, callback, *args)
 
     def beat(self) -> None:
-        """Send one explicit heartbeat; a server that no leader knows registers instead."""
+        """Send one explicit heartbeat, or register instead if the server is not registered with a leader."""
         if self.known_to:
             self.finder.call(
                 self._worker.heartbeat(), self._deadline_ns, partial(self._beat_answered, self._process.machine.sim.now)
@@ -160,12 +163,12 @@ class WorkerRegistration:
             self.register()
 
     def _confirmed(self, sent_ns: int) -> None:
-        """The leader has confirmed this incarnation. Elide heartbeats, unless a pause has made the reply stale."""
+        """Elide heartbeats after the leader's confirmation, unless a process pause has made the reply stale."""
         if self._process.machine.sim.now - sent_ns <= self._deadline_ns:
             self._hearts.answered(self)
 
     def elide(self, elided: bool) -> None:
-        """Its heartbeats are elided from now on, or explicit again."""
+        """Tell the endpoint and ``on_elide`` whether this worker's heartbeats are elided from now on."""
         if elided:
             self._last_seen_at = self.finder.address
         self._process.endpoint.elide_heartbeats(self._last_seen_at, 1 if elided else -1)

@@ -75,7 +75,7 @@ class ReleaseConfig(StrictModel):
 
     @property
     def release(self) -> Release:
-        """Release that its processes run."""
+        """The :class:`Release` that processes of this version run."""
         return Release(
             self.module,
             self.version,
@@ -90,16 +90,16 @@ class ReleaseConfig(StrictModel):
         )
 
     def release_of(self, role: str) -> Release:
-        """Release that its processes of a role run."""
+        """Return the release for the processes of ``role``. It has no defects if they apply to another role."""
         if self.role in ("", role):
             return self.release
         return Release(self.module, self.version, parameters=tuple(self.parameters.items()))
 
 
 def with_parameters(config: Model, release: Release | None) -> Model:
-    """The section of a module with the parameters of the release that one of its processes runs.
+    """Return a module's configuration with the parameter overrides of ``release`` applied.
 
-    Raises pydantic's ValidationError if they do not fit; a scenario with such a release is rejected.
+    Raises pydantic's ValidationError if the overrides are invalid. A scenario with such a release is rejected.
     """
     if release is None or not release.parameters:
         return config
@@ -107,7 +107,7 @@ def with_parameters(config: Model, release: Release | None) -> Model:
 
 
 def _merged(old: Any, new: Any) -> Any:
-    """``new`` over ``old``: mappings are merged, anything else is replaced."""
+    """Merge ``new`` into ``old``: mappings are merged recursively, and other values are replaced."""
     if not isinstance(old, dict) or not isinstance(new, dict):
         return new
     return {**old, **{key: _merged(old.get(key), value) for key, value in new.items()}}

@@ -24,8 +24,8 @@ def send_until_answered(
 ) -> None:
     """Retry a call until it is answered, the caller dies, or ``is_needed()`` no longer holds.
 
-    ``call(on_reply, on_error)`` makes one attempt: an ``endpoint.call``, or that of a leader finder or service caller,
-    with its first arguments bound. After a failure it is retried after ``pause_ns``. With ``longest_pause_ns`` the
+    ``call(on_reply, on_error)`` makes one attempt. It is the ``call`` method of an endpoint, a leader finder or a service
+    caller, with its first arguments bound. A failed attempt is retried after ``pause_ns``. With ``longest_pause_ns`` the
     backoff doubles each time, up to that maximum. With ``on_denied``, a permission error ends the attempts.
     """
 

@@ -13,10 +13,10 @@ from feitian_sim.hardware import DataCenter, Machine
 
 
 class Roster(Protocol):
-    """Roster of one process."""
+    """Tells one process on which machines a role is not expected to run."""
 
     def idle(self, role: str) -> Sequence[str]:
-        """The machines on which a role does not run on purpose: they are out of service, or it is not installed yet."""
+        """Return the machines where ``role`` is intentionally not running: out of service or not yet installed."""
         ...
 
 

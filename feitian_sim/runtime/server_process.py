@@ -18,7 +18,7 @@ Handler = Callable[[IncomingCall], object]
 
 
 class ServerProcess:
-    """One server process. ``role``: its kind, by which faults select it; ``disk``: that of its journal."""
+    """One server process. Faults select it by ``role``; ``disk`` is the disk that holds its journal."""
 
     #: Of the current or last incarnation; set from the first start on.
     owner: Owner
@@ -49,9 +49,10 @@ class ServerProcess:
         self.daemon = Daemon(machine, name or f"{role}@{machine.name}", role, self._boot, disk=disk)
 
     def serve(self, message_class: type, handler: Handler, need: Need, *, once: bool = False) -> None:
-        """Have every incarnation call ``handler(call)`` for each permitted request of this class.
+        """Register ``handler(call)`` for permitted ``message_class`` requests, in every incarnation.
 
-        ``once``: deduplicate; a request repeated under the same id is answered again, but not executed again.
+        With ``once``, requests are deduplicated: a request repeated under the same id is answered again, but not executed
+        again.
         """
         self._served.append((message_class, handler, need, once))
 

@@ -6,7 +6,7 @@ from feitian_sim.kernel import SimulatedError
 
 
 class ServiceError(SimulatedError):
-    """Service error. ``code``: one of the real service's; ``text``: what was wrong."""
+    """A rejected request. ``code`` is an error code of the real service; ``text`` describes the problem."""
 
     def __init__(self, code: str, text: str = "") -> None:
         # SimPy recreates the exception of a failed process from its arguments.

@@ -36,7 +36,7 @@ class SizeLimit:
 
 
 def size_errors(draft: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
-    """The sizes that are certain to be rejected. Of several limits of one key, the lowest is reported."""
+    """Yield an error for each size that always exceeds a limit, reporting the lowest limit of each key."""
     exceeded = [limit for limit in limits if limit.is_exceeded_at(_SMALLEST_DRAW)]
     for path in dict.fromkeys(limit.path for limit in exceeded):
         lowest = min((limit for limit in exceeded if limit.path == path), key=lambda limit: limit.max_bytes)
@@ -44,7 +44,7 @@ def size_errors(draft: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Pro
 
 
 def size_warnings(draft: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
-    """The sizes that are drawn, or read from a data file, and may be rejected."""
+    """Yield a warning for each size that may exceed its limit because it is random or from a data file."""
     for limit in limits:
         if limit.size is None:
             yield draft.problem(limit.path, f"{limit.what} may be too large: {limit}")
@@ -56,7 +56,7 @@ def size_warnings(draft: LintContext, limits: Iterable[SizeLimit]) -> Iterator[P
 def message_limit(
     draft: LintContext, path: KeyPath, what: str, size: int | Distribution | None, header_bytes: int = 0
 ) -> SizeLimit:
-    """The limit of data that is sent in one message."""
+    """Return the size limit for data that must fit into one message."""
     largest = draft.kuafu.max_message_size
     header = f" and a header of {header_bytes}B" if header_bytes else ""
     reason = f"it{header} must fit into one message, and kuafu.max_message_size is {rounded_size(largest)}"

@@ -27,9 +27,10 @@ class RoleStatus(Fact):
 
 @fact("runtime.workers_status", canonical=False, detail=True)
 class WorkersStatus(Fact):
-    """The machines whose process of a role the leader of ``leader_role`` counts as registered and alive.
+    """The machines whose ``role`` process is registered and alive according to the ``leader_role`` leader.
 
-    ``every_ns``: the period of their heartbeats. ``timeout_ns``: the silence after which one is declared dead; 0: never.
+    ``every_ns`` is the heartbeat period. ``timeout_ns`` is the silence after which a worker is declared dead; 0 means
+    never.
     """
 
     role: str
@@ -43,10 +44,10 @@ class WorkersStatus(Fact):
 
 @fact("runtime.name_status", canonical=False, detail=True)
 class NameStatus(Fact):
-    """The addresses to which the name of a service should resolve, and those that Nuwa lists.
+    """The addresses to which a service's name should resolve, and the addresses that Nuwa lists for it.
 
-    ``candidates``: the machines of the live processes that could serve. ``session_ns``: how long a dead one stays listed.
-    ``absent``: the candidates that have no file in the directory of their election.
+    ``candidates`` lists the machines of the live processes that could serve. ``session_ns`` is how long a dead process
+    stays listed. ``absent`` lists the candidates that have no file in the directory of their election.
     """
 
     service: str
@@ -59,7 +60,7 @@ class NameStatus(Fact):
 
 @fact("runtime.name_known", canonical=False, detail=True)
 class NameKnown(Fact):
-    """The addresses that the resolver of a machine has for a service that its processes use."""
+    """The addresses that a machine's resolver has cached for a service."""
 
     machine: str
     service: str

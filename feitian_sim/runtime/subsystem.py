@@ -1,8 +1,9 @@
-"""The form in which a subsystem is declared: all that the rest of the platform needs to know of it.
+"""The types with which a subsystem declares itself to the rest of the platform.
 
 A subsystem declares itself in its package's ``subsystem.py``. The scenario's keys, the roles that faults can name, the
-metrics, the invariants and the kinds of load are read from there, and a run is built from there. A declaration loads no
-machinery, since every command that reads a scenario imports it: what only a run needs is written as ``"module:name"``.
+metrics, the invariants and the kinds of load are read from that declaration, and runs are built from it. Every command
+that reads a scenario imports the declarations, so they must not import the implementation. Objects that only a run needs
+are referenced as ``"module:name"``.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ Reference = str | Callable[..., Any]
 
 
 def resolved(reference: Reference) -> Any:
-    """The object of a reference."""
+    """Import and return the object that a ``"module:name"`` reference names. Return other values unchanged."""
     if not isinstance(reference, str):
         return reference
     module, _, name = reference.partition(":")
@@ -31,7 +32,7 @@ def resolved(reference: Reference) -> Any:
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """The machines of a scenario by name, on which servers are placed."""
+    """The names of a scenario's machines, used to place servers."""
 
     #: The machines with servers, rack by rack.
     racks: Sequence[Sequence[str]]
@@ -55,21 +56,22 @@ Placement = Callable[[Any, Layout], Sequence[str]]
 
 
 def one_per_rack(count: str, place: int) -> Placement:
-    """Place ``count`` servers (a configuration key), one per rack, on machines with disks present from the start.
+    """Return a placement of one server per rack, on machines that have disks and exist from the start.
 
-    ``place`` is the first machine of a rack that is used. Subsystems have different places, so that one machine does not
-    run the masters of several.
+    ``count`` names the configuration key that holds the number of servers. ``place`` is the index of the first machine to
+    use in each rack. Subsystems use different indices, so that one machine does not run the masters of several
+    subsystems.
     """
     return lambda config, layout: spread_over_racks(layout.for_masters, getattr(config, count), place)
 
 
 def every_server(_: Any, layout: Layout) -> Sequence[str]:
-    """One process on each machine with servers."""
+    """Place one process on each server machine."""
     return tuple(name for rack in layout.racks for name in rack)
 
 
 def every_machine(_: Any, layout: Layout) -> Sequence[str]:
-    """One process on each machine, those of the clients included."""
+    """Place one process on each machine, including client machines."""
     return (*every_server(_, layout), *layout.clients)
 
 
@@ -106,8 +108,7 @@ class Number:
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """A key of the scenario that names a policy, or has a list of them: each by its id, or as a class of the user's own
-    (``file.py:Class``)."""
+    """A scenario key that selects one or more policies, each by id or as a user's ``file.py:Class``."""
 
     key: str
     #: What is chosen, as error messages call it.
@@ -184,12 +185,12 @@ class Subsystem:
 
     @property
     def is_tenant_service(self) -> bool:
-        """Whether it is built on the platform. The platform's own subsystems need only Nuwa."""
+        """Whether this is a service built on the platform, meaning that it needs a subsystem other than Nuwa."""
         return any(name != "nuwa" for name in self.needs)
 
 
 def building_order(subsystems: Iterable[Subsystem]) -> tuple[Subsystem, ...]:
-    """Each subsystem after those that it needs, otherwise in the order of the table."""
+    """Sort subsystems so that each follows its dependencies, otherwise keeping the given order."""
     by_name = {subsystem.name: subsystem for subsystem in subsystems}
     found: dict[str, Subsystem] = {}
 

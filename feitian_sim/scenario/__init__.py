@@ -1,18 +1,22 @@
-"""Scenario: from a YAML file to a typed, checked experiment, and from that to a wired platform.
-
+"""Scenario: turns a YAML file into a typed, checked experiment, and builds a platform from it.
 
 A file goes through these steps:
 
-1. :mod:`.source` reads YAML within bounds, keeps the position of every key and value, and merges ``extends`` and
+1. :mod:`.source` reads the YAML within size limits, keeps the position of every key and value, and merges ``extends`` and
    ``--set``.
-2. :mod:`.model` is the whole scenario as a pydantic model, with the keys of the table :mod:`.subsystems`.
-3. :mod:`.partial_scenario` keeps the valid parts of a scenario with errors, so that all problems are reported at once.
-4. :mod:`.lint` applies the rules that span several systems, and those that each subsystem declares in its ``lint.py``.
-   :mod:`.custom_parts` checks the user's classes (``file.py:Class``).
-5. :mod:`.platform` builds a :class:`Platform` from what :func:`load` returns.
 
-Besides: :mod:`.resolved` writes everything out and names it by a hash, :mod:`.schema` serves editors,
-:mod:`.explain` people, :mod:`.expectations` the exit code, :mod:`.metrics` is the library of all metrics.
+2. :mod:`.model` defines the whole scenario as a pydantic model, with the keys of the table :mod:`.subsystems`.
+
+3. :mod:`.partial_scenario` keeps the valid parts of a scenario with errors, so that all problems are reported at once.
+
+4. :mod:`.lint` applies the rules that span several systems, and the rules that each subsystem declares in its
+   ``lint.py``. :mod:`.custom_parts` checks the user's classes (``file.py:Class``).
+
+5. :mod:`.platform` builds a :class:`Platform` from the result of :func:`load`.
+
+In addition, :mod:`.resolved` writes out the full scenario and identifies it by a hash, :mod:`.schema` provides the schema
+for editors, :mod:`.explain` documents keys for users, :mod:`.expectations` determines the exit code, and :mod:`.metrics`
+is the library of all metrics.
 """
 
 from __future__ import annotations

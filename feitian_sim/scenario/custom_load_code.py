@@ -1,7 +1,8 @@
-"""Users' own classes that loads name: of jobs, tasks, roles of services, hot-spot and host policies.
+"""Loads the user-defined classes that workloads name: jobs, tasks, service roles and policies.
 
-They are loaded and tried when the scenario is read, so that an error has its line there. The tasks of a job that a class
-describes are known only during the run. They may name classes in files that the scenario names; those are loaded then.
+The policies are hot-spot and host policies. The classes are loaded and instantiated when the scenario is read, so that an
+error can point to its line in the scenario. If a class generates a job, the job's tasks are known only during the run.
+Those tasks may name classes in files that the scenario already names, and such classes are loaded during the run.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ def named_by_loads(draft: PartialScenario, base_dir: Path, data_dirs: Sequence[P
 
 
 class LoadCode(Mapping[str, Any]):
-    """An object of each class that loads name, created on first access; one for each way of naming it."""
+    """Maps each class reference in a load, with its options, to an instance created on first access."""
 
     def __init__(self, parts: Sequence[OwnPart], base_dir: Path) -> None:
         self._base_dir = base_dir
@@ -52,7 +53,10 @@ class LoadCode(Mapping[str, Any]):
         return len(self._parts)
 
     def _beside(self, key: str) -> Any:
-        """Load a class that only a described job names, from a known file. Raises KeyError, ScenarioError."""
+        """Instantiate a class that only a generated job names, from a file that the scenario already names.
+
+        Raises KeyError if the scenario does not name the file, and ScenarioError if the class cannot be loaded.
+        """
         reference, options = taken_apart(json.loads(key) if key.startswith("{") else key)
         name = reference.rpartition(":")[0]
         if all(part.reference.rpartition(":")[0] != name for part in self._parts.values()):

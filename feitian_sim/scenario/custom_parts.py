@@ -27,12 +27,12 @@ class OwnPart:
 
     @property
     def reference(self) -> str:
-        """As the scenario names it: ``file.py:Class``."""
+        """The class reference as written in the scenario: ``file.py:Class``."""
         return self.own.reference
 
     @property
     def file(self) -> Path:
-        """The file that holds it."""
+        """The file that defines the class."""
         return self.own.file
 
     def create(self) -> Any:
@@ -41,7 +41,7 @@ class OwnPart:
 
 
 def named_by_parts(draft: PartialScenario) -> Iterator[Named]:
-    """The users' own parts of the platform."""
+    """Yield the user-defined classes that the scenario selects in place of built-in policies."""
     for choice in (choice for subsystem in draft.scenario.subsystems for choice in subsystem.choices):
         for where, item in _policies_at(draft.source.data, tuple(choice.key.split("."))):
             options = dict(item) if isinstance(item, dict) else {}
@@ -53,7 +53,7 @@ def named_by_parts(draft: PartialScenario) -> Iterator[Named]:
 
 
 def find(draft: PartialScenario, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[OwnPart, ...], list[Problem]]:
-    """The users' own classes that a scenario names, loaded and tried, and what is wrong with them."""
+    """Load and trial-instantiate the ``named`` user classes. Return the loaded parts and the problems found."""
     parts: list[OwnPart] = []
     problems: list[Problem] = []
     for named_class in named:
@@ -71,7 +71,7 @@ def find(draft: PartialScenario, base_dir: Path, named: Iterable[Named]) -> tupl
 
 
 def unchecked(draft: PartialScenario, parts: Iterable[OwnPart]) -> tuple[Problem, ...]:
-    """The classes that were not imported, and so not checked: they are untrusted, or only a variant names them."""
+    """Return a note for each class that was not checked because it is untrusted or only a variant names it."""
     notes = [
         Problem(part.position, f"{part.reference} was not checked: that executes its file, which needs --trust", part.key)
         for part in parts
@@ -105,7 +105,7 @@ def _check_methods(part: OwnPart, named: Named) -> None:
 
 
 def _policies_at(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, Any]]:
-    """The policy at a key, or each of a list of them, with its own key."""
+    """Yield the key path and value of the policy at ``path``, or of each policy if ``path`` holds a list."""
     value = _at(data, path)
     if isinstance(value, list):
         yield from (((*path, place), item) for place, item in enumerate(value))

@@ -1,12 +1,12 @@
-"""Expectations: ``pangu.read_latency_s.p99 < 200ms``, a metric, a comparison, a value with its unit.
+"""Expectations such as ``pangu.read_latency_s.p99 < 200ms``: a metric, an operator and a value.
 
-``expect:`` decides the exit code of a run. A metric without a value (nothing of its kind happened) meets no expectation:
-a recovery time below 30 minutes is not shown by a run in which nothing was recovered. Nor does a recovery that had not
-ended when the run did, however short it had lasted. Operations of a continuing load are different: some are always in
-flight, and those that have lasted for less than the bound do not violate it.
+``expect:`` decides the exit code of a run. A metric without a value (no such event happened) meets no expectation: a run
+in which nothing was recovered does not show a recovery time below 30 minutes. Neither does a recovery that was unfinished
+at the end of the run, however short it was so far. Operations of a continuing load are different: some are always in
+flight, and those that have lasted less than the limit do not violate it.
 
-An expectation that does not hold is either failed, or not known: a detection that had not ended after 50 s may take less
-than a minute or more.
+An expectation that does not hold has either failed or is undecided. For example, a detection that had not ended after 50
+s may or may not take less than a minute.
 """
 
 from __future__ import annotations
@@ -42,21 +42,21 @@ class Expectation:
     unit: str
 
     def check(self, values: Mapping[str, float | None]) -> Outcome:
-        """Evaluate it against the metrics of a run (or any values in the same units)."""
+        """Evaluate the expectation against the metrics of a run (or any values in the same units)."""
         found = values.get(self.metric)
         if found is None:
             return Outcome(self, found, held=False, failed=True)
         return Outcome(self, found, self._holds(found), not self._may_hold(found))
 
     def _holds(self, found: float) -> bool:
-        """Whether it holds for every possible final value: part of what it measures may not have ended."""
+        """Return whether the expectation holds for every possible final value, as ``found`` may be a lower bound."""
         holds = OPERATORS[self.op]
         if self.op == "!=":
             return not found <= self.limit <= upper_bound(found)
         return holds(found, self.limit) and holds(upper_bound(found), self.limit)
 
     def _may_hold(self, found: float) -> bool:
-        """Whether it holds for at least one possible final value."""
+        """Return whether the expectation holds for at least one possible final value of ``found``."""
         holds = OPERATORS[self.op]
         if self.op == "==":
             return found <= self.limit <= upper_bound(found)
@@ -65,7 +65,7 @@ class Expectation:
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """An expectation with the measured value; neither held nor failed while what it measures had not ended."""
+    """An expectation's result. ``held`` and ``failed`` are both false if unfinished work leaves it open."""
 
     expectation: Expectation
     found: float | None

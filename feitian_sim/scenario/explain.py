@@ -103,7 +103,7 @@ def _explain_key(key: str) -> Explanation:
 
 
 def _set_by_default(field: FieldInfo | None) -> dict[str, Any]:
-    """Defaults that a mapping sets for its keys: only those that differ from the default of the key itself."""
+    """Return the key defaults that a mapping field overrides, omitting values equal to the key's own default."""
     value = None if field is None else field.get_default(call_default_factory=True, validated_data={})
     if not isinstance(value, BaseModel):
         return {}
@@ -140,7 +140,7 @@ def _items(found: Iterable[Branch]) -> list[Branch]:
 
 
 def _is_name_of_item(found: list[Branch], part: str) -> bool:
-    """Whether a part of a key can be the name of one of a list's items, as ``etl`` in ``load.etl.clients``."""
+    """Return whether ``part`` could be the name of a list item, like ``etl`` in ``load.etl.clients``."""
     names = [name for name, _ in _inside(found)]
     return "name" in names and nearest(part, names) is None
 
@@ -179,7 +179,7 @@ def _default(field: FieldInfo) -> str:
 
 
 def _types(branch: Branch) -> list[str]:
-    """The allowed types of a key: a constant is written as a mapping, or as its value alone."""
+    """Describe the allowed types of a key. A constant may be written as a mapping or as a bare value."""
     value = field_names(branch.model).get("value") if branch.model and branch.tag == "constant" else None
     drawn = ["{between: [low, high]}, drawn for each injection"] if DRAWN in branch.metadata else []
     return [*(_type(step) for step in (branches(annotation_of(value)) if value else ())), _type(branch), *drawn]

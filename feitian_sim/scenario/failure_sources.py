@@ -1,7 +1,7 @@
-"""The faults of a scenario as sources of failures, for the rare-event methods of durability.
+"""Converts the faults of a scenario into failure sources for the rare-event durability methods.
 
-Every fault is accounted for. It becomes a source, or it cannot touch stored data, or it is named as one that these
-methods cannot follow.
+Every fault is accounted for. It either becomes a source, cannot affect stored data, or is reported as a fault that these
+methods cannot model.
 """
 
 from __future__ import annotations
@@ -55,11 +55,11 @@ _MAX_TIMES = 100_000
 
 @dataclass(frozen=True, slots=True)
 class FailureSources:
-    """The sources of a scenario, and its other faults by name.
+    """The failure sources of a scenario, and the names of the faults that are not fully modelled.
 
-    ``unfollowed`` may destroy data in a way that no source describes; ``delaying`` destroy none, but may delay repairs.
-    ``ignored`` may delay repairs too, and the simulation does not follow them either.
-    ``traced`` come from traces; their sources have the mean rate, and know nothing of failures that come together.
+    ``unfollowed`` faults may destroy data in a way that no source describes. ``delaying`` faults destroy no data, but may
+    delay repairs. ``ignored`` faults may also delay repairs, and even the simulation does not model them. ``traced``
+    faults come from traces; their sources use the mean rate and ignore correlated failures.
     """
 
     sources: tuple[Source, ...]
@@ -70,9 +70,10 @@ class FailureSources:
 
 
 def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
-    """The scenario in which a machine or rack that never returns loses its data; and a note for each such fault.
+    """Return a copy of the scenario in which permanent machine and rack outages lose data, plus notes.
 
-    A run counts data on such a machine as unavailable. Over years it is lost.
+    There is one note for each outage that never ends. A normal run counts the affected data as unavailable, but over
+    years it is lost.
     """
     faults: list[Any] = []
     changes, seen = [], []
@@ -96,7 +97,10 @@ def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
 
 
 def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureSources:
-    """The sources within a horizon. Raises ScenarioError for a fault that destroys data and never occurs in it."""
+    """Return the failure sources of a scenario within ``horizon_ns``.
+
+    Raises ScenarioError if a fault that destroys data never occurs within the horizon.
+    """
     scenario = loaded.scenario
     where = places(scenario.cluster, roles(scenario))
     sources: list[Source] = []
@@ -138,7 +142,10 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
 
 
 def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: int) -> Source:
-    """Independent failures of all disks or machines, as many as a trace has. Raises ScenarioError for a bad trace."""
+    """Return a source of independent disk or machine failures at the mean rate of a trace.
+
+    Raises ScenarioError for an invalid trace.
+    """
     folders = loaded.base_dir, loaded.data_dirs
     injections = read_trace(
         fault.trace, fault.unit, loaded.scenario.cluster, *folders, horizon_ns, ends=fault.ends
@@ -157,7 +164,10 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
 
 
 def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | None:
-    """:attr:`Source.replace_s` of a fault. ``traced_ns``: the times that a trace gives in place of ``replace_after``."""
+    """Return the replacement times of a fault, as :attr:`Source.replace_s`.
+
+    ``traced_ns`` holds times from a trace, which override ``replace_after``.
+    """
     if not hasattr(fault, "replace_after"):
         return None
     never = np.full(QUANTILES, np.inf)
@@ -170,7 +180,7 @@ def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | Non
 
 
 def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, stream: Stream) -> list[Source] | str:
-    """The sources of one fault, or why it has none."""
+    """Return the failure sources of one fault, or a string that explains why it cannot be modelled."""
     names = candidates(fault.target, fault.unit, where)
     unit = _unit(fault, names)
     if unit is None:
@@ -228,7 +238,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
 
 
 def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
-    """The unit behind a target: a rack for its switch or uplink, a machine for its NIC."""
+    """Return the unit that a fault takes down: a rack for a switch or uplink, a machine for a NIC."""
     if fault.unit in ("disk", "machine", "rack"):
         return fault.unit
     if fault.unit == "role" or all(name.endswith("/nic") for name in names):
@@ -237,14 +247,14 @@ def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
 
 
 def _members(member_of: Mapping[str, int], unit: Unit, where: Places) -> Ints:
-    """For each disk, the member that represents the disk, its machine or its rack; or -1."""
+    """Map each disk to the member index of its ``unit`` (disk, machine or rack), or -1 if it has none."""
     parts = {"rack": 1, "machine": 2, "disk": 3}[unit]
     position = {tuple(name.split("/")[:parts]): number for name, number in member_of.items()}
     return np.array([position.get(tuple(disk.split("/")[:parts]), -1) for disk in where.disks], dtype=np.int64)
 
 
 def _of_machines(source: Source, member_of: Mapping[str, int], where: Places) -> Source:
-    """A source of racks with their machines as members, in the same domains."""
+    """Convert a source whose members are racks to one whose members are machines, keeping failure domains."""
     domain_of = {rack: int(source.domain[member]) for rack, member in member_of.items()}
     machines = [machine for machine in where.servers if rack_of(machine) in domain_of]
     domain = np.array([domain_of[rack_of(machine)] for machine in machines], dtype=np.int64)
@@ -253,7 +263,7 @@ def _of_machines(source: Source, member_of: Mapping[str, int], where: Places) ->
 
 
 def _times_s(fault: Fault, horizon_ns: int) -> tuple[float, ...]:
-    """The planned times of ``at`` or ``every``; one at the very end of the horizon belongs to it."""
+    """Return the injection times of an ``at`` or ``every`` fault, up to and including the horizon."""
     if fault.every is None:
         return (fault.at / SECOND,) if fault.at is not None and fault.at <= horizon_ns else ()
     last_ns = horizon_ns if fault.until is None else min(horizon_ns, fault.until)
@@ -300,7 +310,7 @@ def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
 
 
 def _ending(lifetime: Distribution, ages_ns: Floats) -> Floats:
-    """The probability that a lifetime ends between each two ages, given that it has reached the first."""
+    """Return the probability that a lifetime ends in each age interval, given survival to the first age."""
     shares = (np.arange(_GRID) + 0.5) / _GRID
     ended = np.interp(ages_ns, np.r_[0.0, lifetime.quantiles(shares)], np.r_[0.0, shares])
     chances: Floats = np.diff(ended) / (1 - ended[0])

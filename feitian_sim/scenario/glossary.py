@@ -49,7 +49,10 @@ def fact_kinds() -> Mapping[str, type[Fact]]:
 
 
 def meanings(name: str) -> tuple[Explanation, ...]:
-    """Everything that is called ``name``. Raises ScenarioError with the nearest name of any kind."""
+    """Return an explanation for each thing called ``name``.
+
+    If there is none, raises ScenarioError with the closest known name.
+    """
     found: list[Explanation] = []
     rejection: ScenarioError | None = None
     try:
@@ -99,7 +102,7 @@ def _with_nearest(name: str, rejection: str) -> str:
 
 
 def _explain_facts(what: type[Fact]) -> Explanation:
-    """A table of facts: what a row is, and its columns."""
+    """Explain a fact table: the meaning of a row, and the table's columns."""
     hints = get_type_hints(what)
     columns = [("time_s", "s; when it happened, since the start of the run")]
     for field in what.field_names:

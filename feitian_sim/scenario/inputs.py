@@ -1,7 +1,7 @@
-"""Hashes of the input files of a scenario: with its text they decide its results.
+"""Hashes the input files of a scenario, which together with the scenario's text determine its results.
 
-Users' classes with what they import from beside them, traces of jobs, flows and failures, and descriptions of jobs.
-Files that a user's class opens by itself are not included.
+The inputs are user-defined classes and the local modules that they import, traces of jobs, flows and failures, and job
+descriptions. Files that a user's class opens by itself are not included.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def input_hashes(
 
 
 def data_file_names(scenario: Scenario) -> Iterator[str]:
-    """The files that keys name or loads read, and published failure traces, which are known by their format."""
+    """Yield the names of the data files that the scenario's keys, loads and failure traces refer to."""
     yield from _files_in(scenario.model_dump(mode="json", by_alias=True))
     yield from (file.name for load in scenario.load for file in load.data_files())
     for fault in scenario.faults:
@@ -70,7 +70,7 @@ def _hash(path: Path) -> str:
 
 @lru_cache(maxsize=256)
 def _hash_of(path: Path, size: int, mtime_ns: int) -> str:
-    """Cached while the file has the same size and modification time: a trace may be large, and requested often."""
+    """Return a file's SHA-256, cached by size and modification time because traces can be large."""
     summed = sha256()
     with path.open("rb") as file:
         while piece := file.read(_READ_AT_ONCE_BYTES):

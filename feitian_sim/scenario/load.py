@@ -72,17 +72,17 @@ class Loaded:
 
     @property
     def inputs(self) -> Mapping[str, str]:
-        """SHA-256 of every file that it names, and of the modules beside users' classes that they import."""
+        """The SHA-256 of every file that the scenario names, and of the local modules that user classes import."""
         if self.inputs_then is not None:
             return self.inputs_then
         return input_hashes(self.scenario, self.policies, self.base_dir, self.data_dirs)
 
     @property
     def portable_inputs(self) -> dict[str, Path]:
-        """The data files to copy into a results folder, by name, so that it can be replayed without ``--trust``.
+        """The data files, by name, to copy into a results folder so that it can be replayed without ``--trust``.
 
-        Left out are the files in the standard data folders and absolute names. Empty if any other file is too large: the
-        files of one trace must stay together.
+        Files in the standard data folders and files with absolute paths are excluded. The result is empty if any
+        remaining file is too large, because the files of one trace must stay together.
         """
         standard = {folder.absolute() for folder in data_dirs(())}
         found = {}
@@ -95,29 +95,29 @@ class Loaded:
 
     @property
     def config_hash(self) -> str:
-        """Eight digits that name everything that decides the numbers of its results."""
+        """An eight-digit hash of all inputs that determine the scenario's results."""
         return resolved.config_hash(self.scenario, self.inputs)
 
     @property
     def run_hash(self) -> str:
-        """As ``config_hash``, without the number of runs, which does not change any one run."""
+        """Like ``config_hash``, but ignoring the number of runs, which does not affect an individual run."""
         return resolved.config_hash(self.scenario, self.inputs, leave_out=("runs",))
 
     @property
     def label(self) -> str:
-        """The name, and the keys that differ from the file: ``quickstart-seed2-runs5``."""
+        """The scenario's name plus any overridden seed, runs or baseline: ``quickstart-seed2-runs5``."""
         now = {key: getattr(self.scenario, key) for key in self.own}
         reported = [_format(key, value) for key, value in now.items() if value != self.own[key]]
         return "-".join([self.scenario.name, *reported])
 
     @property
     def result_name(self) -> str:
-        """The name of the folder of its results. Equal inputs have the same name, different inputs different names."""
+        """The name of the results folder. Equal inputs give the same name, and different inputs different names."""
         return f"{self.label}-{self.config_hash}"
 
     @property
     def metrics(self) -> MetricTable:
-        """The metrics of its subsystems."""
+        """The metrics of the scenario's subsystems."""
         return library(self.scenario.subsystems)
 
     @property
@@ -130,7 +130,7 @@ class Loaded:
         return with_valid_axes(self.scenario, resolved.resolved_data(self.scenario), self.data)
 
     def resolved_yaml(self) -> str:
-        """The scenario with everything written out; loads to the same."""
+        """Return the scenario as YAML with all values written out. Loading the YAML gives the same scenario."""
         return resolved.resolved_yaml(self.resolved_data())
 
 
@@ -142,10 +142,11 @@ def load(
     data: Iterable[str | Path] = (),
     subsystems: Iterable[Subsystem] = SUBSYSTEMS,
 ) -> Loaded:
-    """Read, merge and check a scenario file; ``overrides`` are ``key=value``, ``data`` more folders of traces.
+    """Read, merge and check a scenario file.
 
-    ``subsystems`` is the table from which the scenario's keys, roles, metrics and kinds of load come, and by which its
-    platform is built. Raises ScenarioProblems (a ScenarioError) with everything that is wrong.
+    ``overrides`` are ``key=value`` settings, and ``data`` lists additional folders of traces. ``subsystems`` is the table
+    that defines the scenario's keys, roles, metrics and kinds of load, and from which its platform is built. Raises
+    ScenarioProblems (a ScenarioError) with all problems found.
 
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
@@ -157,7 +158,7 @@ def load(
 
 
 def load_text(text: str, base_dir: Path = Path(), name: str = "scenario", **options: Any) -> Loaded:
-    """A scenario from text, as :func:`load` reads it from a file; file names in it are relative to ``base_dir``."""
+    """Like :func:`load`, but read the scenario from text. File names are relative to ``base_dir``."""
     source, problems = parse(text, name)
     model = scenario_model(tuple(options.pop("subsystems", SUBSYSTEMS)))
     if not isinstance(source.data, dict):
@@ -245,7 +246,7 @@ def _line(position: Position | None) -> str:
 
 
 def _forbidden_files(draft: PartialScenario, base_dir: Path, folders: tuple[Path, ...]) -> Iterator[Problem]:
-    """At ``Trust.NONE``, all files that the run may not read, so that they are reported together and early."""
+    """At ``Trust.NONE``, yield a problem for each file that the run may not read, before the run starts."""
     for name in data_file_names(draft.scenario) if trust_level() is Trust.NONE else ():
         try:
             find_data_file(name, base_dir, folders)

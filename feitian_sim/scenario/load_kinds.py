@@ -1,6 +1,7 @@
-"""The kinds of load that a scenario can name: those that subsystems declare, and the few that none can.
+"""The kinds of load that a scenario can name: those declared by subsystems, plus a few general kinds.
 
-Nuwa, Kuafu and the hardware lie below ``workloads/``, and the other kinds listed here span several subsystems.
+The general kinds are declared here because they span several subsystems, or because they target Nuwa, Kuafu or the
+hardware, whose packages are in a lower layer than ``workloads/``.
 """
 
 from __future__ import annotations

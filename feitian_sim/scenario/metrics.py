@@ -43,7 +43,10 @@ class MetricTable:
         return self._by_id.get(METRICS[name] if name in DEPRECATED_METRICS else name)
 
     def split(self, name: str) -> tuple[Metric, str | None]:
-        """``pangu.read_latency_s.p95`` as its metric and ``"p95"``. Raises ValueError with the nearest name."""
+        """Split a name such as ``pangu.read_latency_s.p95`` into its metric and its statistic (``"p95"``).
+
+        For an unknown name, raises ValueError with the closest match.
+        """
         if "[" in name:
             return self._of_kind(name)
         metric = self.find(name)
@@ -59,9 +62,9 @@ class MetricTable:
         return metric, tail
 
     def label(self, name: str) -> str:
-        """The name of a value for people: ``read latency, p99`` for ``pangu.read_latency_s.p99``.
+        """Return a readable label, such as ``read latency, p99`` for ``pangu.read_latency_s.p99``.
 
-        The name itself if the metric is unknown.
+        If the metric is unknown, return ``name`` unchanged.
         """
         try:
             metric, statistic = self.split(name)
@@ -71,7 +74,7 @@ class MetricTable:
         return label if statistic is None else f"{label}, {'p99.9' if statistic == 'p999' else statistic}"
 
     def _of_kind(self, name: str) -> tuple[Metric, str | None]:
-        """``hardware.disk_use_ratio[new].mean``: a metric for the machines of one kind."""
+        """Split a name that selects one kind of machine or fault, such as ``hardware.disk_use_ratio[new].mean``."""
         metric, statistic = self.split(without_kind(name))
         if metric.kinds is None:
             known = shortened([other.id for other in self if other.kinds is not None])
@@ -88,9 +91,9 @@ class MetricTable:
 
 
 def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> tuple[Metric, ...]:
-    """All metrics as they are declared: within each subsystem what matters most is first.
+    """Return all metrics in declaration order, with each subsystem's most important metrics first.
 
-    ``kinds`` are the kinds of load whose metrics are included; by default all that these subsystems allow.
+    ``kinds`` are the kinds of load whose metrics are included; by default all kinds that these subsystems allow.
     """
     of_hardware = (*hardware.METRICS, *bottleneck_metrics.METRICS)
     of_subsystems = [metric for subsystem in subsystems for metric in subsystem.metrics]

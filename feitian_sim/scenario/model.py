@@ -184,23 +184,23 @@ class Scenario(StrictModel):
 
     @property
     def measured(self) -> tuple[Subsystem, ...]:
-        """The subsystems whose metrics say something about the scenario: those that run, and the automatic ones."""
+        """The subsystems whose metrics apply to the scenario: those configured, and those that run automatically."""
         configured = self.configured()
         return tuple(subsystem for subsystem in self.subsystems if subsystem.automatic or subsystem.name in configured)
 
     @property
     def is_batched(self) -> bool:
-        """Whether it runs in the batched model of Pangu."""
+        """Whether the scenario uses the batched model of Pangu."""
         return self.pangu is not None and self.pangu.model == "batched"
 
     @property
     def known_load_kinds(self) -> tuple[LoadKind, ...]:
-        """All kinds of load that it could name."""
+        """All kinds of load that the scenario may use."""
         return load_kinds(self.subsystems)
 
     @property
     def load_kinds(self) -> tuple[str, ...]:
-        """The kinds of its loads, each once; a load of the user's own class has none."""
+        """The distinct kinds of the scenario's loads. A load of a user-defined class has no kind."""
         return tuple(dict.fromkeys(str(getattr(load, "kind", "")) for load in self.load))
 
     @property
@@ -210,7 +210,7 @@ class Scenario(StrictModel):
 
     @property
     def sampling_ns(self) -> int:
-        """The interval of sampled tables in effect."""
+        """The effective sampling interval: ``sample_every``, or else 1/600 of the duration and at least 1 s."""
         return self.sample_every or max(SECOND, self.duration // 600)
 
 

@@ -87,7 +87,7 @@ class PartialScenario:
         return find_data_file(name, self.base_dir, self.data_dirs)
 
     def is_valid(self, *paths: KeyPath) -> bool:
-        """Whether nothing at, above or below any of ``paths`` was left out."""
+        """Return whether no key at, above or below any of ``paths`` was dropped because of an error."""
         return not any(bad[: len(path)] == path or path[: len(bad)] == bad for path in paths for bad in self.unsound)
 
     def items(self, section: str) -> list[tuple[KeyPath, Any]]:
@@ -105,7 +105,7 @@ class PartialScenario:
 
 
 def partial_scenario_of(source: Source, model: type[Scenario]) -> tuple[PartialScenario | None, list[Problem]]:
-    """The scenario without its wrong keys, and the problems of single values."""
+    """Return the scenario without its invalid keys, and the problems found in individual values."""
     try:
         scenario = model.model_validate(source.data)
         return PartialScenario(scenario, source), list(odd_values(source, scenario, source.data))
@@ -119,9 +119,9 @@ def partial_scenario_of(source: Source, model: type[Scenario]) -> tuple[PartialS
 
 
 def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetails]) -> PartialScenario | None:
-    """The partial scenario without the keys that have errors.
+    """Return the partial scenario without the keys that have errors.
 
-    Whatever is invalid without them is left out in turn: a section that needs the key, and finally a whole part.
+    If dropping a key makes its enclosing section invalid, that section is dropped too, up to a whole top-level section.
     """
     data = copy.deepcopy(source.data)
     unsound: set[KeyPath] = set()

@@ -1,8 +1,8 @@
-"""Plugins: a user's own part as ``file.py:Class``, beside the scenario.
+"""Plugins: loads user-defined classes, named as ``file.py:Class`` relative to the scenario.
 
-The file is compiled and run as a separate module; neither ``sys.modules`` nor ``sys.path`` remembers it, and no bytecode
-is written next to it, so that two scenarios with files of the same name do not conflict. An error in it, at loading or
-later inside the simulation, is the user's to fix: a ScenarioError with file, line and remedy.
+The file is compiled and run as a separate module. It leaves no trace in ``sys.modules`` or ``sys.path``, and no bytecode
+is written next to it, so two scenarios with files of the same name do not conflict. An error in the file, during loading
+or later in the simulation, is reported as a ScenarioError with file, line and remedy.
 
 :func:`load_class` is the only place where a scenario's code is executed, and it enforces :mod:`feitian_sim.trust`.
 """
@@ -119,7 +119,7 @@ def fields_of(made: type[Any]) -> tuple[str, ...]:
 
 
 def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
-    """The error as a problem of the user's file, if its last lines ran there."""
+    """Convert ``error`` to a problem in the user's file if its traceback passes through one; else None."""
     files = {str(own.file): own for own in classes}
     for frame in _frames(error):
         if frame.filename in files:
@@ -132,7 +132,7 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
 
 @contextmanager
 def blaming(classes: tuple[OwnClass, ...]) -> Iterator[None]:
-    """Raise an error whose last lines ran in the user's file as a problem of that file."""
+    """Re-raise any error whose traceback passes through a user's file as a problem of that file."""
     try:
         yield
     except (ScenarioError, InvariantError):
@@ -145,7 +145,7 @@ def blaming(classes: tuple[OwnClass, ...]) -> Iterator[None]:
 
 
 def imported_beside(file: Path) -> list[Path]:
-    """The files in the folder of ``file``, and below it, that it imports, and that those import."""
+    """Return the files in or below the folder of ``file`` that it imports, directly or indirectly."""
     folder, found, todo = file.parent, {file}, [file]
     while todo:
         for name in _imported(todo.pop()):

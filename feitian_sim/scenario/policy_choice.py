@@ -20,7 +20,7 @@ _ONE_REPLICA_PER_RACK = (
 
 
 def kind_and_options(value: str | dict[str, Any]) -> tuple[Any, dict[str, Any]]:
-    """``{kind: copyset, scatter_width: 4}`` as ``"copyset"`` and its options."""
+    """Split a value such as ``{kind: copyset, scatter_width: 4}`` into its kind and its options."""
     if isinstance(value, str):
         return value, {}
     return value.get("kind"), {name: option for name, option in value.items() if name != "kind"}
@@ -32,7 +32,7 @@ def wants_racks(placement: str | dict[str, Any]) -> bool:
 
 
 def policies_are_known(draft: PartialScenario) -> Iterator[Problem]:
-    """Each policy is one of its table or the user's own, and its options are fields of it."""
+    """Check that each policy is a known id or a user's class, and that a built-in policy's options are valid."""
     configs = draft.scenario.configured()
     for subsystem in draft.scenario.subsystems:
         for choice in subsystem.choices if subsystem.name in configs else ():

@@ -144,7 +144,7 @@ def new_name(name: str, allowed: Collection[str]) -> str | None:
 
 
 def rename_or_suggestion(name: str, allowed: Collection[str]) -> str:
-    """The end of a message about an unknown key or value: its new name, or else the nearest allowed one."""
+    """Return the hint for an unknown key or value: its new name if renamed, else the closest allowed name."""
     new = new_name(name, allowed)
     return f"; it was renamed to {new!r}" if new else suggestion(name, allowed)
 

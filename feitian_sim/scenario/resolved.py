@@ -1,10 +1,10 @@
-"""The resolved scenario, with all defaults, extended files and overrides written out, and its hash.
+"""Produces the resolved scenario, with defaults, extended files and overrides written out, and its hash.
 
-The dump is a scenario and loads to the same model. The hash names results. It covers everything that decides their
-numbers, also the contents of the files that the scenario names.
+The resolved dump is itself a scenario and loads to the same model. The hash identifies results. It covers everything that
+determines them, including the contents of the files that the scenario names.
 
-So a run may depend on the values in the model only, never on which keys were written. A preset, or a default that depends
-on another key, is expanded by a validator with ``mode="before"``.
+A run may therefore depend only on the values in the model, never on which keys were written. A preset, or a default that
+depends on another key, is expanded by a validator with ``mode="before"``.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def resolved_yaml(data: Mapping[str, Any]) -> str:
 
 
 def config_hash(scenario: Scenario, files: Mapping[str, str], leave_out: tuple[str, ...] = ()) -> str:
-    """Eight hexadecimal digits that name this configuration; ``files`` are the hashes of those that it names."""
+    """Return an eight-digit hex hash of a scenario and of ``files``, the hashes of its input files."""
     data: dict[str, Any] = scenario.model_dump(mode="json", by_alias=True)
     for key in leave_out:
         del data[key]
@@ -60,10 +60,10 @@ def config_hash(scenario: Scenario, files: Mapping[str, str], leave_out: tuple[s
 
 
 def resolved_overrides(base: dict[str, Any], variant: Scenario) -> tuple[str, ...]:
-    """The settings, in the form of ``--set``, that turn the resolved data ``base`` into ``variant`` without its axes.
+    """Return the ``--set`` options that turn the resolved data ``base`` into ``variant``, minus its sweep axes.
 
-    The settings that made the variant from the source file are not enough: in the resolved file, the values that derive
-    from a key are written out and no longer follow it.
+    The options that produced the variant from the source file are not enough. In the resolved file, values derived from a
+    key are written out and no longer change with that key.
     """
     new = resolved_data(variant) | {"sweep": {}, "expected_failures": []}
     if "check" in new:

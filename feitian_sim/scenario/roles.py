@@ -30,7 +30,7 @@ def log_sizes(scenario: Scenario) -> dict[str, int]:
 
 
 def machines_added_later(scenario: Scenario) -> tuple[str, ...]:
-    """Machines that may be absent at the start, on which therefore no masters are placed."""
+    """Return the machines that may be absent at the start of the run. No masters are placed on them."""
     if not scenario.operations:
         return ()
     return added_later(scenario.operations, places(scenario.cluster, _placed(scenario, ())))

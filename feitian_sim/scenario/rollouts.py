@@ -1,4 +1,4 @@
-"""The rollouts that the operator's commands in a scenario cause, planned without a simulation.
+"""Plans the rollouts that a scenario's operator commands would cause, without running a simulation.
 
 Each rollout is assumed to complete, unless a later command rolls it back or stops it.
 """
@@ -24,9 +24,10 @@ _NUWA_AGENT = "nuwa.agent"
 
 @dataclass(frozen=True, slots=True)
 class PlannedRollout:
-    """The rollout of one command. ``order``: its index in ``dayu.commands``, or :data:`DEPLOYMENT`.
+    """The planned rollout of one command.
 
-    ``surely_ns``: its minimum duration, even if its first gate ends it.
+    ``order`` is the command's index in ``dayu.commands``, or :data:`DEPLOYMENT`. ``surely_ns`` is the minimum duration of
+    the rollout, even if it is aborted at its first gate.
     """
 
     order: int
@@ -39,7 +40,7 @@ class PlannedRollout:
 
     @property
     def min_ns(self) -> int:
-        """Minimum time until it completes: the start of its processes, plus the soak time before its gates."""
+        """The minimum time to complete the rollout: process start times plus the soak times before its gates."""
         return self.starts_ns + sum(batch.soak_ns for batch in self.batches)
 
 
@@ -56,7 +57,7 @@ class RolloutPlans:
 
 
 def dayu_roles(scenario: Scenario) -> tuple[Role, ...]:
-    """The roles that Dayu installs, as the built platform has them."""
+    """Return the roles that Dayu installs, placed as they will be in the built platform."""
     configs = scenario.configured()
     found = dict(roles(scenario))
     servers = found[NODE_ROLE]

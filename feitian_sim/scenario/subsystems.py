@@ -1,4 +1,4 @@
-"""The table of subsystems: one line for each. Scenarios are read by it, and platforms are built from it."""
+"""The table of all subsystems, which is used to read scenarios and to build platforms."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ _VALUES_TRIED = 64
 
 
 def axes_are_valid(draft: PartialScenario) -> Iterator[Problem]:
-    """The problems of ``sweep``, ``expected_failures`` and ``check.knobs``; called when the scenario has no others."""
+    """Check ``sweep``, ``expected_failures`` and ``check.knobs`` once the rest of the scenario is valid."""
     for key, values in draft.scenario.sweep.items():
         path = key_path(key)
         if path is None or path[0] in {"sweep", "extends", "name", "seed", "runs"}:
@@ -42,10 +42,10 @@ def axes_are_valid(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mapping[str, Any]) -> dict[str, Any]:
-    """``resolved`` data in which the smallest part around an axis stays as ``written``, where the axis needs that.
+    """Return ``resolved`` with sections restored to their ``written`` form where a sweep axis requires it.
 
-    An axis may name a key of a short form, which the resolved data does not have, or change the ``kind`` of a section
-    whose defaults belong to one kind only.
+    Only the smallest enclosing section is restored. An axis requires this if it names a key of a short form, which the
+    resolved data does not have, or changes the ``kind`` of a section whose defaults belong to one kind only.
     """
     knobs = scenario.check.knobs if scenario.check is not None else {}
     for key, values in (*scenario.sweep.items(), *knobs.items()):
@@ -59,7 +59,7 @@ def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mappi
 
 
 def _with_written(resolved: Any, written: Any, path: KeyPath) -> Any:
-    """A copy of ``resolved`` with the value at ``path`` as it is in ``written``, or without it if that has none."""
+    """Return a copy of ``resolved`` with the value at ``path`` taken from ``written``, or removed if absent."""
     if not path or type(resolved) is not type(written) or not isinstance(written, dict | list):
         return copy.deepcopy(written)
     key: Any = path[0]

@@ -20,7 +20,7 @@ from feitian_sim.scenario.metrics import library
 
 
 class Tolerance(StrictModel):
-    """The tolerance between the simulated value and the published one; exactly one of the five."""
+    """The allowed difference between the simulated and published values. Exactly one field must be set."""
 
     relative: Ratio | None = Field(default=None, description="Share of the published value.", examples=["10%"])
     absolute: str | None = Field(
@@ -62,7 +62,7 @@ def _tolerance(value: object) -> object:
 
 
 class TableOracle(StrictModel):
-    """A whole column compared with a published file: the simulated value is their largest difference."""
+    """Compares a fact column with a published file. The simulated value is the largest difference."""
 
     fact: str = Field(min_length=1, description="Kind of fact whose table is compared.", examples=["hardware.flow"])
     key: str = Field(default="id", description="Column that pairs the rows, in both.")
@@ -75,7 +75,7 @@ class TableOracle(StrictModel):
 
 
 class RecordedSeries(StrictModel):
-    """Alarms of one rule on a recorded series, counted by sample; nothing of the platform takes part."""
+    """Counts the alarms of one rule on a recorded series, sample by sample, without simulating the platform."""
 
     rule: str = Field(description="Name of the rule, which is one of shennong.rules.", examples=["gaussian"])
     file: str = Field(
@@ -166,7 +166,7 @@ class KnownGap(StrictModel):
 
 
 def _known_gap(value: object) -> object:
-    """Rejects a reason without a value."""
+    """Reject a known gap that gives only a reason and no simulated value."""
     if isinstance(value, str):
         raise ValueError(
             "a known gap records the value at which it was accepted: write {simulated: VALUE, reason: TEXT}; "
@@ -248,7 +248,7 @@ class Published(StrictModel):
 
     @property
     def is_share(self) -> bool:
-        """Whether the number is a share of the value that it is compared with."""
+        """Whether the published number is a percentage increase over the ``more_than`` reference run."""
         return self.more_than is not None and self.published.rstrip().endswith("%")
 
 

@@ -1,5 +1,5 @@
-"""Shennong, the monitoring system: agents on all machines, one elected master, alarm rules, analysis and diagnosis.
+"""Shennong, the monitoring system: per-machine agents, an elected master, alarms, analysis and diagnosis.
 
-It runs on the machines and links that it monitors. It knows what its agents have sent, and nothing else of the
-simulation.
+Shennong runs on the machines and links that it monitors. It sees only the data that its agents send, and has no other
+access to the simulation's state.
 """

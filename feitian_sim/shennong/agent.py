@@ -32,7 +32,7 @@ _LONGEST_PAUSE_NS = 60 * SECOND
 
 
 class AgentServer:
-    """The agent of one machine through all its restarts; ``number`` is the machine's position among those watched."""
+    """Monitoring agent of one machine, across restarts. ``number`` is the index among the monitored machines."""
 
     def __init__(
         self,
@@ -63,7 +63,7 @@ class AgentServer:
 
     @property
     def incarnation(self) -> int:
-        """Number of its starts."""
+        """The number of times that the agent has started."""
         return self.daemon.incarnation
 
     def _start(self) -> None:
@@ -80,15 +80,15 @@ class AgentServer:
     # Registration
 
     def hello(self) -> Hello:
-        """The registration."""
+        """Return the registration message for the master."""
         return Hello(self.machine.name, self.incarnation)
 
     def registered(self, reply: Orders) -> int:
-        """The master has answered with all subscriptions."""
+        """Apply the subscriptions in the master's registration reply. Return its epoch, or 0 if it is stale."""
         return reply.epoch if self.take(reply) else 0
 
     def heartbeat(self) -> Beat:
-        """The heartbeat."""
+        """Return the heartbeat message for the master."""
         return Beat(self.machine.name, self.incarnation)
 
     def epoch_in(self, reply: Heard) -> int:
@@ -102,7 +102,7 @@ class AgentServer:
         call.reply(Taken())
 
     def take(self, orders: Orders) -> bool:
-        """Follow these subscriptions from now on; False if they are older than those that it has."""
+        """Replace the agent's subscriptions with ``orders``. Return False, changing nothing, if they are stale."""
         if (orders.epoch, orders.version) < (self._epoch, self._version):
             return False
         self._epoch, self._version = orders.epoch, orders.version
@@ -171,7 +171,7 @@ class AgentServer:
         account.did(AGENT_ROLE, cpu_ns, self._count(notes, cpu_ns))
 
     def _count(self, notes: Notes, cpu_ns: int) -> list[int]:
-        """Count what is sent; the result is the size of each note."""
+        """Add the messages to the monitoring cost totals, and return the size of each in bytes."""
         self._costs.cpu_ns += cpu_ns
         sizes = [wire_bytes(samples) for _, samples in notes]
         for (_, samples), size_bytes in zip(notes, sizes, strict=True):
@@ -184,7 +184,7 @@ class AgentServer:
     # Events
 
     def _event(self, call: IncomingCall) -> None:
-        """Forward an event that a process of this machine reports to its subscribers."""
+        """Forward an event from a local process to the subscribers whose patterns match its name."""
         event: Event = call.message
         for feed in self._feeds.values():
             if any(fnmatchcase(event.name, pattern) for pattern in feed.subscription.events):
@@ -198,7 +198,7 @@ class AgentServer:
 
 
 def reporting_of(agents: Sequence[AgentServer]) -> Reporting:
-    """The subjects that the machines of these agents report."""
+    """Build the registry of the subjects (machines, disks, processes) that these agents report on."""
     places = [(agent.machine.name, agent.machine.rack_name) for agent in agents]
     kinds = [agent.machine.kind for agent in agents]
     return Reporting(places, lambda number, metric: agents[number].inspector.subjects(metric), kinds)

@@ -1,12 +1,12 @@
 """Alarm evaluation: the state machine from pending to firing to resolved, with hysteresis and inhibition.
 
-The scores of a rule (:mod:`feitian_sim.shennong.rules`) determine whether its condition holds for a subject, or for a
-group of subjects. An alarm is *pending* until the condition has held for long enough, *firing* after that, and *resolved*
-when the condition has ended. Between two scores the condition keeps its state, until it goes stale. An alarm fires only
-at an evaluation with a score: missing samples prove nothing, except to absence rules.
+A rule's scores (:mod:`feitian_sim.shennong.rules`) determine whether its condition holds for a subject, or for a group of
+subjects. An alarm is *pending* until the condition has held for long enough, *firing* after that, and *resolved* when the
+condition has ended. Between two scores the condition keeps its state, until it goes stale. An alarm fires only at an
+evaluation with a score, so missing samples trigger only absence rules.
 
-A firing alarm inhibits those of other rules for the same part of the platform, or for a part within it. An alarm that is
-inhibited when it would fire restarts its pending period. It does not fire, and so it inhibits no others.
+A firing alarm can inhibit other rules' alarms for the same component, or for a component within it. An alarm that is
+inhibited when it would fire restarts its pending period. It does not fire, and so it inhibits no other alarms.
 """
 
 from __future__ import annotations
@@ -39,8 +39,8 @@ _PARTS: Mapping[str | None, tuple[str, ...]] = {
 class Alarm:
     """Alarm of a rule for one subject.
 
-    ``since_ns``: when its condition started to hold; ``value``: the score then, or the share of the members of a group;
-    ``fired_ns``: 0 while it is pending.
+    ``since_ns`` is when the condition started to hold. ``value`` is the score at that time or, for a group, the share of
+    members that met the condition. ``fired_ns`` is 0 while the alarm is pending.
     """
 
     rule: str
@@ -76,7 +76,7 @@ class AlarmEvaluator:
 
     @property
     def pending(self) -> tuple[Alarm, ...]:
-        """The alarms whose condition holds and that do not fire, in the same order."""
+        """The alarms whose condition holds but that have not fired yet, ordered by rule and subject."""
         return tuple(alarm for name in self._names for alarm in self._alarms[name].pending())
 
     def evaluate(self, now_ns: int, seen: Mapping[str, Seen]) -> list[Alarm]:
@@ -133,7 +133,10 @@ class _RuleAlarms:
         return (self._alarm(row, "pending") for row in rows.tolist())
 
     def evaluate(self, now_ns: int, seen: Seen, silenced: Set[str]) -> list[Alarm]:
-        """Evaluate new scores. Alarms for subjects within a part in ``silenced`` are inhibited."""
+        """Update the alarms from new samples, and return those that fired or resolved.
+
+        Alarms for subjects within a component listed in ``silenced`` are inhibited.
+        """
         if seen.subjects is not self._subjects:
             self._add(seen.subjects, now_ns)
         holds, values, is_reported = self._conditions(self._evaluator.scores(seen), now_ns)
@@ -165,7 +168,7 @@ class _RuleAlarms:
         return scores
 
     def _conditions(self, scores: Floats, now_ns: int) -> tuple[Bools, Floats, Bools]:
-        """For each alarm whether its condition holds, the value that says so, and whether there was a score."""
+        """Return three arrays, indexed by alarm: whether the condition holds, its value, and whether it was scored."""
         is_scored = ~np.isnan(scores)
         limit = np.where(self._fired_ns[self._alarm_of] != _NEVER, self._clear, self._limit)
         stays = self._inside & (now_ns - self._scored_ns < self._rule.stale_after)

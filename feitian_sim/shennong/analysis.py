@@ -1,7 +1,8 @@
 """AnalysisService (S5): cluster-wide metrics over time, and root cause analysis.
 
-It retains every sample of a few metrics for a while, and answers queries with totals, percentiles and the top subjects.
-It receives alarms as events. When they have settled, it names the parts that explain them best (:mod:`.diagnosis`).
+The service retains every sample of a few metrics for a limited time, and answers queries with totals, percentiles and the
+top subjects. It receives alarms as events. Once the alarms stop changing, it reports the components whose failure best
+explains them (:mod:`.diagnosis`).
 """
 
 from __future__ import annotations
@@ -69,7 +70,7 @@ class Analysis:
         self._changed = changed
 
     def event(self, event: Event) -> None:
-        """An alarm has been raised, or is over."""
+        """Update the set of firing alarms from a fired or resolved event."""
         if event.name == FIRED:
             self.alarms[event.text, event.subject] = Alarm(event.text, event.subject, "firing", 0, 0, 0.0)
         else:
@@ -77,7 +78,7 @@ class Analysis:
         self._changed()
 
     def answer(self, requested: AskFigure) -> FigureOverTime:
-        """A metric over time. Raises ValueError for an unknown metric or statistic."""
+        """Answer a query for a metric's time series. Raises ValueError for an unknown metric or statistic."""
         if requested.figure not in self.history:
             raise ValueError(f"{requested.figure!r} is not kept ({', '.join(self.history)})")
         kept = [entry for entry in self.history[requested.figure] if requested.since_ns <= entry[0] < requested.until_ns]
@@ -97,7 +98,7 @@ class Analysis:
 
 
 class AnalysisServer(Subscriber[Analysis]):
-    """A process of the analysis service, through all its restarts."""
+    """One replica of the analysis service, across process restarts."""
 
     def __init__(
         self,
@@ -119,12 +120,12 @@ class AnalysisServer(Subscriber[Analysis]):
         self.serve(AskFigure, self._request, ASK)
 
     def elected(self) -> None:
-        """Read which alarms fire, then subscribe. The first leader starts with the cell (:meth:`start`)."""
+        """Load the firing alarms from Nuwa, then subscribe. The leader at time 0 skips this (see :meth:`start`)."""
         if self.sim.now:
             VersionedFile(self.client, PATH).read(partial(self._read, self.epoch))
 
     def start_with_cell(self) -> None:
-        """Start as the leader that has collected since before time 0."""
+        """Start as the initial leader, as if it had been collecting since before time 0."""
         self.collect_from_now(self.start())
 
     def _read(self, epoch: int, answer: Answer) -> None:
@@ -155,7 +156,7 @@ class AnalysisServer(Subscriber[Analysis]):
         self.process.later(next_ns - now_ns, self._collect, term)
 
     def _collect(self, term: Analysis) -> None:
-        """The samples of a period have arrived: keep them."""
+        """Append the samples of the period that is ending to each metric's history."""
         if self.term is not term:
             return
         self.collect_from_now(term)

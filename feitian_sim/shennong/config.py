@@ -10,7 +10,7 @@ from feitian_sim.shennong.rules import RuleConfig
 
 
 class AnalysisConfig(StrictModel):
-    """The analysis service: what it keeps, and when it names the part that is at fault."""
+    """Settings of the analysis service: metric retention, and the delay before a diagnosis."""
 
     metrics: tuple[str, ...] = Field(
         default=(

@@ -1,15 +1,15 @@
-"""Diagnosis: the parts that are probably at fault, from the alarms and from what depends on what.
+"""Diagnosis: infers the likely faulty components from the firing alarms and the dependency graph.
 
-One part that fails takes others with it: a switch silences its rack, a slow disk makes a process slow, a lost leader
-leaves the servers of its system without answers. So each part has a *risk group*: all that suffers when it fails. The
-groups are searched as SCORE does for IP links (Kompella, Yates, Greenberg and Snoeren, "IP Fault Localization Via
-Risk Modeling", NSDI 2005): of the groups with a high *hit ratio* (the share of the group that has alarms) the one
-with the highest *coverage ratio* (the share of the alarms that are in the group) is taken, its alarms are explained,
-and the search goes on with the others.
+A failure affects other components: a switch silences its rack, a slow disk slows a process, and a lost leader leaves its
+servers without answers. Each component (*part*) therefore has a *risk group*: the parts that its failure affects. The
+search follows SCORE for IP links (Kompella, Yates, Greenberg and Snoeren, "IP Fault Localization Via Risk Modeling", NSDI
+2005). Among the groups with a high *hit ratio* (the share of the group that has alarms), it picks the group with the
+highest *coverage ratio* (the share of the alarms that are in the group), marks those alarms as explained, and repeats
+with the remaining alarms.
 
-In SCORE every link is observed. Here a rule watches one sort of parts: a machine that is silent raises alarms of
-machines, and none of disks. So the hit ratio of a machine is taken over those sorts of its parts that have alarms at
-all, and that of a rack over its machines: one with any alarm counts.
+SCORE observes every link, but here each rule watches one type of part: a silent machine raises machine alarms and no disk
+alarms. A machine's hit ratio therefore counts only the types of part that have alarms. A rack's hit ratio counts its
+machines, and a machine with any alarm is a hit.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ HIT_RATIO_MIN = 0.75
 
 
 class _Reach(IntEnum):
-    """Blast radius of a part's failure. Of two parts that explain equally much, the smaller radius wins."""
+    """Blast radius of a component's failure. If two components explain equally many alarms, the smaller wins."""
 
     ITSELF = 0
     DISK = 1
@@ -56,10 +56,10 @@ _Group = tuple[_Reach, str]
 
 @dataclass(frozen=True, slots=True)
 class Suspect:
-    """A part that is probably at fault. ``score``: the share of the parts with alarms that its failure explains.
+    """A component that is probably at fault. ``score`` is the share of alarming components that it explains.
 
-    ``kind``: disk, process, machine, rack, power, switch or role. A rack represents its switch and its power, which are
-    indistinguishable while nothing in the rack answers.
+    ``kind`` is disk, process, machine, rack, power, switch or role. A rack stands for both its switch and its power,
+    which are indistinguishable while nothing in the rack answers.
     """
 
     part: str
@@ -69,10 +69,10 @@ class Suspect:
 
 
 class Dependencies:
-    """Dependency graph of the parts that are watched.
+    """Dependency graph of the monitored components.
 
-    ``subjects``: the names of all machines, disks and processes. ``power_of``: the power domain of each rack, where
-    domains have several racks. ``needed_by``: for the process of an elected leader the roles whose servers need it.
+    ``subjects`` lists all machines, disks and processes. ``power_of`` maps each rack to its power domain, if domains span
+    several racks. ``needed_by`` maps each elected leader's process to the roles that depend on it.
     """
 
     def __init__(
@@ -92,7 +92,7 @@ class Dependencies:
         self._sizes = Counter((group, sort) for group, sort, _ in units)
 
     def groups_of(self, subject: str) -> Iterator[_Group]:
-        """The risk groups in which a part is, except those of disks."""
+        """Yield the risk groups that contain ``subject``, except disk groups."""
         place = place_of(subject)
         rack = place.partition("/")[0]
         yield _Reach.ITSELF, subject
@@ -110,7 +110,7 @@ class Dependencies:
         yield _Reach.CORE, "core/switch"
 
     def size(self, group: _Group, sort: str) -> int:
-        """Number of parts of one sort in a group."""
+        """Return the number of components of type ``sort`` in a risk group."""
         # A disk's group has one disk, and one process of each role that uses it.
         return 1 if group[0] is _Reach.DISK else max(1, self._sizes[group, sort])
 
@@ -138,7 +138,10 @@ def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
 
 
 def _unit(group: _Group, subject: str) -> tuple[str, str]:
-    """The sort and name under which a part counts in a group: in a rack's group it counts as its machine."""
+    """Return the (type, name) under which a component is counted in a group.
+
+    In rack-level and larger groups, a component counts as its machine.
+    """
     is_on_machine = group[0] >= _Reach.RACK and "/" in place_of(subject)
     return ("machine", place_of(subject)) if is_on_machine else (sort_of(subject), subject)
 
@@ -159,7 +162,7 @@ def _groups_with_alarms(subjects: Sequence[str], parts: Dependencies) -> dict[_G
 
 
 def _counts(group: _Group, members: Sequence[str], parts: Dependencies) -> dict[str, tuple[int, int]]:
-    """For each sort with alarms: the number of group members with alarms, and the number of all members."""
+    """Return (members with alarms, total members) for each component type that has alarms in the group."""
     found = Counter(sort for sort, _ in dict.fromkeys(_unit(group, member) for member in members))
     return {sort: (number, parts.size(group, sort)) for sort, number in found.items()}
 

@@ -7,9 +7,10 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("shennong.watched")
 class Watched(Fact):
-    """A rule is in force from the start. ``means``: the fault kinds that it should detect, comma-separated.
+    """An alarm rule is active from the start of the run.
 
-    ``rule_kind`` and ``limit`` are as in the scenario; ``scope`` is what it groups subjects by, or empty.
+    ``means`` lists the fault kinds that it should detect, comma-separated. ``rule_kind`` and ``limit`` are as in the
+    scenario. ``scope`` is the level at which the rule groups subjects, or empty.
     """
 
     rule: str
@@ -48,9 +49,9 @@ class AlarmResolved(Fact):
 
 @fact("shennong.diagnosed")
 class Diagnosed(Fact):
-    """The part that is probably at fault, as the analysis service names it from the alarms.
+    """The analysis service has identified a probably faulty component from the alarms.
 
-    ``part``: a machine, a disk, a process, a rack or a switch; ``rank``: 1 for the most probable.
+    ``part`` is a machine, a disk, a process, a rack or a switch. ``rank`` is 1 for the most probable.
     """
 
     part: str
@@ -86,7 +87,7 @@ class Registered(Fact):
 
 @fact("shennong.subscribed")
 class Subscribed(Fact):
-    """A subscription is kept from now on, in place of the one with its name. ``figures``, with commas."""
+    """A subscription was stored, replacing any with the same name. ``figures``: its metrics, comma-separated."""
 
     name: str
     address: str
@@ -96,7 +97,7 @@ class Subscribed(Fact):
 
 @fact("shennong.followed", canonical=False, detail=True)
 class Followed(Fact):
-    """An agent follows these subscriptions from now on, by name, in order, with commas: for checkers."""
+    """An agent has applied a new list of subscriptions (ordered names, comma-separated). Used by checkers."""
 
     machine: str
     incarnation: int
@@ -137,7 +138,7 @@ class FigureSeen(Fact):
 
 @fact("shennong.samples_sent", canonical=False, detail=True)
 class SamplesSent(Fact):
-    """An agent sent samples: for checkers. ``number``: counted by each agent for each subscriber."""
+    """An agent sent samples. Used by checkers. ``number`` is a sequence number per agent and subscriber."""
 
     machine: str
     incarnation: int
@@ -147,7 +148,7 @@ class SamplesSent(Fact):
 
 @fact("shennong.samples_counted", canonical=False, detail=True)
 class SamplesCounted(Fact):
-    """A subscriber has taken samples into account: for checkers."""
+    """A subscriber has accepted a message of samples. Used by checkers."""
 
     machine: str
     incarnation: int

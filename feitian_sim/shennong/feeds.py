@@ -1,4 +1,4 @@
-"""Feeds: what an agent sends for one subscription, from what the Inspector has read.
+"""Feeds, which turn the Inspector's readings into the samples that an agent sends for one subscription.
 
 The Inspector reads each metric once every ``inspect``, for all subscriptions. At the end of its period a feed aggregates
 the readings into one value for each subject.
@@ -16,7 +16,10 @@ Reading = dict[str, list[float]]
 
 
 class Feed:
-    """The samples of one subscription from one agent. ``places``: the subjects of each wanted metric (None: all)."""
+    """Produces one agent's samples for one subscription.
+
+    ``places`` holds, for each subscribed metric, the indexes of the selected subjects, or None for all.
+    """
 
     def __init__(self, subscription: Subscription, places: Sequence[Sequence[int] | None], intervals: int) -> None:
         self.subscription = subscription
@@ -62,6 +65,6 @@ _AGGREGATES: dict[str, Callable[[Sequence[float]], float]] = {
 
 
 def aggregated(readings: Sequence[Sequence[float]], how: str) -> list[float]:
-    """The readings of a period, one list for each interval, as one value for each subject; NaN where there is none."""
+    """Aggregate a period's readings (one list per interval) into one value per subject; NaN if it has none."""
     known = ([value for value in values if value == value] for values in zip(*readings, strict=True))
     return [_AGGREGATES[how](values) if values else math.nan for values in known]

@@ -21,7 +21,7 @@ from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 
 
 class _Process:
-    """A process of the machine, with its account. Of several processes of one role, the first."""
+    """A process and its resource counters. If a role has several processes, only the first is tracked."""
 
     __slots__ = ("account", "daemon")
 
@@ -38,12 +38,15 @@ class Reader(Protocol):
     """Reads one metric of all its subjects on a machine."""
 
     def read(self, now_ns: int) -> list[float]:
-        """The value of each subject since the last call, or since the reader was made; NaN for a mean over nothing."""
+        """Return each subject's value over the time since the last call, or since the reader was created.
+
+        A mean with no observations is NaN.
+        """
         ...
 
 
 class _Levels:
-    """Reader of levels, which have a value at any time."""
+    """Reads gauges, which have an instantaneous value."""
 
     __slots__ = ("_level", "_subjects")
 
@@ -75,7 +78,7 @@ _HAS_FAILED = attrgetter("failed")
 
 
 class _Errors(_Increases):
-    """Reader of the errors of disks; one that has failed for good has at least one."""
+    """Reads disk error counts. A permanently failed disk reports at least one error."""
 
     __slots__ = ()
 
@@ -85,7 +88,7 @@ class _Errors(_Increases):
 
 
 class _Rates(_Increases):
-    """Reader of how much counters have increased in each nanosecond; ``unit``: the increase that counts as 1."""
+    """Reads rates: a counter's increase per nanosecond, divided by ``unit``."""
 
     __slots__ = ("_account", "_since_ns", "_unit")
 
@@ -108,7 +111,7 @@ class _Rates(_Increases):
 
 
 class _Means(_Increases):
-    """Reader of means: the increase of a counter per step of another; ``unit``: the increase that counts as 1."""
+    """Reads means: the increase of ``counter`` divided by the increase of ``steps`` and by ``unit``."""
 
     __slots__ = ("_steps", "_steps_before", "_unit")
 
@@ -173,7 +176,7 @@ _MEANS: Mapping[str, tuple[Gauge, Gauge, float]] = MappingProxyType(
 
 
 class Inspector:
-    """Inspector of one machine, whose processes are those that are hosted there when it is made."""
+    """Reads the metrics of one machine. It covers the processes hosted there when the Inspector is created."""
 
     def __init__(self, machine: Machine) -> None:
         assert machine.account is not None, f"{machine.name} keeps no account: see Subsystem.reads_accounts"
@@ -195,7 +198,7 @@ class Inspector:
         return tuple([f"{process.daemon.role}@{self._machine.name}" for process in self._of(metric)])
 
     def _of(self, metric: str) -> Sequence[Any]:
-        """The machine, its disks, its processes, or the processes that export this gauge."""
+        """Return the objects that a metric measures: the machine, its disks, its processes, or a gauge's exporters."""
         if metric not in METRICS:
             return [process for process in self._processes if metric in process.daemon.numbers]
         parts = {"machine": (self._machine,), "disk": self._machine.disks, "process": self._processes}

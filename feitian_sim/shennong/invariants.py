@@ -30,7 +30,7 @@ def _machine_of(subject: str) -> str:
 
 
 class SamplesCountOnce(Invariant):
-    """SN1: counted samples."""
+    """SN1: every sample message that a subscriber accepts was sent by an agent, and is accepted only once."""
 
     id = "SN1"
     name = "shennong.samples-count-once"
@@ -55,7 +55,7 @@ class SamplesCountOnce(Invariant):
 
 
 class AlarmsRestOnSamples(Invariant):
-    """SN2: the evidence for an alarm."""
+    """SN2: an alarm is backed by fresh samples or by a lasting silence, and fires only once until resolved."""
 
     id = "SN2"
     name = "shennong.alarms-justified"
@@ -87,7 +87,7 @@ class AlarmsRestOnSamples(Invariant):
             self._counted_ns.setdefault(fact.machine, [0]).append(now_ns)
 
     def _last_sample_ns(self, subject: str, until_ns: int) -> int:
-        """The arrival of the last sample of the subject's machine, until this time."""
+        """Return when the last sample from the subject's machine arrived, at or before ``until_ns``."""
         times = self._counted_ns.get(_machine_of(subject), [0])
         return times[bisect_right(times, until_ns) - 1]
 
@@ -124,7 +124,7 @@ class AlarmsRestOnSamples(Invariant):
 
 
 class SubscriptionsOutliveTheMaster(Invariant):
-    """SN3: subscriptions."""
+    """SN3: subscriptions survive a master failover: each registered agent follows each one exactly once."""
 
     id = "SN3"
     name = "shennong.subscriptions-survive-failover"
@@ -205,7 +205,7 @@ class SilenceIsNoticed(Invariant):
         self._firing.pop((fact.rule, fact.subject), None)
 
     def settled(self, now_ns: int) -> bool:
-        """Whether all alarms are as they must be already."""
+        """Return whether the absence alarms already match the machines that are down."""
         return not self._silences or not self._wrong(self._from_ns)
 
     def at_end(self, now_ns: int) -> None:
@@ -218,7 +218,10 @@ class SilenceIsNoticed(Invariant):
             self.violate(now_ns, wrong)
 
     def _wrong(self, before_ns: int) -> str:
-        """The first wrong alarm of a machine that has been as it is since ``before_ns``; empty: none."""
+        """Describe the first missing or spurious absence alarm; empty if there is none.
+
+        An alarm is required only for machines that went down at or before ``before_ns``.
+        """
         parts = {subject for _, subject in self._firing}
         for machine, since_ns in self._down.items():
             rack = machine.partition("/")[0]
@@ -230,7 +233,7 @@ class SilenceIsNoticed(Invariant):
 
 
 class DashboardsAreFresh(AnsweredAgain):
-    """SN5: NW15 for queries to Shennong, whose metrics must also be fresh."""
+    """SN5: with a healthy core, Shennong answers every query (as in NW15), and its metrics are fresh."""
 
     id = "SN5"
     name = "shennong.dashboards-fresh"
@@ -250,7 +253,7 @@ class DashboardsAreFresh(AnsweredAgain):
             self.violate(now_ns, f"the figure {requested.argument} has had no sample {since}")
 
     def settled(self, now_ns: int) -> bool:
-        """Metrics are checked only after the bound."""
+        """Return whether the check is already satisfied; always False before the liveness period starts."""
         return now_ns >= self._from_ns and super().settled(now_ns)
 
 

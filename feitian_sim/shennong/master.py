@@ -1,7 +1,8 @@
-"""The master of Shennong (S3): one elected process that knows all agents and subscriptions.
+"""The master of Shennong (S3): one elected process that tracks all agents and subscriptions.
 
-Subscriptions are one file in Nuwa, written before a subscriber gets its answer. So the next master has each of them once.
-It serves when it has read the file; then the agents register with it, and get all subscriptions with the answer.
+Subscriptions are stored in one Nuwa file before the subscriber gets its reply, so the next master finds each subscription
+exactly once. A new master starts serving after it has read the file. The agents then register with it, and receive all
+subscriptions in the reply.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ _LONGEST_PAUSE_NS = 60 * SECOND
 
 
 def to_bytes(subscriptions: dict[str, Subscription]) -> bytes:
-    """Subscriptions as the content of their file."""
+    """Serialize subscriptions for their file in Nuwa."""
     return encode(
         tuple(
             (
@@ -50,7 +51,7 @@ def _columns(wanted: Wanted) -> tuple[str, str, str]:
 
 
 def from_bytes(content: bytes) -> dict[str, Subscription]:
-    """Subscriptions from the content of their file, by name."""
+    """Deserialize the subscriptions file into subscriptions by name."""
     return {
         name: Subscription(name, address, period_ns, tuple(Wanted(*columns) for columns in wanted), events)
         for name, address, period_ns, wanted, events in decode(content)
@@ -58,7 +59,7 @@ def from_bytes(content: bytes) -> dict[str, Subscription]:
 
 
 def subscribed(subscription: Subscription) -> Subscribed:
-    """The fact that a subscription is kept."""
+    """Build the fact that reports a stored subscription."""
     return Subscribed(
         subscription.name,
         subscription.address,
@@ -81,12 +82,12 @@ class MasterTerm:
         self.is_writing = False
 
     def orders(self) -> Orders:
-        """The answer to an agent."""
+        """Return the message that gives an agent all current subscriptions."""
         return Orders(self.epoch, self.version, tuple(self.subscriptions.values()))
 
 
 class MasterServer(ElectedServer[MasterTerm]):
-    """A process of the master, through all its restarts."""
+    """One replica of the master, across process restarts."""
 
     def __init__(self, parts: MonitoringContext, machine: Machine) -> None:
         process = parts.process(machine, MASTER_ROLE, MASTER_PORT)
@@ -122,7 +123,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         self.on_turn()
 
     def ended(self, term: MasterTerm) -> None:
-        """Emit that it no longer serves."""
+        """Report that this master has stopped serving."""
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))
         self.on_turn()
 

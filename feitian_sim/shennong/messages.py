@@ -20,9 +20,9 @@ _TEXT_BYTES = 32
 
 @record
 class Wanted:
-    """A subscribed metric, of the subjects that ``where`` selects: a pattern of names, machines, racks or roles.
+    """One metric of a subscription. The pattern ``where`` selects subjects by name, machine, rack or role.
 
-    ``aggregate``: what is sent of the samples of a period: their ``mean``, ``max``, ``min`` or ``sum``, or the ``last``.
+    ``aggregate`` says how a period's samples are combined: ``mean``, ``max``, ``min``, ``sum`` or ``last``.
     """
 
     figure: str
@@ -46,7 +46,7 @@ class Subscription:
 
 @record
 class Subscribe:
-    """Subscriber to master: keep this subscription in place of the one with its name."""
+    """Subscriber to master: store this subscription, replacing any with the same name."""
 
     subscription: Subscription
 
@@ -65,7 +65,7 @@ class Kept:
 
 @record
 class Hello:
-    """Agent to master: it has started, or there is a new master."""
+    """Agent to master: register, after the agent has started or the master has changed."""
 
     machine: str
     incarnation: int
@@ -88,7 +88,7 @@ class Heard:
 
 @record
 class Orders:
-    """Master to agent: all subscriptions. Newer ones have a higher epoch, or the same and a higher version."""
+    """Master to agent: the full list of subscriptions. Lists are ordered by ``epoch``, then ``version``."""
 
     epoch: int
     version: int
@@ -151,8 +151,8 @@ class Taken:
 class AskFigure:
     """User to analysis service: query a metric over time.
 
-    ``statistic``: total, mean, largest, p50, p99 or another percentile. ``top``: how many of the largest subjects are
-    named, by their mean.
+    ``statistic`` is total, mean, largest, p50, p99 or another percentile. ``top`` is the number of subjects with the
+    highest means to list in the reply.
     """
 
     figure: str
@@ -185,7 +185,7 @@ class AskAlarms:
 
 @record
 class AlarmsFiring:
-    """The monitor's answer. ``unmonitored``: the machines in the request of which it has no recent samples."""
+    """Monitor's reply: the firing alarms. ``unmonitored`` lists the requested machines without recent samples."""
 
     alarms: tuple[Alarm, ...]
     unmonitored: tuple[str, ...] = ()

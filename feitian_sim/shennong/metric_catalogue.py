@@ -26,7 +26,7 @@ class MonitoredMetric:
 
     @property
     def of(self) -> Of:
-        """The sort of its subjects, which is the first part of its name. Servers export gauges under other names."""
+        """The subject type, from the first part of the metric's name. Any other prefix means ``process``."""
         part = self.name.partition(".")[0]
         return part if part in ("machine", "disk") else "process"  # type: ignore[return-value]
 
@@ -105,5 +105,5 @@ METRICS: Mapping[str, MonitoredMetric] = MappingProxyType({metric.name: metric f
 
 
 def subject_of(metric: str) -> Of:
-    """The sort of a metric's subjects. Names that are not in the table are gauges exported by processes."""
+    """Return a metric's subject type. A name that is not in the catalogue is a gauge exported by a process."""
     return METRICS[metric].of if metric in METRICS else "process"

@@ -1,10 +1,11 @@
-"""Metrics of Shennong: precision and recall of alarms against the injected faults, and the cost of monitoring.
+"""Metrics of Shennong: precision and recall of alarms against the injected faults, and monitoring cost.
 
-:mod:`.truth` defines which alarm belongs to which fault, and which faults it detects. An alarm is *true* when it belongs
-to a fault of any kind. For one fault kind (``shennong.recall_ratio[disk-slow]``) only the rules meant to detect it count.
-Each false alarm counts, but the true alarms of one rule for one fault count once, so that a rule cannot raise its
-precision by repeating itself. Faults and alarms of the warm-up are left out, except false alarms that keep firing. So are
-faults without effect (``faults.absorbed``), which cannot be detected, and planned operations.
+:mod:`.truth` defines which alarm belongs to which fault, and which faults an alarm detects. An alarm is *true* if it
+belongs to a fault of any kind. For a single fault kind (``shennong.recall_ratio[disk-slow]``), only the rules meant to
+detect that kind count. Every false alarm counts, but the true alarms of one rule for one fault count once, so that a rule
+cannot raise its precision by firing repeatedly. Faults and alarms during the warm-up are excluded, except false alarms
+that keep firing. Planned operations, and faults without effect (``faults.absorbed``), which cannot be detected, are also
+excluded.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ def _by_fault_kind(tables: Tables) -> dict[str, Tables]:
 
 
 def _faults(tables: Tables) -> list[FaultSeen]:
-    """The faults that count; none in a run without monitoring."""
+    """Return the faults of the selected kind that started after the warm-up; none if nothing is monitored."""
     if not tables.count("shennong.watched"):
         return []
     kind = tables.fault_kind
@@ -47,7 +48,7 @@ def _faults(tables: Tables) -> list[FaultSeen]:
 
 
 def _alarms(tables: Tables) -> list[AlarmSeen]:
-    """The alarms that count."""
+    """Return the alarms fired after the warm-up by rules meant to detect the selected fault kind."""
     kind = tables.fault_kind
     return [
         alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s and (not kind or kind in alarm.means)
@@ -55,7 +56,7 @@ def _alarms(tables: Tables) -> list[AlarmSeen]:
 
 
 def _share(faults: list[FaultSeen], found: Collection[int], tables: Tables) -> float | None:
-    """The share of faults that was detected; a lower bound if the run ended while others could still be."""
+    """Return the share of faults detected; a lower bound if some were still detectable when the run ended."""
     if not faults:
         return None
     open_count = sum(fault.last_s > tables.duration_s for number, fault in enumerate(faults) if number not in found)

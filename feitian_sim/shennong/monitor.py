@@ -39,7 +39,7 @@ _FRESH_PERIODS = 2
 
 
 def to_bytes(firing: Iterable[Alarm], unreported: Iterable[Alarm]) -> bytes:
-    """The firing alarms, and the changes that are not delivered yet, as the content of their file."""
+    """Serialize the firing alarms and the undelivered state changes for their file in Nuwa."""
     return encode((tuple(map(_columns, firing)), tuple(map(_columns, unreported))))
 
 
@@ -48,7 +48,7 @@ def _columns(alarm: Alarm) -> tuple[str | int, ...]:
 
 
 def from_bytes(content: bytes) -> tuple[list[Alarm], list[Alarm]]:
-    """The two lists from their file."""
+    """Deserialize the alarms file into the firing alarms and the undelivered state changes."""
     firing, unreported = ([_alarm(*columns) for columns in rows] for rows in decode(content))
     return firing, unreported
 
@@ -58,14 +58,14 @@ def _alarm(rule: str, subject: str, state: State, since_ns: int, fired_ns: int, 
 
 
 class AlarmFacts:
-    """The facts about alarms: each change is emitted once, even if a second monitor reports it again."""
+    """Emits each alarm state change as a fact exactly once, even if a second monitor reports it again."""
 
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim
         self._published: dict[Alarm, None] = {}
 
     def publish(self, alarm: Alarm) -> None:
-        """A change is recorded."""
+        """Emit the fact that an alarm fired or resolved, unless it was already emitted."""
         if alarm in self._published:
             return
         self._published[alarm] = None
@@ -110,7 +110,7 @@ class Watch:
 
 
 class MonitorServer(Subscriber[Watch]):
-    """A process of the monitor service, through all its restarts."""
+    """One replica of the monitor service, across process restarts."""
 
     def __init__(
         self,
@@ -142,13 +142,13 @@ class MonitorServer(Subscriber[Watch]):
         )
 
     def elected(self) -> None:
-        """Read which alarms fire, then monitor. The first leader starts with the cell (:meth:`start`)."""
+        """Load the firing alarms, then start monitoring. The leader at time 0 skips this (see :meth:`start`)."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self.sim.now:
             self._file.read(partial(self._read, self.epoch))
 
     def start_with_cell(self) -> None:
-        """Start as the leader that has monitored since before time 0."""
+        """Start as the initial leader, as if it had been monitoring since before time 0."""
         watch = self.start()
         for table in watch.tables.values():
             self.evaluate_from_now(watch, table)

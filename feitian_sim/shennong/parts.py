@@ -1,4 +1,4 @@
-"""What the processes of one Shennong share."""
+"""Context shared by all processes of one Shennong deployment."""
 
 from __future__ import annotations
 
@@ -18,8 +18,10 @@ from feitian_sim.shennong.rounds import Rounds
 
 @dataclass(frozen=True, slots=True)
 class MonitoringContext:
-    """The parts of a cell that its processes are made from. ``masters``: the election of the master; ``roster`` makes the
-    roster of a process."""
+    """Shared dependencies from which Shennong's processes are built.
+
+    ``masters`` is the master's leader election. ``roster`` creates the ``Roster`` for a process's endpoint.
+    """
 
     sim: Simulation
     kuafu: Kuafu

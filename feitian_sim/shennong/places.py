@@ -1,6 +1,6 @@
-"""Places: where a part of the cluster is, read from its name, and which parts belong together.
+"""Derives a component's location in the cluster from its name, and relates components to each other.
 
-Names of machines, disks, links, switches and processes say where they are (``r3/m12/d0``,
+The names of machines, disks, links, switches and processes encode their location (``r3/m12/d0``,
 ``pangu.chunkserver@r3/m12``).
 """
 
@@ -14,9 +14,9 @@ _DISK = re.compile(r"/d\d+$")
 
 
 def place_of(part: str) -> str:
-    """The machine of a part (``r3/m12``), or the rack of one that serves a rack (``r3/switch``).
+    """Return a component's machine (``r3/m12``), or its rack for a rack-level component like ``r3/switch``.
 
-    Empty for what serves the whole cluster: a core switch, or a role without a machine.
+    The result is empty for cluster-wide components: a core switch, or a role without a machine.
     """
     found = _PLACE.match(part)
     if found is None:
@@ -32,8 +32,7 @@ def places_around(place: str) -> tuple[str, ...]:
 
 
 def selects(where: str, part: str) -> bool:
-    """Whether a pattern with * and ? matches the name of the part, or the role, the machine or the rack to which it
-    belongs."""
+    """Return whether the glob pattern ``where`` matches the component's name, role, machine or rack."""
     around = (part, part.rpartition("@")[0], *places_around(place_of(part)))
     return any(fnmatchcase(name, where) for name in around)
 
@@ -44,7 +43,7 @@ def are_two_disks(part: str, other: str) -> bool:
 
 
 def sort_of(part: str) -> str:
-    """Sort of a part: ``machine``, ``disk`` or ``rack``, the role of a process, or the role itself."""
+    """Return a component's type: ``machine``, ``disk``, ``rack``, or the role name for a process or role."""
     role, at, _ = part.partition("@")
     if at:
         return role

@@ -1,11 +1,13 @@
-"""Sampling rounds: when the agents of all machines read, and how their samples are batched.
+"""Sampling rounds: when the agents read their metrics, and how their samples are batched.
 
-Machines take turns within the first half of each interval, in :data:`TURNS` rounds, so that messages do not all arrive at
-once. Where nothing can delay or lose them, the messages of a round to one subscriber travel as one *batch*: one event,
-whatever the number of machines. The samples, their order and the accounts of the machines are the same as with single
-messages. What is lost: batched messages do not queue at NICs, nor delay other messages (half a microsecond each at 10
-Gbit/s); all of a batch arrive when the last would; and Kuafu's counters and guard do not see them. An agent that is
-paused, whose cores are all busy, or whose path is not clean sends its own messages.
+Machines are spread over :data:`TURNS` rounds in the first half of each interval, so that messages do not all arrive at
+once. If nothing can delay or lose them, a round's messages to one subscriber travel as one *batch*: a single simulation
+event, regardless of the number of machines. The samples, their order and the machines' resource counters are the same as
+with individual messages.
+
+Batching loses some accuracy: batched messages neither queue at NICs nor delay other messages (half a microsecond each at
+10 Gbit/s); the whole batch arrives when its last message would; and it bypasses Kuafu's counters and permission guard. An
+agent sends its messages individually if it is paused, all its cores are busy, or its network path is impaired.
 """
 
 from __future__ import annotations
@@ -27,13 +29,13 @@ Notes = Sequence[tuple[str, Samples]]
 
 
 class Reporter(Protocol):
-    """An agent, as a round sees it."""
+    """Interface through which a sampling round drives an agent."""
 
     machine: Machine
 
     @property
     def owner(self) -> Owner:
-        """Its process."""
+        """The agent's process."""
         ...
 
     def read(self) -> tuple[Notes, int]:
@@ -50,12 +52,12 @@ class Reporter(Protocol):
 
 
 class Receiver(Protocol):
-    """A subscriber, as batches reach it."""
+    """Interface through which a subscriber receives batches of samples."""
 
     machine: Machine
 
     def listens(self) -> bool:
-        """Whether its process runs, and takes what arrives at once."""
+        """Return whether the subscriber's process is running and can handle messages immediately."""
         ...
 
     def take_batch(self, notes: Sequence[Samples]) -> None:
@@ -64,7 +66,7 @@ class Receiver(Protocol):
 
 
 class Rounds:
-    """The rounds of one cell. Without ``batched`` every agent sends its own messages."""
+    """Schedules the sampling rounds of one cell. Without ``batched``, every agent sends its own messages."""
 
     def __init__(self, sim: Simulation, kuafu: Kuafu, network: Network, inspect_ns: int, *, batched: bool) -> None:
         self._sim = sim
@@ -88,13 +90,13 @@ class Rounds:
         return self._sim.now // self._inspect_ns
 
     def join(self, agent: Reporter, turn: int) -> None:
-        """The agent reads in this round from now on."""
+        """Add an agent to sampling round ``turn``."""
         if not self._is_planned[turn]:
             self._plan(turn)
         self._turns[turn][agent] = None
 
     def leave(self, agent: Reporter, turn: int) -> None:
-        """The agent reads no more."""
+        """Remove an agent from sampling round ``turn``."""
         self._turns[turn].pop(agent, None)
         self._late.pop(agent, None)
 
@@ -136,12 +138,12 @@ class Rounds:
             self._sim.call_later(lag_ns, open_to[address].take_batch, batch)
 
     def _read_late(self, agent: Reporter) -> None:
-        """Read now that a paused agent has resumed."""
+        """Take and send the reading that an agent missed while it was paused."""
         del self._late[agent]
         agent.send(*agent.read())
 
     def _way_ns(self, machine: Machine, notes: Notes, open_to: dict[str, Receiver]) -> int:
-        """Longest delay of the messages if nothing can hold them up or lose them; -1 if something can."""
+        """Return the longest network delay of the messages, or -1 if they could be held up or lost."""
         if not self._batched or machine.cpu.busy >= machine.cpu.cores:
             return -1
         longest_ns = 0

@@ -1,7 +1,7 @@
-"""Time series: the samples of a subscription as columns, with a row for each subject of each metric.
+"""Time series: a subscription's samples in columnar form, with one row per metric and subject.
 
-What each machine reports is known from how the cell is deployed: its disks, and the processes that it runs. So a sample
-message carries values without names. Messages may be lost, duplicated or late; each is counted once.
+The disks and processes that each machine reports on are known from the cell's deployment, so a sample message carries
+values without names. Messages may be lost, duplicated or late; each is counted once.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ class Reporting:
         self._columns: dict[tuple[str, str], Column] = {}
 
     def positions(self, names: Iterable[str]) -> list[int]:
-        """The positions of machines."""
+        """Return the index of each named machine."""
         return [self._positions[name] for name in names]
 
     def column(self, wanted: Wanted) -> Column:
@@ -71,7 +71,7 @@ class Column:
 
     @cached_property
     def subjects(self) -> Subjects:
-        """Their names, machines, racks, roles and kinds."""
+        """The subjects' names, machines, racks, roles and machine kinds."""
         names = tuple(name for names in self._named for name in names)
         places = [self._machines[number] for number in self.machine_of.tolist()]
         roles = tuple(name.partition("@")[0] if "@" in name else "" for name in names)
@@ -135,7 +135,7 @@ class SeriesTable:
         return True
 
     def excuse(self, machines: Sequence[int], now_ns: int) -> None:
-        """Reset the staleness timer of these machines."""
+        """Treat these machines as seen at ``now_ns``, so that their silence raises no alarm."""
         self._last_seen_ns[list(machines)] = now_ns
 
     def last_sample_ns(self, machine: int) -> int | None:
@@ -149,7 +149,10 @@ class SeriesTable:
         return Seen(now_ns, first.subjects, columns, self._last_seen_ns[first.machine_of])
 
     def _beside(self, first: Wanted, wanted: Wanted) -> Floats:
-        """Join a metric to the subjects of another, by subject or else by machine; NaN where neither matches."""
+        """Return the values of ``wanted``, aligned with the subjects of ``first``.
+
+        Rows are matched by subject, or else by machine. Unmatched rows are NaN.
+        """
         if (first, wanted) not in self._pairs:
             of = self._columns[first].subjects
             places = {name: place for place, name in enumerate(self._columns[wanted].subjects.names)}

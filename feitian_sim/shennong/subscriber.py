@@ -1,6 +1,6 @@
-"""A subscriber: an elected service that gets samples and events from the agents.
+"""Subscribers: elected services that receive samples and events from the agents.
 
-Its subscriptions have names, so a new leader takes over those of the one before, with its own address.
+Subscriptions are named, so a new leader takes over its predecessor's by resubscribing with its own address.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ class SubscriberTerm(Protocol):
     tables: dict[str, SeriesTable]
 
     def event(self, event: Event) -> None:
-        """An event has arrived, for the first time."""
+        """Handle an event. Duplicates have already been dropped."""
         ...
 
 
@@ -40,7 +40,7 @@ Term = TypeVar("Term", bound=SubscriberTerm)
 
 
 class Subscriber(ElectedServer[Term]):
-    """A process of a service that subscribes. ``election``: that of its leader."""
+    """One replica of a service that subscribes to monitoring data. ``election`` elects the service's leader."""
 
     def __init__(
         self, parts: MonitoringContext, process: ServerProcess, election: LeaderElection, reporting: Reporting
@@ -60,7 +60,7 @@ class Subscriber(ElectedServer[Term]):
         self.process.endpoint.subscribe(Samples, self._sampled, MAY_NOTIFY)
 
     def tables_for(self, subscriptions: Sequence[Subscription]) -> dict[str, SeriesTable]:
-        """Empty tables."""
+        """Return an empty sample table for each subscription, by name."""
         return {subscription.name: SeriesTable(subscription, self.reporting) for subscription in subscriptions}
 
     def subscribe(self, term: Term, start: Callable[[SeriesTable], object]) -> None:

@@ -1,16 +1,16 @@
 """Ground truth for alarms: which alarm belongs to which fault, from the facts of a finished run.
 
-An alarm *belongs to* a fault if it was raised for a related part, between the start of the fault and :data:`GRACE_S`
-after its end. Related are:
+An alarm *belongs to* a fault if it was raised for a related component, between the start of the fault and :data:`GRACE_S`
+after its end. The related components are:
 
-- for a fault of a machine, a disk, a process or a NIC: all parts of that machine, except its other disks for a disk
-  fault; its rack; a role as a whole;
+- for a fault of a machine, a disk, a process or a NIC: all components of that machine (except its other disks, for a disk
+  fault), its rack, and any role as a whole;
 - for a fault of a rack or its switch: everything in the rack;
 - for a fault of a core switch: everything.
 
-Effects of the fault on other machines are not related: an alarm there sends people to the wrong place. Planned operations
-(``operator-rolling-restart``) are not faults, and should not page anyone. But a bad release is one, wherever it runs
-(``bad-release``). Faults of the clients' machines do not count, since no agent runs there.
+Effects of the fault on other machines are not related, because an alarm there sends operators to the wrong place. Planned
+operations (``operator-rolling-restart``) are not faults, and should not page anyone. A bad release is a fault wherever it
+runs (``bad-release``). Faults of the clients' machines do not count, since no agent runs there.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ class FaultSeen:
 
     @property
     def last_s(self) -> float:
-        """Until when an alarm can belong to it."""
+        """The latest time at which a new alarm is still attributed to this fault."""
         return self.end_s + GRACE_S
 
     @property
@@ -68,7 +68,7 @@ class AlarmSeen:
 
 
 def faults_of(tables: Tables) -> list[FaultSeen]:
-    """The faults of a run that count, in the order in which they started."""
+    """Return a run's faults in start order, excluding planned operations and faults of client machines."""
     ends = _ends(tables, "faults.ended", "fault", "target")
     found = [
         FaultSeen(kind, target, time_s, _end(ends, fault, target))
@@ -81,7 +81,7 @@ def faults_of(tables: Tables) -> list[FaultSeen]:
 
 
 def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
-    """Each process that runs a bad release is a fault, until it gets another release."""
+    """Yield one fault per process that runs a bad release, lasting until another release is installed."""
     bad = list(_rows(tables, "dayu.bad_release", "module", "version", "role"))
     since_s: dict[tuple[str, str], float] = {}
     for machine, role, version, time_s in (
@@ -110,25 +110,25 @@ def alarms_of(tables: Tables) -> list[AlarmSeen]:
 
 
 def first_suspects_of(tables: Tables) -> list[AlarmSeen]:
-    """The parts that were named as the most probable causes, each as if it were an alarm."""
+    """Return the components that diagnosis ranked first, each represented as an alarm."""
     reported = _rows(tables, "shennong.diagnosed", "part", "rank", "time_s")
     return [AlarmSeen("", part, time_s, time_s, frozenset()) for part, rank, time_s in reported if rank == 1]
 
 
 def belonging(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
-    """The pairs of an alarm and a fault to which it belongs, by their positions."""
+    """Yield (alarm index, fault index) for each alarm raised for a related fault within its time window."""
     for position, number in _related(alarms, faults):
         if faults[number].start_s <= alarms[position].fired_s <= faults[number].last_s:
             yield position, number
 
 
 def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
-    """The pairs of an alarm and a fault that it detects, by their positions, in the order of the alarms.
+    """Yield (alarm index, fault index) for each fault that an alarm detects, in alarm order.
 
-    Of the faults to which an alarm belongs, it detects those that are active when it is raised; if none is, the one that
-    ended last. While it fires and a fault explains that, it also detects related faults that start. A stuck alarm does
-    not, nor does an alarm for a rack or a role detect a new fault of one machine: neither gives an operator new
-    information.
+    Among the faults to which an alarm belongs, it detects those that are active when it is raised, or else the one that
+    ended last. While the alarm keeps firing because of a fault, it also detects related faults that start later. A stuck
+    alarm detects no later faults, and an alarm for a rack or a role detects no later fault of a single machine: neither
+    gives an operator new information.
     """
     of_alarm: dict[int, list[int]] = {}
     for position, number in _related(alarms, faults):
@@ -152,7 +152,7 @@ def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
 
 
 def _related(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
-    """The pairs of an alarm and a fault that affected a related part at any time."""
+    """Yield (alarm index, fault index) for each alarm and fault with related components, regardless of time."""
     at: dict[str, list[int]] = {}
     within: dict[str, list[int]] = {}
     for number, fault in enumerate(faults):
@@ -169,7 +169,7 @@ def _related(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
 
 
 def _ends(tables: Tables, kind: str, *names: str) -> dict[tuple[str, ...], list[float]]:
-    """The times of these ends, by the two columns that name what has ended, the last first."""
+    """Return the times of the ``kind`` facts, latest first, grouped by the columns ``names``."""
     ends: dict[tuple[str, ...], list[float]] = {}
     for *what, time_s in _rows(tables, kind, *names, "time_s"):
         ends.setdefault(tuple(what), []).insert(0, time_s)
@@ -182,7 +182,7 @@ def _end(ends: dict[tuple[str, ...], list[float]], *what: str) -> float:
 
 
 def _rows(tables: Tables, kind: str, *names: str) -> Iterator[tuple[Any, ...]]:
-    """These columns of a kind of facts, row by row."""
+    """Yield a tuple of the columns ``names`` for each fact of this kind."""
     columns = tables.columns(kind)
     if columns:
         yield from zip(*(columns[name].tolist() for name in names), strict=True)

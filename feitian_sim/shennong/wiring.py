@@ -1,6 +1,7 @@
 """Wiring of Shennong: three elected services, and an agent on every machine with servers.
 
-At time 0 it has been running for a while: the agents are registered and follow the subscriptions, without a message.
+The simulation starts in a steady state: at time 0 the agents are already registered and have all subscriptions, without
+any messages being sent.
 """
 
 from __future__ import annotations
@@ -105,7 +106,7 @@ class ShennongCell:
         self._context.sim.emit(WorkersStatus(AGENT_ROLE, MASTER_ROLE, names, _BEAT_NS, 0))
 
     def _prepare_nuwa(self) -> dict[str, Subscription]:
-        """Create the files that exist since before time 0; returns the subscriptions of the first leaders."""
+        """Create the initial files in Nuwa, and return the subscriptions of the first leaders."""
         nuwa = self._context.cell(NuwaCell)
         running = [
             [server for server in servers if not server.machine.is_bare] for servers in (self.monitors, self.analyses)

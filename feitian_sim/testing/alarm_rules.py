@@ -24,7 +24,7 @@ _ROUNDING = 1e-6
 
 
 def check_alarm_rule(rule: Rule) -> None:
-    """Show the rule ten minutes of a few machines, on which samples are missing now and then."""
+    """Check a rule on ten minutes of synthetic samples with gaps. Raises AssertionError on a violation."""
     assert rule.figures, "it names no metric: figures is empty"
     seen = _ten_minutes(Simulation(seed=1).stream("testing.alarm_rules"), len(rule.figures))
     order = Simulation(seed=2).stream("testing.alarm_rules").uniforms(_FEW).argsort(kind="stable")

@@ -1,8 +1,8 @@
-"""Contract test for compaction policies: the rules that every one must keep.
+"""Contract test for compaction policies.
 
-``check_compaction_policy(MyPolicy())`` raises AssertionError that says which rule was broken. The same files give the
-same choice. A merge leaves no other file with the same keys between the ages of its inputs and of its output: newer rows
-would be hidden by older ones. Merges come to an end.
+``check_compaction_policy(MyPolicy())`` raises AssertionError that says which rule was broken. The same files must give
+the same choice. A merge must not skip a file with overlapping keys whose age lies between its inputs and its output, or
+older rows would hide newer ones. Merging must terminate.
 """
 
 from __future__ import annotations
@@ -21,8 +21,10 @@ _MAX_MERGES = 1000
 
 
 class PaperPartition:
-    """Model of a partition for compaction: its sorted files without their rows. All keys are new, and evenly spread in
-    each file."""
+    """Metadata-only model of a partition's sorted files, for testing compaction policies.
+
+    All keys are new, and evenly spread in each file.
+    """
 
     def __init__(self, policy: CompactionPolicy, file_bytes: int) -> None:
         self._policy = policy
@@ -38,7 +40,7 @@ class PaperPartition:
             pass
 
     def merges_after(self, size_bytes: int, low: int, high: int) -> Iterator[Compaction]:
-        """As :meth:`flush`; yields each merge before it is done."""
+        """Flush like :meth:`flush`, but yield each merge before applying it."""
         self._runs += 1
         self._add(0, self._runs, low, high, size_bytes)
         self.flushed_bytes += size_bytes
@@ -82,7 +84,7 @@ class PaperPartition:
 
 
 def check_compaction_policy(policy: CompactionPolicy) -> None:
-    """Merge the files of a hundred memtables, half of them with a part of the keys alone."""
+    """Check a policy on 100 memtable flushes, half of which cover only part of the key range."""
     draw = Simulation(seed=1).stream("testing.compaction")
     partition = PaperPartition(policy, file_bytes=16 << 20)
     for number in range(100):
@@ -97,7 +99,7 @@ def check_compaction_policy(policy: CompactionPolicy) -> None:
 
 
 def _check_ages(chosen: Compaction, files: Sequence[FileMeta]) -> None:
-    """No other file with the same keys is as old as an input, or as the output, or between them."""
+    """Assert that no other overlapping file has an age between an input's and the output's, inclusive."""
     age, inputs = (chosen.level, -chosen.run), {file.name for file in chosen.inputs}
     for file in files:
         for merged in chosen.inputs if file.name not in inputs else ():

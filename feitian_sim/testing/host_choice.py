@@ -1,7 +1,7 @@
-"""Contract test for host policies: the rules that every one must keep.
+"""Contract test for host policies.
 
-``check_host_policy(MyPolicy())`` raises AssertionError that says which rule was broken. A policy chooses an allowed
-host where there is one. The same arguments give the same answer. Choosing changes nothing.
+``check_host_policy(MyPolicy())`` raises AssertionError that says which rule was broken. A policy must choose an allowed
+host if one exists, return the same answer for the same arguments, and leave its arguments unchanged.
 """
 
 from __future__ import annotations

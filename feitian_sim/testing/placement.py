@@ -1,8 +1,8 @@
 """Contract test for placement policies: the rules that every policy must keep.
 
 ``check_placement_policy(MyPolicy())`` raises AssertionError that says which rule was broken, and on which cluster. It
-tries every limit that it can see: more replicas than servers or racks, excluded and dead servers, full disks, uneven
-racks, one machine, chunks that have replicas already.
+tests the edge cases: more replicas than servers or racks, excluded and dead servers, full disks, uneven racks, a single
+machine, and chunks that already have replicas.
 """
 
 from __future__ import annotations
@@ -87,7 +87,7 @@ def _check_repairs(policy: PlacementPolicy, view: ClusterView, stream: Callable[
 def _check_repairs_to_the_end(
     policy: PlacementPolicy, view: ClusterView, stream: Callable[[str], Stream], what: str
 ) -> None:
-    """From one remaining replica back to three, one target at a time, as repair does."""
+    """Check repair from one surviving replica back to three, placing one target at a time."""
     where = f"{policy!r} on {what}, repairing from one survivor"
     for number in range(20):
         left = list(policy.place(view, 3, stream(f"thrice {number}"), size_bytes=_CHUNK))[:1]
@@ -98,7 +98,7 @@ def _check_repairs_to_the_end(
 
 
 def _check_filling(policy: PlacementPolicy, stream: Callable[[str], Stream]) -> None:
-    """Many chunks fill three fifths of the free space, and no server beyond its capacity."""
+    """Check that no server exceeds its capacity when chunks fill three fifths of the free space."""
     view = cluster([4] * 5)
     policy.prepare(view, 3, stream("prepare"))
     view.used_bytes[::2] = _CAPACITY // 2

@@ -58,7 +58,7 @@ def check_task_program(program: TaskProgram) -> None:
 
 
 def _reported(program: TaskProgram, sight: InstanceSight) -> tuple[Any, ...]:
-    """All values that a program returns for an instance, after a check that each is allowed."""
+    """Return the validated results of each of the program's methods for one instance."""
     offered = sum(part.length_bytes for part in sight.files)
     try:
         reported: list[Any] = [amount(program, "compute_ns", sight), amount(program, "output_bytes", sight)]

@@ -24,7 +24,7 @@ _NARROW_CHUNKS = 4
 
 
 class PaperCluster:
-    """A cluster without a simulation: what a rebalancer sees, and the result of its moves."""
+    """In-memory cluster model that provides a rebalancer's input and applies its moves, without a simulation."""
 
     def __init__(self, view: ClusterView, holders: Sequence[Sequence[int]], policy: PlacementPolicy) -> None:
         self.view = view
@@ -74,7 +74,10 @@ class PaperCluster:
             self.moved_bytes += move.size_bytes
 
     def settle(self, rebalancer: Rebalancer, each: Callable[[], None] = lambda: None) -> int:
-        """Apply the planned moves until there are none; returns the rounds. Raises AssertionError if it never ends."""
+        """Plan and apply moves until none remain, and return the number of rounds.
+
+        Raises AssertionError if the rebalancer does not converge.
+        """
         for done in range(_MAX_ROUNDS):
             moves = rebalancer.plan(self.situation(seed=done))
             if not moves:
@@ -84,13 +87,13 @@ class PaperCluster:
         raise AssertionError(f"{rebalancer!r} still moves chunks after {_MAX_ROUNDS} rounds")
 
     def ratios(self) -> np.ndarray:
-        """The fullness of each member: the live servers with disks that accept data."""
+        """Return the disk utilization of each live server that has disks and accepts data."""
         members = self.view.alive & self.view.accepting & (self.view.capacity_bytes > 0)
         found: np.ndarray = self.view.used_ratio()[members]
         return found
 
     def worst(self) -> float:
-        """The greatest deviation of a member's use from the mean."""
+        """Return the largest deviation from the mean disk utilization among live servers that accept data."""
         members = self.view.alive & self.view.accepting & (self.view.capacity_bytes > 0)
         mean = self.view.used_bytes[members].sum() / self.view.capacity_bytes[members].sum()
         return float(np.abs(self.ratios() - mean).max())

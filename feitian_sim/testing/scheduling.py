@@ -123,7 +123,7 @@ def _check_choice(policy: MachineChoice, index: FreeIndex, candidates: int, vect
 
 
 class _Cluster:
-    """The cluster as a policy sees it, with the same draws each time."""
+    """Stub of the cluster view that a policy receives, with a reproducible random stream."""
 
     def __init__(self, index: FreeIndex, latest: int, seed: int) -> None:
         self._index = index

@@ -1,4 +1,4 @@
-"""Arrival process of an open load: the times of its operations, independent of earlier ones. Pure."""
+"""Arrival process of an open-loop load: start times that do not depend on earlier operations. No I/O."""
 
 from __future__ import annotations
 

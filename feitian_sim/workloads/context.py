@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 @dataclass
 class LoadContext:
-    """The platform, and the ports and shared state of all loads."""
+    """Gives loads access to the platform, to port allocation, and to state shared among loads."""
 
     cells: CellContext
     base_dir: Path | None = None
@@ -41,13 +41,12 @@ class LoadContext:
         return self.cells.cell(kind)
 
     def client_machine(self, number: int) -> Machine:
-        """The machine of a load's process with this number: the client machines in turn, or the others if there are
-        none."""
+        """Return the machine for a load's process, round-robin over client machines, or all machines if none exist."""
         machines = self.datacenter.client_machines or self.datacenter.machines
         return machines[number % len(machines)]
 
     def endpoints(self, load: str, count: int, user: str) -> list[Endpoint]:
-        """Endpoints of ``count`` client processes of a load, each with an owner of its own, which act for a user."""
+        """Create ``count`` client processes for a load, authenticated as ``user``, and return their endpoints."""
         credential = self.identities.user(user)
         return [
             self.kuafu.endpoint(
@@ -57,7 +56,7 @@ class LoadContext:
         ]
 
     def ports(self, count: int) -> int:
-        """The first of ``count`` ports that no other load uses, on any machine."""
+        """Reserve ``count`` consecutive ports on all machines, and return the first."""
         first = self._next_port
         self._next_port += count
         return first
@@ -68,19 +67,19 @@ class LoadContext:
         return found
 
     def data_file(self, name: str) -> Path:
-        """The path of a data file. Raises ScenarioError when it is nowhere."""
+        """Return the path of a data file. Raises ScenarioError if it is not found."""
         return find_data_file(name, self.base_dir, self.data_dirs)
 
     def stream(self, load: str, entity: str, purpose: str) -> Stream:
-        """The load's own stream of draws for that client (or its arrivals) and purpose."""
+        """Return the load's random stream for ``entity`` (a client, or the arrivals) and ``purpose``."""
         return self.sim.stream(f"load.{load}", entity, purpose)
 
 
 class RunningLoad(Protocol):
-    """A load in a run; a user's own class has the same three methods."""
+    """Interface of a load during a run. User-defined loads implement the same three methods."""
 
     def setup(self, context: LoadContext) -> None:
-        """Take the cells and streams that it needs from the context, and read files. No event is scheduled yet."""
+        """Get the required cells and random streams from the context, and read files. Schedule no events yet."""
         ...
 
     def start(self) -> None:
@@ -88,7 +87,7 @@ class RunningLoad(Protocol):
         ...
 
     def check(self) -> list[str]:
-        """After the run: errors in the load's accounts; empty if there are none."""
+        """Check the load's bookkeeping after the run, and return a message for each inconsistency."""
         ...
 
 

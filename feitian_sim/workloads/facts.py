@@ -17,7 +17,7 @@ class OperationDropped(Fact):
 
 @fact("workloads.request", canonical=False)
 class RequestEnded(Fact):
-    """A request has ended, of a load whose other facts do not name the load: a job, a flow, a request to a core."""
+    """A request has ended. Emitted by loads of jobs, flows or CPU requests, whose other facts omit the load."""
 
     load: str
     start_ns: int
@@ -35,10 +35,10 @@ class NotStarted(Fact):
 
 @fact("workloads.account")
 class LoadAccount(Fact):
-    """Totals of a load whose single operations are no canonical facts, so that the digest covers what its clients saw.
+    """Totals of a load whose individual operations are not canonical facts, so that the run digest covers them.
 
-    ``lasted_ns``: the sum of the durations of the operations that ended. ``results``: a CRC-32 of what they returned, in
-    the order in which they ended; 0 for loads that do not compare results.
+    ``lasted_ns`` is the total duration of the operations that ended. ``results`` is a CRC-32 of their results, in
+    completion order; 0 for loads that do not compare results.
     """
 
     load: str
@@ -50,7 +50,7 @@ class LoadAccount(Fact):
 
 @fact("workloads.mix_read")
 class MixRead(Fact):
-    """A load has read its mix from a file: the rows of a trace or operations of a configuration, and how many it kept."""
+    """A load has read its operation mix from a trace or configuration: ``rows`` entries read, ``kept`` used."""
 
     load: str
     rows: int
@@ -81,7 +81,10 @@ class Invoked(Fact):
 
 @fact("history.returned", canonical=False, detail=True)
 class Returned(Fact):
-    """Such an operation ended: ok, fail (it had no effect), or unknown (it may have had one, or may have one later)."""
+    """An operation of a history load has ended.
+
+    ``outcome`` is ok, fail (it had no effect), or unknown (it may have taken effect, or may do so later).
+    """
 
     load: str
     client: str

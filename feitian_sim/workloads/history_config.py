@@ -27,7 +27,7 @@ class ScriptedOperation(StrictModel):
 
 
 class HistoryLoad(Load):
-    """Base class of history loads: few clients, each with one operation at a time, drawn or from a script."""
+    """Base configuration of history loads: a few clients, each running random or scripted operations serially."""
 
     clients: int = Field(
         default=5,
@@ -56,7 +56,7 @@ class HistoryLoad(Load):
 
 
 def unscripted(script: Sequence[Any], clients: int, ops: Sequence[str]) -> list[str]:
-    """Errors in a script: clients that do not exist and unknown operations."""
+    """Return an error message for each script step that names an unknown client or operation."""
     wrong = [
         f"client {step.client} of the script is not among {clients} clients" for step in script if step.client >= clients
     ]

@@ -1,8 +1,8 @@
 """Recorder of client histories: each client runs one operation at a time, whose start and end are emitted.
 
-Operations are drawn or come from a script. A scripted operation starts at its time, or later when its client is free. So
-a script made from the drawn operations of a run starts each at the same time as in that run, and stays meaningful when
-some operations are removed.
+Operations are random or scripted. A scripted operation starts at its scheduled time, or later when its client is free. A
+script recorded from a random run therefore reproduces that run's start times, and stays valid when some operations are
+removed.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class HistoryClient(Protocol):
     service: str
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
-        """The argument for a drawn operation."""
+        """Return the argument for a randomly chosen operation."""
         ...
 
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:
@@ -151,7 +151,7 @@ class HistoryOfSteps(ABC):
     _recorder: HistoryRecorder
 
     def check(self) -> list[str]:
-        """See :class:`RunningLoad`: the invariants check the operations that have not ended."""
+        """Return no errors: the invariants check for unfinished operations. See :class:`RunningLoad`."""
         return []
 
     @property
@@ -186,8 +186,8 @@ class HistoryOfSteps(ABC):
 
     @abstractmethod
     def steps(self, client: int, wish: PlannedOperation) -> Generator[Any, Any, str]:
-        """The operation; returns its result as text."""
+        """Execute the operation and return its result as text."""
 
     @abstractmethod
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
-        """The outcome and result of an operation that raised an error. An error that reveals the state is a result."""
+        """Map an operation's error to an (outcome, result) pair. An error that reveals the state counts as a result."""

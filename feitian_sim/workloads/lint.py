@@ -1,4 +1,4 @@
-"""What a load needs to validate itself against the rest of its scenario. Pure."""
+"""Data types with which a load validates itself against the rest of its scenario. No I/O."""
 
 from __future__ import annotations
 

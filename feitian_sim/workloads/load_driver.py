@@ -1,7 +1,7 @@
-"""Driver of open and closed loads whose operations are callbacks: it decides when the next operation starts.
+"""Driver of open and closed loads with callback-based operations: decides when each operation starts.
 
 A closed load has workers, each of which starts an operation when its previous one has ended and its think time is over.
-An open load starts one at each arrival, and drops those beyond the limit of operations in flight.
+An open load starts an operation at each arrival, and drops the arrival if too many operations are in flight.
 """
 
 from __future__ import annotations
@@ -101,9 +101,9 @@ class LoadDriver:
                 self._next(worker)
 
     def entered(self, ends_as: str, what: str, ended: Ended) -> Ended:
-        """Count an operation as unfinished from now until the returned callback is called, which then calls ``ended``.
+        """Register an operation as unfinished, and return a callback that unregisters it and then calls ``ended``.
 
-        ``ends_as``: the kind of fact that reports its end.
+        ``ends_as`` is the kind of fact that reports the operation's end.
         """
         unfinished = self._sim.unfinished
         number = unfinished.start(self._sim.now, ends_as, what, self._name)
@@ -115,7 +115,7 @@ class LoadDriver:
         return over
 
     def check(self) -> list[str]:
-        """Inconsistencies in the counts."""
+        """Return an error message if more operations ended than started."""
         if self.in_flight >= 0:
             return []
         return [f"load {self._name}: {self.started} started, {self.succeeded} succeeded and {self.failed} failed"]

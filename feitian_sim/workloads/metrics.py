@@ -1,4 +1,4 @@
-"""Metrics that all loads share. Those of one kind of load are in its ``LoadKind``."""
+"""Metrics shared by all loads. Metrics specific to one kind of load are declared in its ``LoadKind``."""
 
 from __future__ import annotations
 

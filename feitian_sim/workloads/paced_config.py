@@ -16,7 +16,7 @@ from feitian_sim.workloads.lint import DataFile, LoadScope
 
 
 def weight(operations: str, default: float = 0) -> Any:
-    """A field for the relative frequency of some operations (no unit)."""
+    """Return a configuration field for the relative frequency of ``operations`` (no unit)."""
     return Field(default=default, ge=0, description=f"Weight of {operations}; default {default:g}.")
 
 
@@ -58,13 +58,13 @@ class Load(StrictModel):
         return []
 
     def data_files(self) -> list[DataFile]:
-        """The files that it reads; by default the one under the key ``file``."""
+        """Return the files that the load reads; by default the file named by its ``file`` setting."""
         name = getattr(self, "file", None)
         return [] if name is None else [DataFile(name)]
 
 
 class PacedLoad(Load):
-    """Base class of loads with clients: open or closed, and when they end."""
+    """Base configuration of open-loop and closed-loop loads: their pacing and stop conditions."""
 
     arrival: Arrival | None = Field(default=None, description="Open load: {kind: poisson, rate: 2/s}.")
     clients: int | None = Field(default=None, ge=1, description="Closed load: number of clients.")

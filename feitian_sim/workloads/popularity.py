@@ -1,8 +1,8 @@
-"""Popularity of files: chooses the file of an operation among n. Pure; one uniform per choice.
+"""File popularity: selects an operation's file among n, as a pure function of one uniform random number.
 
 Under Zipf's law the file of rank k (from 1) is chosen in proportion to 1 / k^exponent. The rank is the position in the
-list, so files that a load adds later are less popular than the first ones, and a choice among n files costs one binary
-search in the running sums.
+list, so files that a load adds later are less popular than the first ones. Each choice costs one binary search in the
+cumulative weights.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class Chooser:
         self._sums = np.zeros(0)
 
     def position(self, uniform: float, count: int) -> int:
-        """Position among ``count`` files of the one at quantile ``uniform`` of popularity."""
+        """Return the index, among ``count`` files, at quantile ``uniform`` of the popularity distribution."""
         assert count > 0, f"a choice among {count} files"
         if not isinstance(self._popularity, ZipfPopularity):
             return min(int(uniform * count), count - 1)

@@ -1,4 +1,4 @@
-"""The wait of a load for its service."""
+"""Reports loads that never started because their service never became ready."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Error text for a trace of which nothing arrives during a run: the trace's time span, and what to change. Pure."""
+"""Builds the error message for a trace that has no arrivals during the run."""
 
 from __future__ import annotations
 
@@ -12,10 +12,11 @@ AFTER_THE_END = "after the end of the run"
 def outside_the_run(
     times_ns: Sequence[int], starts_ns: int, start_ns: int, duration_ns: int, key: str, scale: float = 1.0
 ) -> str:
-    """The time span of the trace and the corrections, for a load that starts at ``start_ns`` of the run.
+    """Return a message with the trace's time span and the settings that would bring it into the run.
 
-    ``times_ns``: the arrival times, in order, on the trace's clock; ``starts_ns``: the time on that clock at which the
-    load starts, which the scenario sets with ``key``; ``scale``: simulated time per time of the trace.
+    ``times_ns`` are the sorted arrival times on the trace's clock. The load starts at ``start_ns`` of the run, which
+    corresponds to ``starts_ns`` on the trace's clock; the scenario sets the latter with ``key``. ``scale`` is simulated
+    time per unit of trace time.
     """
     later = [time_ns for time_ns in times_ns if time_ns >= starts_ns]
     remedies = []

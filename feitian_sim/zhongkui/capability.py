@@ -1,8 +1,8 @@
-"""Capabilities: signed statements that a subject may use some resources in some ways until some time.
+"""Capabilities: signed statements that grant a subject permissions on resources until an expiry time.
 
-The signature covers the canonical encoding of every field, including the capability above, so any changed field
-invalidates it. Zhongkui's key signs root capabilities. The holder of a capability may pass on a part of it
-(delegation), signed with its own key, whose public half is in the capability above.
+The signature covers the canonical encoding of every field, including the parent capability (``above``), so any changed
+field invalidates it. Zhongkui's key signs root capabilities. A holder may delegate a subset of its capability, signing
+with its own key; the parent capability contains the matching public key.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Grant:
 
     @classmethod
     def of(cls, resources: Iterable[str], permissions: Iterable[str], not_before_ns: int, expires_ns: int) -> Grant:
-        """A grant in its normal form."""
+        """Create a validated grant, with its resources and permissions sorted and deduplicated."""
         return _checked(tuple(sorted(set(resources))), tuple(sorted(set(permissions))), not_before_ns, expires_ns)
 
     def check(self) -> None:
@@ -57,10 +57,10 @@ def _checked(resources: tuple[str, ...], permissions: tuple[str, ...], not_befor
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Capability:
-    """Capability, signed by Zhongkui or by the holder of the capability ``above``, from which it was narrowed.
+    """Capability, signed by Zhongkui or, if delegated, by the holder of the parent capability ``above``.
 
-    ``key_id`` names the key of Zhongkui that signed the root. ``creator`` records for whom a resource was made; it
-    gives no permission (N4).
+    ``key_id`` names the Zhongkui key that signed the root. ``creator`` records for whom a resource was created; it gives
+    no permission (N4).
     """
 
     cell: str
@@ -143,9 +143,9 @@ def signed(capability: Capability, key: KeyPair) -> Capability:
 def delegated(
     above: Capability, holder: KeyPair, serial: str, subject: str, subject_key: bytes, grant: Grant
 ) -> Capability:
-    """A part of ``above`` for another subject, signed by the holder of ``above``.
+    """Delegate a subset of the parent capability ``above`` to another subject, signed by the parent's holder.
 
-    Nothing is checked here: verification rejects a capability that is wider than the one above it.
+    Nothing is checked here: verification rejects a capability that is wider than its parent.
     """
     unsigned = Capability(
         above.cell, serial, subject, subject_key, grant, above.epoch, above.key_id, above.creator, above, b""

@@ -1,7 +1,7 @@
-"""Challenges: the proof that the process at the other end of a connection holds its subject's key.
+"""Challenge-response proof that the process at the other end of a connection holds its subject's key.
 
-Each session of two proxies has its own nonce, and the signed text names the subject. So a proof is worthless between
-others or for another subject.
+Each session between two proxies has its own nonce, and the signed text names the subject. A proof therefore cannot be
+reused in another session or for another subject.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ _LENGTH_BYTES = 4
 
 
 def answer(signatures: Signatures, key: KeyPair, subject: str, nonce: bytes) -> bytes:
-    """The proof for a connection with the challenge ``nonce``."""
+    """Sign the challenge ``nonce`` to prove that the caller holds the subject's key."""
     return signatures.made(key, _message(subject, nonce))
 
 

@@ -1,7 +1,7 @@
 """Canonical encoding of a value as bytes: signed bytes must have exactly one meaning.
 
-Every value is written with a tag and its length, so different values have different bytes. Bytes that no value encodes to
-are rejected, so each value has only one encoding.
+Every value is written with a tag and its length, so different values have different bytes. The decoder rejects any bytes
+that the encoder cannot produce, so each value has only one encoding.
 """
 
 from __future__ import annotations

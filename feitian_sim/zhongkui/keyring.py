@@ -25,7 +25,7 @@ class SigningKey:
 
 @dataclass(frozen=True, slots=True)
 class Keyring:
-    """All keys, the present one last; ``version`` grows with each change."""
+    """All signing keys, with the current key last. ``version`` increases with each change."""
 
     keys: tuple[SigningKey, ...]
     version: int = 0

@@ -20,7 +20,7 @@ class BadPattern(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Pattern:
-    """``scheme`` and names; ``below``: whether everything below them is covered too."""
+    """Parsed resource pattern: a scheme and path components. ``below`` is True if it ends in ``**``."""
 
     scheme: str
     names: tuple[str, ...]

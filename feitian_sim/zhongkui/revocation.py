@@ -21,10 +21,10 @@ class Revocations:
         return max(self.epochs.get(subject, 0), self.epochs.get(ALL_SUBJECTS, 0))
 
     def raised(self, subject: str) -> Revocations:
-        """The revocations after all capabilities of a subject, or of all subjects, were revoked."""
+        """Return a copy that revokes all existing capabilities of ``subject``, or of everyone for ``*``."""
         epochs = {**self.epochs, subject: self.min_epoch(subject) + 1}
         return replace(self, epochs=epochs, version=self.version + 1)
 
     def without(self, serial: str) -> Revocations:
-        """The revocations after one capability, and all that were narrowed from it, were revoked."""
+        """Return a copy that revokes the capability ``serial`` and all capabilities delegated from it."""
         return replace(self, serials={**self.serials, serial: None}, version=self.version + 1)

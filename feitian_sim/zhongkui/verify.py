@@ -73,7 +73,10 @@ def verify(
 def _flaw(
     capability: Capability, chain: tuple[Capability, ...], root_key: bytes, signatures: Signatures
 ) -> Reason | None:
-    """Flaw of a capability, whatever the time and the verifier; None if there is none. Checked once per simulation."""
+    """Return why a chain is malformed, forged or wider than its parent, or None if it is sound.
+
+    The result does not depend on the time or the verifier, and is cached for the simulation.
+    """
     known = signatures.flaws.get(capability)
     if known is not None:
         flaw: Reason | None = known[0]
@@ -111,7 +114,7 @@ def _forged(link: Capability, public: bytes, signatures: Signatures) -> Reason |
 
 
 def _widened(link: Capability, above: Capability) -> Reason | None:
-    """Whether a link permits anything that the one above does not."""
+    """Return ``Reason.WIDENED`` if ``link`` permits anything that its parent does not, otherwise None."""
     mine, theirs = link.grant, above.grant
     patterns = [Pattern.parse(resource) for resource in theirs.resources]
     narrower = (
@@ -146,7 +149,7 @@ def _parsed(pattern: str) -> Pattern:
 # A cell has a handful of grants, and its servers check the same resources repeatedly.
 @lru_cache(maxsize=1 << 14)
 def permits(grant: Grant, permission: str, resource: str) -> Reason | None:
-    """Reason why a grant does not permit this; None if it does."""
+    """Return the reason why a grant denies ``permission`` on ``resource``, or None if it permits it."""
     if permission not in grant.permissions:
         return Reason.NOT_PERMITTED
     if any(_parsed(pattern).covers(resource) for pattern in grant.resources):

@@ -21,7 +21,7 @@ _OF_THE_KEY = ("key-unknown", "key-rotated-out")
 
 
 class _AttackAttempt(Protocol):
-    """``zhongkui.attempt``, a fact of a higher layer."""
+    """The fields of the fact ``zhongkui.attempt``, which a higher layer defines."""
 
     load: str
     attempt: str
@@ -30,11 +30,11 @@ class _AttackAttempt(Protocol):
 
 
 class NothingWithoutRight(Invariant):
-    """ZG1: an attacker tries every kind of invalid capability at every kind of server.
+    """ZG1: every kind of server rejects every kind of invalid capability that an attacker presents.
 
-    Each is altered in one field, forged, or of another subject, cell or scope. The attacker knows what makes each
-    invalid; the server does not. ZG6 checks expired and revoked ones: a server may accept them while its clock is wrong,
-    or until it receives the revocation.
+    Each capability is altered in one field, is forged, or belongs to another subject, cell or scope. The attacker knows
+    why it is invalid; the server does not. Expired and revoked capabilities are left to ZG6, because a server may accept
+    them while its clock is wrong or until it receives the revocation.
     """
 
     id = "ZG1"
@@ -52,7 +52,7 @@ class NothingWithoutRight(Invariant):
 
 
 class NarrowedOnly(Invariant):
-    """ZG2: the attacker derives capabilities with more permissions than its own."""
+    """ZG2: servers reject a derived capability that grants more than the attacker's own capability."""
 
     id = "ZG2"
     name = "zhongkui.no-privilege-escalation"
@@ -70,7 +70,7 @@ class NarrowedOnly(Invariant):
 
 
 class EverybodyIsVerified(Invariant):
-    """ZG3: senders that are modules of the platform, and all others."""
+    """ZG3: every message is authorized before it is handled, even if a platform module sent it."""
 
     id = "ZG3"
     name = "zhongkui.every-sender-verified"
@@ -99,7 +99,7 @@ class EverybodyIsVerified(Invariant):
 
 
 class EachVerdictIsRecorded(Invariant):
-    """ZG5: each decision of a guard is recorded."""
+    """ZG5: every authorization decision is recorded exactly once."""
 
     id = "ZG5"
     name = "zhongkui.complete-audit-log"
@@ -159,12 +159,15 @@ class Key:
     successor: tuple[Key, int] | None = None
 
     def has_ended(self, now_ns: int) -> bool:
-        """Whether it is certainly no longer valid. A proposal that Nuwa has not stored ends nothing."""
+        """Whether the key has certainly expired. A rotation counts only after Nuwa has stored it."""
         return self.successor is not None and self.successor[0].kept and now_ns > self.successor[1]
 
 
 class KeysChangeForNobody(Invariant):
-    """ZG4: across key rotations and authority failovers. Nuwa's files determine whether a key is stored."""
+    """ZG4: signatures stay valid across key rotations and authority failovers.
+
+    Whether a key is stored is determined from Nuwa's files.
+    """
 
     id = "ZG4"
     name = "zhongkui.safe-key-rotation"

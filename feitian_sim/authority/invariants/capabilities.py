@@ -1,11 +1,11 @@
-"""Invariants of each verdict of a guard: it is compared with a reference model of Zhongkui's rules.
+"""Invariants that compare each authorization verdict with a reference model of Zhongkui's rules.
 
-The model shares no code with the verifier, and caches no verdict. It reads the access that a message needs, the
-capability and the clock of the receiving machine, and knows every signature that was really made.
+The model shares no code with the verifier and caches no verdict. Its inputs are the access that a message needs, the
+capability, the clock of the receiving machine, and every signature that was really made.
 
 Times are checked against the machine's clock, with the tolerance ``zhongkui.skew``. So a machine whose clock is within
 the tolerance accepts a capability during its whole true lifetime, and at most twice the tolerance longer. A larger clock
-error shifts both limits by that error, and excuses nothing else.
+error shifts both limits by that error; all other rules still apply.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _ANY = "\0"
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """Link of a capability's chain, as its text form has it. Keys are given by their ids."""
+    """One link of a capability's delegation chain, parsed from text. Keys are identified by id."""
 
     cell: str
     serial: str
@@ -49,7 +49,7 @@ class Link:
     signature: str
 
     def covers(self, resource: str) -> bool:
-        """Whether one of its patterns matches a resource."""
+        """Whether any of this link's patterns matches ``resource``."""
         return any(_expression(pattern).fullmatch(resource) for pattern in self.resources)
 
     def excess_over(self, other: Link) -> str:
@@ -119,7 +119,7 @@ class RightsModel:
         return scope or self._untimely(links[-1], fact.clock_ns) or self._withdrawn(links, fact)
 
     def chain(self, capability: str) -> tuple[list[Link], str]:
-        """The links of a capability, and the flaw, if any, that makes it invalid always and everywhere."""
+        """Parse a capability; return its links and any flaw that makes it invalid at all times."""
         known = self._chains.get(capability)
         if known is None:
             lines = capability.split("\n")
@@ -137,7 +137,10 @@ class RightsModel:
         return ""
 
     def _untimely(self, last: Link, clock_ns: int) -> str:
-        """Whether a capability is outside its lifetime. No link lives longer than the one above it."""
+        """Return why the capability is expired or not yet valid; empty if it is within its lifetime.
+
+        Only the last link is checked, because no link outlives its parent.
+        """
         skew_ns = self.rules.skew_ns
         if clock_ns > last.expires_ns + skew_ns:
             return f"{last.serial} expired at {last.expires_ns} ns, and the tolerance is {skew_ns} ns"
@@ -146,7 +149,7 @@ class RightsModel:
         return ""
 
     def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestJudged) -> str:
-        """Whether the machine has received the revocation of a link, or the expiry of the key."""
+        """Return the link revocation or key expiry that the machine has received; empty if there is none."""
         kept, received = self._kept, self.received.get(fact.machine, 0)
         for link in links:
             if link.serial in kept and kept[link.serial][0].version <= received:
@@ -228,7 +231,7 @@ class PermissionsAreJustified(Invariant):
 
     @on("zhongkui.issued")
     def _renewed(self, now_ns: int, fact: facts.Issued) -> None:
-        """A renewal gives the rights of the subject's first capability, for one lifetime."""
+        """Check that a renewal grants at most the subject's initial rights, for at most one lifetime."""
         held = self._held.get(fact.subject)
         if not held:
             return
@@ -248,7 +251,10 @@ class PermissionsAreJustified(Invariant):
 
 
 class RejectionsAreJustified(Invariant):
-    """ZG7: checks every denied message. A tolerance with the wrong sign admits no attacker, but locks holders out."""
+    """ZG7: checks that every denial is justified.
+
+    For example, a clock tolerance with the wrong sign admits no attacker, but locks out valid callers.
+    """
 
     id = "ZG7"
     name = "zhongkui.no-false-denials"

@@ -12,7 +12,7 @@ from feitian_sim.workloads.context import LoadContext
 
 
 class KeyRotation:
-    """One operator. A failed request is not retried until the next one is due."""
+    """An operator who requests key rotations. A failed request is not retried before the next is due."""
 
     def __init__(self, config: KeyRotationLoad, name: str) -> None:
         self.config = config

@@ -1,5 +1,6 @@
-"""The answer of a run: what the terminal summary and the report open with.
+"""The "answer" of a run: the key findings at the top of the terminal summary and the report.
 
-:mod:`.answer` computes it from the facts and stores it in ``summary.json``. :mod:`.timeline` and :mod:`.phases` read an
-incident from the facts, :mod:`.requests` the requests of each load. :mod:`.text` formats it for both readers.
+:mod:`.answer` computes the findings from the facts and stores them in ``summary.json``. :mod:`.timeline` and
+:mod:`.phases` reconstruct an incident from the facts, and :mod:`.requests` collects the requests of each load.
+:mod:`.text` formats the findings for the terminal and the report.
 """

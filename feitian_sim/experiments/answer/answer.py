@@ -1,4 +1,4 @@
-"""Computes the answer of an experiment. The timeline and the loads are those of its first run."""
+"""Computes an experiment's key findings (``Answer``). Timeline and load statistics use the first run."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ _MAX_HEADLINES = 4
 
 @dataclass(frozen=True, slots=True)
 class LoadResult:
-    """One load. ``during`` covers the incident, or the whole run after the warm-up if there was none."""
+    """Request statistics of one load, before and during the incident.
+
+    Without an incident, ``during`` covers the whole run after the warm-up.
+    """
 
     name: str
     before: WindowStats | None
@@ -43,7 +46,7 @@ class Headline:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """What a reader needs first."""
+    """The key findings of an experiment, shown at the top of its summary and report."""
 
     question: str = ""
     timeline: tuple[Link, ...] = ()
@@ -59,7 +62,7 @@ class Answer:
     has_show: bool = False
 
     def document(self) -> dict[str, Any]:
-        """The ``answer`` of summary.json."""
+        """Serialize the findings as the ``answer`` entry of summary.json."""
         document: dict[str, Any] = TypeAdapter(Answer).dump_python(self, mode="json")
         return document
 
@@ -70,7 +73,7 @@ class Answer:
 
 
 def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[str, float]) -> Answer:
-    """The answer from the folder and the facts of the first run, and the metric values over all runs."""
+    """Compute the key findings from the first run's folder and facts, and the metric values of all runs."""
     scenario = loaded.scenario
     ended = FactLookup(run_folder).requests()
     requests = {name: requests_of(tables, name, ended) for name in load_names(scenario.load)}
@@ -100,10 +103,10 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
 
 
 def default_headlines(metrics: Sequence[Metric], values: Mapping[str, float], *, after_incident: bool) -> list[str]:
-    """The names of a few headline values of each subsystem that did something, the highest layer first.
+    """Return the names of a few headline values for each active subsystem, highest layer first.
 
-    ``metrics`` are in the order of declaration, from the lowest layer up. A zero is shown only for a loss after an
-    incident, where "nothing was lost" is an answer.
+    ``metrics`` are in declaration order, from the lowest layer up. A zero is shown only for a loss metric after an
+    incident, where "nothing was lost" is informative.
     """
     by_subsystem: dict[str, list[str]] = {}
     for metric in (metric for metric in metrics if metric.headline):

@@ -1,7 +1,7 @@
-"""Choice of the metrics that a sweep's table and figure show, in one order.
+"""Selects and orders the metrics shown in a sweep's table and figure.
 
-First come the metrics in the scenario's expectations, as it names them. The others are the first that their subsystem
-declares and that differ between runs: a metric that is the same in all runs says nothing about an axis.
+Metrics named in the scenario's expectations come first. The others follow in their subsystem's declaration order, and
+only if they differ between runs: a constant metric says nothing about a sweep axis.
 """
 
 from __future__ import annotations
@@ -30,7 +30,10 @@ _PARTS = (
 def requested(
     expected: Iterable[str], axes: Iterable[str], declared: Sequence[Metric], records: Sequence[RunRecord]
 ) -> tuple[str, ...]:
-    """Names of the metrics to show: those ``expected``, then those of the subsystems that expectations or axes name."""
+    """Return the names of the metrics to show, with the ``expected`` metrics first.
+
+    The others come from the subsystems that the expectations or the sweep axes refer to.
+    """
     shown = [name for name in dict.fromkeys(expected) if any(name in record.metrics for record in records)]
     # A metric of which one statistic is expected is shown already.
     others = [_main(metric) for metric in declared if not any(f"{name}.".startswith(f"{metric.id}.") for name in shown)]
@@ -48,5 +51,5 @@ def part_of(name: str) -> str:
 
 
 def _main(metric: Metric) -> str:
-    """The value that represents a metric: its mean where it has many values."""
+    """Return the name of a metric's representative value: its mean if the metric has statistics."""
     return f"{metric.id}.mean" if metric.statistics else metric.id

@@ -20,7 +20,10 @@ _HEAD_START = 3
 
 @dataclass(frozen=True, slots=True)
 class Goal:
-    """A value of a metric, such as ``pangu.read_latency_s.p99``; ``better`` is None if neither direction is."""
+    """A metric value to compare, such as ``pangu.read_latency_s.p99``.
+
+    ``better`` is the preferred direction, or None if there is no preference.
+    """
 
     metric: str
     label: str
@@ -29,7 +32,7 @@ class Goal:
 
 
 def goal_of(name: str, table: MetricTable) -> Goal:
-    """The goal for any value. The number of a metric's samples has no better direction, nor has an unknown name."""
+    """Return the ``Goal`` for a metric value. Sample counts and unknown names get no preferred direction."""
     try:
         metric, statistic = table.split(name)
     except ValueError:
@@ -40,7 +43,10 @@ def goal_of(name: str, table: MetricTable) -> Goal:
 
 
 def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
-    """The names, with a metric that has statistics replaced by its headline values. Raises ValueError if unknown."""
+    """Expand metric names to value names, using the headline statistics where none is specified.
+
+    Raises ValueError for an unknown name.
+    """
     values: list[str] = []
     for name in names:
         metric, statistic = table.split(name)
@@ -51,10 +57,10 @@ def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
 def ranked(
     declared: Sequence[Metric], expected: Sequence[str], named: Iterable[str], differs: Callable[[str], bool]
 ) -> list[str]:
-    """The headline and ``expected`` values: losses, then the expected ones, then the other headlines.
+    """Rank metric values for display: losses, then the ``expected`` values, then the other headlines.
 
-    Subsystems take turns, each with its headlines in the order of declaration. Those that occur in ``named`` (metrics
-    or scenario keys) have a head start. Values that do not differ between variants are last.
+    Subsystems are interleaved round-robin, each with its headlines in declaration order. Subsystems that occur in
+    ``named`` (metrics or scenario keys) get a head start. Values that do not differ between variants come last.
     """
     focus = {part_of(name) for name in (*named, *expected)}
     headlines = [(name, metric) for metric in declared if metric.headline for name in main_values(metric)]

@@ -70,7 +70,7 @@ def phases(run: Tables, duration_s: float) -> tuple[Phase, ...]:
 
 
 def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
-    """The phases from one fault to the next; they end once redundancy is restored."""
+    """Return the recovery phases after one fault, up to the next fault or until redundancy is restored."""
     restored_s = _restored_s(run, fault_s, until_s)
     over_s = until_s if restored_s is None else restored_s
     found = (_first(run, kinds, "time_s", fault_s, over_s) for kinds in _DETECTIONS)
@@ -100,7 +100,7 @@ _MEANINGS = {
 
 
 def _restored_s(run: Tables, fault_s: float, until_s: float) -> float | None:
-    """The time of the last repair or return before the samples show lasting full redundancy."""
+    """Return when the last repair or server return restored full redundancy; None if it was not restored."""
     steps = [run.column(kind, "time_s") for kind in ("pangu.repair", "pangu.server_returned")]
     ends = np.sort(np.concatenate(steps).astype(np.float64))
     ends = ends[(ends >= fault_s) & (ends < until_s)]
@@ -119,7 +119,7 @@ def _restored_s(run: Tables, fault_s: float, until_s: float) -> float | None:
 
 
 def missing_over_time(run: Tables) -> tuple[Floats, Floats] | None:
-    """The samples of redundancy: their times, and how many chunks then missed at least one replica."""
+    """Return the sample times, and the number of under-replicated chunks at each time."""
     columns = run.columns("pangu.redundancy")
     if not columns:
         return None
@@ -131,7 +131,7 @@ def missing_over_time(run: Tables) -> tuple[Floats, Floats] | None:
 
 
 def _first(run: Tables, kinds: Sequence[str], column: str, after_s: float, until_s: float) -> float | None:
-    """The earliest time of these kinds of facts from one instant to another, both included."""
+    """Return the earliest time in ``column`` of these fact kinds, from ``after_s`` to ``until_s`` inclusive."""
     times_s = np.concatenate([run.column(kind, column) for kind in kinds])
     within = times_s[(times_s >= after_s) & (times_s <= until_s)]
     return float(within.min()) if len(within) else None

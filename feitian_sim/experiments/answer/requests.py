@@ -55,7 +55,7 @@ class Requests:
 
     @property
     def latency_s(self) -> Floats:
-        """The latency of each request; of an open one, the time until the end of the run."""
+        """The latency of each request; an unfinished request counts until the end of the run."""
         return np.minimum(self.end_s, self.run_end_s) - self.start_s
 
     def within(self, from_s: float, until_s: float, *, ended_only: bool = False) -> WindowStats | None:
@@ -91,7 +91,7 @@ class Requests:
 
 
 def requests_of(tables: Tables, load: str, ended: Sequence[LoadRequests]) -> Requests | None:
-    """The requests of a load, given the rows of those that ended; None if it has recorded none."""
+    """Collect a load's finished, dropped and unfinished requests; return None if it recorded none."""
     parts = []
     for found in ended:
         columns = tables.columns(found.kind)

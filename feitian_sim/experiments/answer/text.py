@@ -1,4 +1,4 @@
-"""The answer as sentences and table rows, the same for the terminal and the HTML report."""
+"""Formats a run's key findings as sentences and table rows, for the terminal and the HTML report."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ LOAD_COLUMNS = ("load", *_LOAD_COLUMNS)
 
 
 def verdict_word(verdict: Verdict) -> str:
-    """``PASS``, ``FAILED``, or ``UNKNOWN`` if what it measures had not ended when the run did."""
+    """Return ``PASS``, ``FAILED``, or ``UNKNOWN`` if the measured activity was unfinished when the run ended."""
     return "PASS" if verdict.held else "FAILED" if verdict.runs_failed else "UNKNOWN"
 
 
@@ -39,7 +39,7 @@ def verdict_sentence(verdicts: Sequence[Verdict]) -> tuple[str, str]:
 
 
 def found_text(verdict: Verdict) -> str:
-    """The value found for an expectation; for several runs also in how many it was not met."""
+    """Format an expectation's measured value; with several runs, add how many runs missed the expectation."""
     if verdict.found is None:
         return "nothing to measure"
     text = format_quantity(verdict.found, verdict.unit)
@@ -50,14 +50,14 @@ def found_text(verdict: Verdict) -> str:
 
 
 def incident_sentence(trigger: Link) -> str:
-    """The fault or planned change with which a timeline starts."""
+    """Describe the fault or planned change that starts a timeline."""
     lasted = "until the end of the run" if trigger.end_s is None else f"for {_lasted(trigger)}"
     parts = (f"{trigger.what} at {format_seconds(trigger.start_s)}", lasted if trigger.end_s != trigger.start_s else "")
     return ", ".join(part for part in (*parts, trigger.cause) if part)
 
 
 def timeline_rows(links: Sequence[Link]) -> list[Row]:
-    """A row for each link after the trigger, with the columns ``TIMELINE_COLUMNS``."""
+    """Return a table row with ``TIMELINE_COLUMNS`` for each timeline entry after the trigger."""
     return [
         (link.layer, link.what, format_seconds(link.start_s - links[0].start_s), _lasted(link), link.cause)
         for link in links[1:]
@@ -65,7 +65,7 @@ def timeline_rows(links: Sequence[Link]) -> list[Row]:
 
 
 def layer_rows(links: Sequence[Link]) -> list[Row]:
-    """The timeline in short: each layer with its events, as ``re-replication 2 min (after 20 s)``."""
+    """Return one row per layer that lists its events, such as ``re-replication 2 min (after 20 s)``."""
 
     def event(link: Link) -> str:
         after_s = link.start_s - links[0].start_s
@@ -79,7 +79,7 @@ def _lasted(link: Link) -> str:
 
 
 def load_window_sentence(answer: Answer) -> str:
-    """Which requests the table of loads covers."""
+    """Describe the time window that the table of loads covers."""
     if answer.incident_s is None:
         return "after the warm-up"
     start_s, end_s = answer.incident_s
@@ -110,7 +110,7 @@ def _load_row(load: LoadResult, *, compared: bool) -> Row:
 
 
 def _change(texts: Sequence[str]) -> str:
-    """``12 → 15 ms``: a unit that both values share is written once."""
+    """Format a before and after pair such as ``12 → 15 ms``, writing a shared unit only once."""
     if len(texts) == 2:
         for unit in ("/s", " " + texts[1].rpartition(" ")[2]):
             if all(text.endswith(unit) for text in texts):
@@ -126,7 +126,7 @@ def _errors(stats: WindowStats) -> str:
 
 
 def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
-    """The answer in prose: what was not met, the incident, its effect on each load, and the bottlenecks."""
+    """Summarize a run in sentences: missed expectations, the incident, its effect on loads, and bottlenecks."""
     sentences = [f"Not met: {verdict.text}; found {found_text(verdict)}." for verdict in verdicts if not verdict.held]
     if answer.timeline and answer.incident_s is not None:
         start_s, end_s = answer.incident_s

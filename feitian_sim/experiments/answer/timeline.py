@@ -1,7 +1,7 @@
-"""The timeline of an incident: what the first fault or planned change of a run did in each layer, up to the users.
+"""The incident timeline: the effects of a run's first fault or planned change on each layer and on users.
 
-Each link is a span of time with its cause, read from the facts of that layer alone. A link that had not ended when the
-run did has no end.
+Each entry (``Link``) is a time span with its cause, derived only from the facts of its layer. An entry that was still in
+progress when the run ended has no end time.
 """
 
 from __future__ import annotations
@@ -46,9 +46,9 @@ _Layer = Callable[[Incident], Iterator[Span]]
 def timeline(
     run: Tables, requests: Mapping[str, Requests], subsystems: Sequence[Subsystem] = SUBSYSTEMS
 ) -> tuple[Link, ...]:
-    """The trigger, then the links by layer and by time; empty without a fault or a planned change.
+    """Return the incident's trigger, followed by its effects ordered by layer and time.
 
-    ``requests`` are those of each load, by its name.
+    The result is empty without a fault or a planned change. ``requests`` maps each load's name to its requests.
     """
     triggers = [link for link in (_fault(run), _rollout(run), _operation(run)) if link is not None]
     if not triggers:
@@ -64,10 +64,11 @@ def timeline(
 
 
 def incident_window(run: Tables, links: Sequence[Link]) -> tuple[float, float] | None:
-    """From the trigger until the platform and its users have recovered; None for an empty timeline.
+    """Return the interval from the trigger until the platform and its users recover; None without a trigger.
 
-    A single fault that the platform reacts to is over with the recovery, even if the hardware stays down: a longer window
-    would dilute the latency percentiles. Anything else (a gray failure, a rollout, several faults) lasts to its own end.
+    For a single fault that the platform reacts to, the interval ends with the recovery, even if the hardware stays down:
+    a longer window would dilute the latency percentiles. For anything else (a gray failure, a rollout, several faults),
+    it lasts until that event itself ends.
     """
     if not links:
         return None
@@ -83,7 +84,10 @@ def incident_window(run: Tables, links: Sequence[Link]) -> tuple[float, float] |
 
 
 def spans_layers(links: Sequence[Link]) -> bool:
-    """Whether the incident had effects in several layers; one of the file system alone has figures of its own."""
+    """Whether the incident affected enough layers to get the cross-layer figure.
+
+    Incidents confined to the file system have their own figures.
+    """
     return len(dict.fromkeys(link.layer for link in links)) >= _MIN_LAYERS
 
 
@@ -171,7 +175,7 @@ def _pangu(incident: Incident) -> Iterator[Span]:
 
 
 def _under_replicated_at_end(incident: Incident) -> int:
-    """The under-replicated chunks at the last sample of a fault that has ended, before its servers return."""
+    """Count the under-replicated chunks at the last sample before the fault ended; 0 if it never ended."""
     missing = missing_over_time(incident.run)
     if missing is None or incident.end_s >= incident.run.duration_s:
         return 0
@@ -199,7 +203,7 @@ def _users(incident: Incident, loads: Mapping[str, Requests]) -> Iterator[Span]:
 
 
 def _load(incident: Incident, load: str, requests: Requests) -> Iterator[Span]:
-    """The waves of failed requests of one load, and of those that took much longer than before the incident."""
+    """Yield the time spans in which a load's requests failed, or were much slower than before the incident."""
     start_s, end_s, since = requests.start_s, requests.end_s, requests.end_s >= incident.start_s
     failed = since & requests.failed
     yield from waves(f"{load}: errors", start_s[failed], end_s[failed], lambda n: f"{counted(n, 'request')} failed")

@@ -62,7 +62,7 @@ class Tally:
         facts.subscribe(ResultCame, self._ended)
 
     def with_invariants(self, evaluated: Mapping[str, int]) -> dict[Item, int]:
-        """The counts of the run, and the number of evaluations of each invariant."""
+        """Return the run's coverage counts, merged with the evaluation count of each invariant."""
         return {**self._counts, **{("invariants", name): count for name, count in evaluated.items()}}
 
     def _add(self, group: Group, name: str, times: int = 1) -> None:

@@ -53,9 +53,9 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
 
 
 def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> str:
-    """A scenario that was made from ``origin`` as the text of a file in ``folder``.
+    """Render a scenario derived from ``origin`` as YAML text for a file in ``folder``.
 
-    The tables, traces and classes beside the origin are named by their path relative to that folder.
+    Paths of the tables, traces and classes next to the original file are rewritten relative to ``folder``.
     """
     ways = {
         name: Path(os.path.relpath((origin.base_dir / name).resolve(), folder.resolve())).as_posix()

@@ -19,7 +19,7 @@ _HASH_SEEDS = ("11", "12")
 
 
 def repeated(generator: TrialGenerator, seed: int) -> list[str]:
-    """The differences between the three runs; empty when all are equal."""
+    """Run a seed three times, and return a message if the digests differ; otherwise an empty list."""
     trial = generator.trial(seed)
     digests = {
         "this process": evaluate_trial(generator, trial).digest,

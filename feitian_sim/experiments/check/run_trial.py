@@ -105,7 +105,7 @@ def _evaluated(generator: TrialGenerator, trial: Trial, recorder: Any, coverage:
 
 
 def _place_of(error: BaseException) -> str:
-    """An error with the line of this package where it was raised."""
+    """Format an error with the file and line in this package where it was raised."""
     # The error of a SimPy process is raised again, as a copy, by the event loop.
     while type(error.__cause__) is type(error) and error.__cause__ is not None:
         error = error.__cause__

@@ -154,7 +154,7 @@ _generators: dict[tuple[str, tuple[str, ...], str], TrialGenerator] = {}
 def evaluate_batch(
     path: Path, overrides: tuple[str, ...], profile: str, first: int, seeds: int, coverage: bool
 ) -> list[Finding]:
-    """In a worker: run some seeds. The scenario is read once in each process."""
+    """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
     key = (str(path), overrides, profile)
     generator = _generators.get(key)
     if generator is None:
@@ -163,7 +163,7 @@ def evaluate_batch(
 
 
 def remedies(generator: TrialGenerator, unevaluated: Collection[str]) -> dict[str, tuple[str, str]]:
-    """For each of these invariants of a check: its claim, and the remedy that would get it evaluated."""
+    """Map each ``unevaluated`` invariant to its claim and a hint on how to get it evaluated."""
     faults = "; most also need faults, and the profile none draws none" if generator.profile == "none" else ""
     return {one.id: (one.claim, one.advice() + faults) for one in _invariants(generator) if one.id in unevaluated}
 
@@ -190,7 +190,7 @@ def _invariants(generator: TrialGenerator) -> list[Invariant]:
 
 
 def fails_by_itself(generator: TrialGenerator) -> Finding:
-    """Run the scenario as written, without any fault. Raises ScenarioError when it fails already."""
+    """Run the scenario without faults, and raise ScenarioError if it fails even then."""
     finding = evaluate_trial(
         TrialGenerator(generator.loaded, "none"),
         TrialGenerator(generator.loaded, "none").trial(generator.loaded.scenario.seed),

@@ -107,7 +107,7 @@ class Shrinker:
         return best.faults, best.operations, len(best.trial.loads), len(best.trial.knobs)
 
     def _try(self, trial: Trial) -> bool:
-        """Whether a trial fails in the same way; if so, it becomes the best."""
+        """Run a trial; if it violates the same invariant, keep it as the best so far and return True."""
         if self._left <= 0:
             return False
         raise_if_requested()
@@ -125,7 +125,7 @@ class Shrinker:
     # Parts that can be left out
 
     def _script(self) -> None:
-        """Replace drawn operations by a script."""
+        """Replace randomly generated client operations with a fixed script, so they can be removed one by one."""
         trial = self.best.trial
         if not any(load.get("kind") in _HISTORIES and not load.get("script") for load in trial.loads):
             return
@@ -161,7 +161,7 @@ class Shrinker:
         return self._try(replace(self.best.trial, loads=tuple(loads)))
 
     def _deviations(self) -> None:
-        """Replace random message faults by the single messages that they affected, if few of them matter."""
+        """Replace random message faults with faults on the specific messages they hit, if only a few matter."""
         rates = [fault for fault in self.best.trial.faults if fault["kind"] in _MESSAGES]
         if not rates or rates == self._reported_by_rates:
             return
@@ -181,7 +181,7 @@ class Shrinker:
             self.best = before
 
     def _under_other_seeds(self) -> bool:
-        """Whether a fault can be left out under another seed."""
+        """Try dropping each fault under other seeds; return True if the failure still occurs."""
         trial = self.best.trial
         if trial.faults and any(load.get("kind") in _HISTORIES and not load.get("script") for load in trial.loads):
             # Drawn operations would change with the seed.
@@ -197,7 +197,10 @@ class Shrinker:
         minimised(list(self.best.trial.knobs), lambda left: self._try(replace(self.best.trial, knobs=tuple(left))))
 
     def _cut_short(self, slack: float) -> None:
-        """Cut the time after the violation; ``slack``: how much later the violation may come in a smaller trial."""
+        """Shorten the trial to end at ``slack`` times the time of the violation.
+
+        The slack allows for the violation occurring later in a smaller trial.
+        """
         if self.best.trial.after is not None and self._invariant not in ("NW15", "NW9L", "NW10L"):
             self._try(replace(self.best.trial, after=None, core=()))
         trial, time_ns = self.best.trial, self.best.finding.time_ns
@@ -248,10 +251,10 @@ def _record_deviations(sim: Simulation, affected: list[dict[str, Any]]) -> None:
 
 
 def minimised(items: list[T], fails: Callable[[list[T]], bool]) -> list[T]:
-    """A failing list from which no single item can be removed; ``fails`` is called on shorter lists only.
+    """Minimise a failing list by delta debugging, until no single item can be removed.
 
-    First halves of the list are removed, then quarters and so on; at last single items, until none of them can be
-    removed.
+    Halves of the list are removed first, then quarters and so on, and finally single items. ``fails`` is called only on
+    shorter lists.
     """
     if items and fails([]):
         return []

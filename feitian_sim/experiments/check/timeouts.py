@@ -1,4 +1,4 @@
-"""Timeouts that are longer than a check waits for recovery: they make a working platform seem stalled."""
+"""Adjusts a check for timeouts that exceed its recovery bound and would make the platform seem stalled."""
 
 from __future__ import annotations
 

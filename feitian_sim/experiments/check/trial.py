@@ -1,8 +1,8 @@
-"""Trials of ``feitian check``: the settings and faults that one seed adds to a scenario, and what stays faulty at the
-end.
+"""Trials of ``feitian check``: the random settings and faults that one seed adds to a scenario.
 
-A trial consists of plain lines of a scenario, so that it can be written to a file and shrunk line by line. The typed
-scenario that runs is made from the same lines without writing a file. Everything is drawn here, before the run.
+A trial also determines which machines stay faulty at the end. It consists of plain scenario entries, so it can be written
+to a file and shrunk entry by entry. The typed scenario that runs is built from the same entries without writing a file.
+All random choices are made here, before the run.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ _EXPLICIT_IN_TROUBLE, _MARGIN = 0.25, 3
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """Trial: the changes that a seed makes to the scenario, as plain lines."""
+    """The changes that one seed makes to the scenario, as plain scenario entries."""
 
     seed: int
     faults: tuple[Mapping[str, Any], ...]
@@ -69,7 +69,7 @@ class Trial:
 
 
 class TrialGenerator:
-    """A scenario to be checked: draws trials for it, and makes scenarios of them."""
+    """Generates random trials for a scenario, and builds a runnable scenario from each trial."""
 
     def __init__(self, loaded: Loaded, profile: str | None = None) -> None:
         check = loaded.scenario.check
@@ -131,7 +131,7 @@ class TrialGenerator:
 
     @property
     def _trades(self) -> range:
-        """The possible numbers of servers that lose their disks instead of being down."""
+        """The range of how many servers may lose their disks in a trial, instead of just being down."""
         share = (
             self.check.budget.disk_loss_probability
             if self.targets.has_disks and self._down and self.profile != "none"
@@ -242,7 +242,7 @@ class TrialGenerator:
         return replace(self.loaded, scenario=scenario.model_copy(update=update))
 
     def document(self, trial: Trial, name: str, question: str) -> dict[str, Any]:
-        """The trial as the data of a scenario file, which gives the same run."""
+        """Return the contents of a scenario file that reproduces the trial."""
         data = copy.deepcopy(_plain(self.loaded.data))
         for key in ("sweep", "expect", "runs", "question", "description"):
             data.pop(key, None)
@@ -280,7 +280,10 @@ class TrialGenerator:
 
 
 def _elected_roles(scenario: Scenario) -> Iterator[str]:
-    """The roles at whose leaders faults are aimed. Draws depend on the order: the platform first, then the services."""
+    """Yield the roles whose leaders faults may target.
+
+    Platform roles come before service roles. The order matters, because the random draws depend on it.
+    """
     for subsystem in sorted(building_order(scenario.subsystems), key=lambda subsystem: subsystem.is_tenant_service):
         # The security service runs in every scenario, but has work only where capabilities are renewed.
         if not subsystem.automatic or scenario.has_renewals:
@@ -291,7 +294,7 @@ def _elected_roles(scenario: Scenario) -> Iterator[str]:
 
 
 def _is_valid(line: Mapping[str, Any], where: Places) -> bool:
-    """Whether a fault passes the validation of those in a scenario file."""
+    """Whether a generated fault would pass validation in a scenario file."""
     try:
         (fault,) = _FAULTS.validate_python((line,))
     except ValidationError:
@@ -310,13 +313,16 @@ def _drift_ppm(scenario: Scenario) -> int:
 
 
 def _max_outside(scenario: Scenario) -> int | None:
-    """Servers that may stay outside the core where data has less redundancy than the default budget assumes."""
+    """Return how many servers may stay faulty if the data is less redundant than the default budget assumes.
+
+    Otherwise return None, for no extra limit.
+    """
     tolerated = scenario.pangu.tolerated_losses if scenario.pangu is not None else None
     return tolerated if tolerated is not None and tolerated < BudgetConfig().replicas - 1 else None
 
 
 def _racks_needed(scenario: Scenario) -> int:
-    """Racks that a healthy core needs: one for each replica of a chunk, as far as the cluster has them."""
+    """Return how many racks must be healthy: one per chunk replica, capped at the cluster's rack count."""
     if scenario.pangu is None:
         return 0
     return min(
@@ -331,7 +337,7 @@ def _timeout_ms(scenario: Scenario) -> float:
 
 
 def _plain(value: Any) -> Any:
-    """The data of a YAML reader as dicts, lists and scalars."""
+    """Convert parsed YAML data to plain dicts, lists and scalars."""
     if isinstance(value, Mapping):
         return {str(key): _plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):

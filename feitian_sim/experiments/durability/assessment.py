@@ -1,8 +1,9 @@
-"""The assessment of one variant: its simulated years, the rare-event methods on its table, and the verdict.
+"""Assesses one variant's durability by plain simulation and rare-event methods, and picks a result.
 
-Repairs create new copysets (sets of disks that share data). So the initial table represents the first part of the
-horizon, and the table at the end of the first simulated run the rest. The first part is a half, or less where most groups
-are repaired early.
+The rare-event methods work on a placement table, which lists the disks of each piece of data. Repairs create new copysets
+(sets of disks that share data), so the initial table represents the first part of the horizon, and the table at the end
+of the first simulated run represents the rest. The first part is half of the horizon, or less if most groups are repaired
+early.
 """
 
 from __future__ import annotations
@@ -63,7 +64,10 @@ _REPLACE_AFTER = "faults.replace_after"
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The cross-checked findings of the methods, and the answer; ``none_reason``: the remedy if there is none."""
+    """The cross-checked result of each method, and the result chosen as the answer.
+
+    If no method gives an answer, ``none_reason`` suggests a remedy.
+    """
 
     findings: dict[Method, Finding]
     answer: Finding | None
@@ -71,10 +75,11 @@ class Verdict:
 
 
 class Assessment:
-    """Assessment by the three methods. Raises ScenarioError for a scenario without data, and as the placement does.
+    """Estimates a scenario's durability by plain simulation, counting and failure biasing.
 
-    ``notify`` is called with a few words before each longer step. ``runs``: those of a scenario that differs in its
-    faults alone, so that the data is not placed again.
+    ``notify`` is called with a progress message before each long step. ``runs`` can be taken from a scenario that differs
+    only in its faults, so that the data is not placed again. Raises ScenarioError for a scenario without data, and
+    propagates placement errors.
     """
 
     def __init__(
@@ -127,7 +132,7 @@ class Assessment:
 
     @cached_property
     def outcomes(self) -> list[Outcome]:
-        """The simulated runs; none where the repair time is stated."""
+        """The outcomes of the simulated runs; empty if the scenario specifies the repair time directly."""
         if self.config.repair is not None:
             return []
         found = []
@@ -140,7 +145,10 @@ class Assessment:
 
     @cached_property
     def waits(self) -> Waits:
-        """The waits for repairs, as stated or as the simulation shows them. Raises ScenarioError for a short horizon."""
+        """The repair times, as configured or as measured by simulation.
+
+        Raises ScenarioError if the horizon is too short.
+        """
         assert self.scenario.pangu is not None
         scrub, sources = self.scenario.pangu.scrub, self.faults.sources
         scrub_s = math.inf if scrub is None else scrub.every / SECOND
@@ -218,7 +226,7 @@ class Assessment:
     # --- the methods ------------------------------------------------------------------------------
 
     def verdict(self, methods: Collection[Method] = tuple(NAMES)) -> Verdict:
-        """Apply these methods, and check them against each other."""
+        """Run the given estimation methods, cross-check their results, and choose the answer."""
         if not self.faults.unfollowed and all(source.effect == "outage" for source in self.faults.sources):
             # "No loss" would reach every target, and say nothing of the cluster.
             rejected = {method: Finding(method, None, "no fault of the scenario destroys data") for method in methods}
@@ -237,9 +245,10 @@ class Assessment:
         return Verdict(findings, answer, "" if answer else self._remedy(findings))
 
     def bottleneck(self, method: Method | None) -> Bottleneck | None:
-        """After :meth:`verdict`: the limit that binds the repairs on which a method rests; None if there were none.
+        """Return the bottleneck of the repairs behind a method's estimate, or None if there were no repairs.
 
-        Plain simulation rests on the simulated runs, the other methods on the probes and on blocked repair.
+        Call this after :meth:`verdict`. Plain simulation is based on the simulated runs; the other methods are based on
+        the probe simulations and the model of blocked repair.
         """
         if method != "plain" and self._blocked_share > 0.5:
             return Bottleneck("replacement", round(self._blocked_share, 4), _REPLACE_AFTER)
@@ -254,7 +263,7 @@ class Assessment:
         return found
 
     def detection_notes(self, bottleneck: Bottleneck | None) -> list[str]:
-        """After :meth:`verdict`: a note if the heartbeat timeout is most of the time at risk."""
+        """Return a note if the heartbeat timeout is most of the time at risk. Call after :meth:`verdict`."""
         if bottleneck is not None and bottleneck.key == _REPLACE_AFTER:
             # The waits below exclude the wait for a replacement.
             return []
@@ -315,7 +324,7 @@ class Assessment:
         return Finding(method, total, left_out=", ".join(filter(None, left_out)))
 
     def _shared_racks(self) -> str:
-        """The caveat for lost racks whose pieces are restored on racks that have one already; empty if none are."""
+        """Return a caveat if repairs after a rack loss must put two pieces on one rack; otherwise empty."""
         racks, width = self.runs.layout.view.rack, self.table.scheme.width
         count = len(np.unique(racks[self._spares.servers]))
         loses_racks = any(
@@ -331,7 +340,7 @@ class Assessment:
         return f"that repairs put two pieces on one rack while fewer than {width} racks are left"
 
     def _stuck(self) -> str:
-        """The caveat for repairs pending at the end of every run beyond what chance explains; empty if none are."""
+        """Return a caveat if every run ends with pending repairs and chance cannot explain it; otherwise empty."""
         waiting = min((outcome.open_repairs for outcome in self.outcomes), default=0)
         ends_in_repair = any(
             self.horizon_s - source.times_s[-1] < self.horizon_s / BINS
@@ -387,7 +396,7 @@ class Assessment:
         return busy_s / self.horizon_s
 
     def _check_independence(self) -> None:
-        """Raises Degenerate where cycles disturb each other."""
+        """Raise Degenerate if failures and repairs overlap too much to be treated as independent cycles."""
         # Without a spare server, refills that overlap are part of the deficit, as long as they keep up.
         if self._busy_ratio_of(self._unblocked_waits) > _BUSIEST or self._busy_ratio > 1:
             raise Degenerate(f"repairs run {self._busy_ratio:.0%} of the time, so that failures wait for each other")
@@ -406,7 +415,10 @@ class Assessment:
             end_s, before = time_s + lasts_s, name
 
     def _closed_form(self) -> Amount | None:
-        """Lost groups by the Markov chain, where lifetimes and repairs are exponential and all pieces alike."""
+        """Return the expected number of lost groups from a Markov chain, or None if that model does not apply.
+
+        The model needs exponential lifetimes and repair times, and interchangeable pieces.
+        """
         repair, scheme, sources = self.config.repair, self.table.scheme, self.faults.sources
         if repair is None or not isinstance(repair.time, Exponential) or isinstance(scheme, LocalReconstruction):
             return None
@@ -434,7 +446,7 @@ class Assessment:
         )
 
     def _remedy(self, findings: dict[Method, Finding]) -> str:
-        """The remedy where no requested method gives a result."""
+        """Suggest what the user can do when no requested method gives a result."""
         other = best(findings)
         if other is not None:
             return f"{NAMES[other.method]} serves: --method {other.method}"
@@ -459,7 +471,7 @@ def _delays(faults: Collection[str]) -> str:
 
 
 def checked_horizon_ns(loaded: Loaded) -> int:
-    """The horizon of a scenario. Raises ScenarioError for one without data that could be lost."""
+    """Return the time span over which durability is assessed. Raises ScenarioError if there is no dataset."""
     scenario = loaded.scenario
     if scenario.pangu is None or scenario.pangu.dataset is None:
         raise ScenarioError(

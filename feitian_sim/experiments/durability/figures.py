@@ -100,18 +100,18 @@ def _capped(amount: Amount, limit: float) -> Amount:
 
 
 def any_loss(hazard: Amount) -> Amount:
-    """The probability of any loss, from -ln P(no loss)."""
+    """Convert a cumulative hazard, -ln P(no loss), to the probability of any loss."""
     return Amount(-math.expm1(-hazard.value), -math.expm1(-hazard.low), -math.expm1(-hazard.high), hazard.effective)
 
 
 def falling(amount: Amount, function: Callable[[float], float]) -> Amount:
-    """Apply to an amount a decreasing function that is infinite at zero."""
+    """Apply a decreasing function to an estimate and its confidence bounds, mapping zero to infinity."""
     value, low, high = (function(point) if point else math.inf for point in (amount.value, amount.high, amount.low))
     return Amount(value, low, high, amount.effective)
 
 
 def run_figures(assessment: Assessment) -> dict[str, Amount]:
-    """The metrics of :data:`OF_RUNS` by name; only those of the layout if nothing was simulated."""
+    """Return the :data:`OF_RUNS` metrics by name; only the layout metrics if nothing was simulated."""
     layout, cluster, outcomes = assessment.runs.layout, assessment.scenario.cluster, assessment.outcomes
     per_year = YEAR_S / assessment.horizon_s
     sim, stored = Simulation(assessment.scenario.seed), int(layout.used_bytes.sum()) / layout.data_bytes
@@ -137,6 +137,6 @@ def run_figures(assessment: Assessment) -> dict[str, Amount]:
 
 
 def _over_runs(values: Sequence[float]) -> Amount:
-    """The mean; the interval of a single run has no upper end."""
+    """Return the mean over runs with its confidence interval, which is unbounded for a single run."""
     low, high = interval(values) or (0.0, math.inf)
     return Amount(mean(values), max(0.0, low), high, len(values))

@@ -28,7 +28,7 @@ _BOUNDS = {
 
 
 def format_cell(metric: Part, figures: Part, left_out: str = "") -> str:
-    """A metric with its interval and unit: ``1.2 (1.1 to 1.3) GB``; a dash where there is none."""
+    """Format a metric with its interval and unit, such as ``1.2 (1.1 to 1.3) GB``; a dash if it is missing."""
     cell = figures.get(metric["name"])
     if cell is None:
         return "-"
@@ -60,7 +60,7 @@ def _unit(metric: Part, value: float) -> tuple[float, str]:
 
 
 def _short(value: float) -> str:
-    """Three digits; two with a power of ten."""
+    """Format a number with three significant digits, or with two in scientific notation."""
     if value and not 0.001 <= value < 100_000:
         digits, power = f"{value:.1e}".split("e")
         return f"{digits}e{int(power)}"
@@ -91,7 +91,10 @@ def table_rows(document: Part) -> list[tuple[str, ...]]:
 
 
 def _bottleneck_rows(variants: Sequence[Part]) -> list[tuple[str, ...]]:
-    """The limit that binds the repairs of each variant, with its share and its key; no rows if none has one."""
+    """Return table rows with each variant's repair bottleneck, its share of the time and its scenario key.
+
+    The list is empty if no variant has a bottleneck.
+    """
     found = [variant.get("bottleneck") for variant in variants]
     if not any(found):
         return []
@@ -139,9 +142,10 @@ def remarks(document: Part) -> list[str]:
 
 
 def answer_lines(document: Part) -> list[str]:
-    """The answer in sentences: the variants that reach the target, the most durable, the cheapest, and the fill.
+    """Summarize in sentences which variants reach the target, the most durable, the cheapest, and disk fill.
 
-    A variant is named alone only if its interval excludes a tie. Results that are rejected or only bounds never win.
+    A variant is named as the only winner if its interval excludes a tie. Results that are rejected or are only bounds
+    never win.
     """
     variants = document["variants"]
     metrics = {metric["name"]: metric for metric in document["metrics"]}

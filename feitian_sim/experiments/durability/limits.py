@@ -1,4 +1,4 @@
-"""What determines the time at risk in a study of durability: the binding limit of repair, and failure detection."""
+"""Finds what drives the time at risk in a durability study: repair limits or failure detection."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ from feitian_sim.pangu.repair_limits import LIMITS
 
 
 def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
-    """The limit with the largest mean share over simulations, each given as the binding time of each of ``LIMITS``."""
+    """Return the repair limit that was binding for the largest mean share of the time.
+
+    ``durations_s`` has one row per simulation, with the time for which each of ``LIMITS`` was binding.
+    """
     shares = [np.array(row) / math.fsum(row) for row in durations_s if any(row)]
     if not shares:
         return None
@@ -23,9 +26,10 @@ def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
 
 
 def detection_note(sources: Sequence[Source], waits_s: Sequence[float], timeout_s: float) -> list[str]:
-    """A note if detection is over half of the time for which lost pieces are missing; otherwise no note.
+    """Return a note if failure detection takes over half of the time for which lost pieces are missing.
 
-    ``waits_s``: for each source, from a failure to the repair of a piece. A failed disk is reported at once.
+    ``waits_s`` is the time from a failure to the repair of a piece, for each failure source. A failed disk is detected
+    immediately.
     """
     detection_s = at_risk_s = 0.0
     for source, wait_s in zip(sources, waits_s, strict=True):

@@ -1,4 +1,4 @@
-"""Plain simulation: the losses that simulated years have shown, with the intervals of their counts."""
+"""Plain simulation: estimates losses, with confidence intervals, from those seen in simulated runs."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def plain_losses(runs: Sequence[Outcome]) -> Losses:
 
 
 def _incidents(run: Outcome) -> list[list[int]]:
-    """Groups and bytes of each incident. A failure that only hits stripes already lost is no incident."""
+    """Return the lost groups and bytes of each data loss incident, ignoring stripes that were already lost."""
     found: list[list[int]] = []
     last_ns = -math.inf
     for (time_ns, _, size_bytes), groups in zip(run.losses, run.lost_groups, strict=True):
@@ -41,9 +41,10 @@ def _incidents(run: Outcome) -> list[list[int]]:
 
 
 def _total(sizes: Floats) -> Amount:
-    """The sum of a Poisson number of sizes, with the gamma interval of Fay and Feuer (Statistics in Medicine, 1997).
+    """Sum the sizes of a Poisson number of incidents, with a gamma confidence interval.
 
-    For sizes of 1 it is the exact interval of a count. Without any, the upper end is that of a count.
+    The interval is that of Fay and Feuer (Statistics in Medicine, 1997). If all sizes are 1, it is the exact Poisson
+    interval. Without incidents, the upper end is that for a count of zero.
     """
     from scipy.stats import gamma  # over a second of import
 

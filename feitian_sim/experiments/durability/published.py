@@ -20,7 +20,10 @@ from feitian_sim.scenario.validation_config import OF_LOSSES, DurabilityEstimate
 
 @dataclass(frozen=True, slots=True)
 class Estimated:
-    """An estimate and the name of its method; if the result was rejected, no amount, and the reason as well."""
+    """An estimate and the name of its method.
+
+    If the result was rejected, ``amount`` is None and ``method`` includes the reason.
+    """
 
     amount: Amount | None
     method: str

@@ -1,7 +1,7 @@
-"""A durability study: every variant of a scenario assessed under the same failures, and its results folder.
+"""A durability study: assesses each variant of a scenario under the same failures and stores the results.
 
-The folder has ``durability.json`` with all metrics, ``summary.csv`` with the same as a tidy table, the resolved scenario
-and a manifest. JSON has no infinity: an infinite value or end of an interval is null.
+The results folder has ``durability.json`` with all metrics, ``summary.csv`` with the same data as a tidy table, the
+resolved scenario and a manifest. JSON has no infinity, so an infinite value or interval bound is written as null.
 """
 
 from __future__ import annotations
@@ -41,7 +41,10 @@ _DIGITS = 6
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """Options of the command line. ``axes`` empty: the file's sweep, or the scenario alone. ``target``: nines."""
+    """Command-line options of a durability study. ``target`` is the required number of nines.
+
+    If ``axes`` is empty, the file's sweep is used, or else the scenario alone.
+    """
 
     overrides: tuple[str, ...] = ()
     axes: Axes = field(default_factory=dict)
@@ -54,7 +57,10 @@ class Options:
 
 
 def assessed(path: Path, options: Options, notify: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
-    """The document of a study. Raises ScenarioError for a mistake in any variant, and if every variant fails."""
+    """Assess all variants and return the study's JSON document.
+
+    Raises ScenarioError for a mistake in any variant, or if every variant fails.
+    """
     base, axes, variants = _variants(path, options)
     done: list[dict[str, Any]] = []
     failed: list[dict[str, Any]] = []
@@ -143,7 +149,7 @@ def _variant(loaded: Loaded, label: str, target: float | None, notify: Callable[
 
 
 def _method(assessment: Assessment, finding: Finding) -> dict[str, Any]:
-    """A finding as a document; a rejected one has no metrics."""
+    """Serialize one method's result for JSON, without metrics if the result was rejected."""
     losses, figures = finding.losses, {}
     if losses is not None and not finding.refused:
         amounts = loss_figures(losses, assessment.horizon_s, assessment.runs.layout.data_bytes)
@@ -173,7 +179,7 @@ def _kept(value: float) -> float | None:
 
 
 def _reaches(figures: Mapping[str, Any], answer: Finding | None, target: float) -> str:
-    """ "yes" or "no" where the whole interval says so, otherwise "uncertain"."""
+    """Return whether the nines reach ``target``: "yes" or "no" if the whole interval agrees, or "uncertain"."""
     if answer is None:
         return "uncertain"
     low, high = (math.inf if end is None else end for end in figures["durability.nines"]["interval"])
@@ -215,7 +221,7 @@ def study(
 
 @replaying()
 def repeated_digest(folder: Path, about: Mapping[str, Any]) -> str:
-    """The digest of the study in a folder with this manifest, made again from its resolved scenario."""
+    """Rerun the study stored in ``folder`` and return its digest. ``about`` is the folder's manifest."""
     axes = {key: tuple(values) for key, values in about["axes"].items()}
     options = Options(axes=axes, runs=about["runs"], data=input_dirs(folder, recorded_dirs(about)))
     options = replace(options, resolved_overrides=tuple(map(tuple, about.get("resolved_overrides", ()))))

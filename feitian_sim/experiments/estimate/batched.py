@@ -21,7 +21,7 @@ _CUTS = ("link-loss", "switch-loss")
 
 
 def batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
-    """The pieces that are copied after each fault and drain."""
+    """Yield an estimate of the pieces copied after each fault and drain."""
     sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
     for fault in scenario.faults:
         names, pieces = _affected(fault, scenario, where, sim)
@@ -33,7 +33,7 @@ def batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
 
 
 def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
-    """From when to when a fault or an operation makes work."""
+    """Return the start and end, in seconds, of the repair work that a fault or an operation causes."""
     duration_s = scenario.duration / SECOND
     if fault.at is not None:
         return fault.at / SECOND, min(duration_s, fault.at / SECOND + _COPYING_S)
@@ -41,7 +41,7 @@ def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
 
 
 def _affected(fault: Any, scenario: Scenario, where: Places, sim: Simulation) -> tuple[int, float]:
-    """The targets of a fault or an operation, and the pieces on them."""
+    """Return the number of targets of a fault or an operation, and the number of pieces stored on them."""
     target = getattr(fault, "target", None)
     target = target if isinstance(target, Target) else None
     names = select(target, candidates(target or Target(), fault.unit, where), sim.stream("estimate"))
@@ -54,7 +54,7 @@ def _affected(fault: Any, scenario: Scenario, where: Places, sim: Simulation) ->
 
 
 def _times(fault: Any, duration_s: float) -> float:
-    """Expected strikes of one target; of a trace, a guess of all its strikes."""
+    """Return how often a fault is expected to hit one target; for a trace, a guess of the total count."""
     if fault.trigger in ("at", "trace", "message"):
         return 100.0 if fault.trigger == "trace" else 1.0
     span_s = max(0.0, min(duration_s, (fault.until or duration_s * SECOND) / SECOND) - fault.start / SECOND)

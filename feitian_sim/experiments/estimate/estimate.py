@@ -105,7 +105,7 @@ def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tu
 
 
 def _with_less_data(loaded: Loaded, ratio: float) -> Loaded:
-    """The scenario with this share of its dataset; what happens to a chunk costs the same."""
+    """Return the scenario with its dataset scaled by ``ratio``; the cost per chunk stays the same."""
     if ratio >= 1:
         return loaded
     scenario = loaded.scenario
@@ -117,6 +117,6 @@ def _with_less_data(loaded: Loaded, ratio: float) -> Loaded:
 
 
 def _kept_bytes(pilot: Pilot, run_s: float) -> int:
-    """The facts that a run keeps: they grow with the time that it takes."""
+    """Estimate the memory used by a run's recorded facts, which grows with the run's CPU time."""
     later_s = max(0.0, run_s - pilot.samples[-1][1])
     return round(max(0, pilot.end_bytes - pilot.built_bytes) + later_s * min(pilot.grown_bytes_per_s, _PER_SECOND_BYTES))

@@ -1,8 +1,7 @@
-"""Pilot run: the beginning of a run, simulated for some seconds, by which the time and memory of the whole are
-estimated.
+"""Pilot run: simulates the start of a run for a few seconds to estimate its total time and memory.
 
-How long an event takes differs by the machine, the scenario and the version of this simulator. So it is measured rather
-than kept in a table.
+The cost of an event depends on the machine, the scenario and the version of this simulator, so it is measured rather than
+kept in a table.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ _CHECK_EVERY_S = 0.04
 
 @dataclass(frozen=True, slots=True)
 class Pilot:
-    """The result of a pilot run; seconds are processor time, unless they are simulated."""
+    """The measurements of a pilot run. Times are CPU seconds unless marked as simulated."""
 
     build_s: float
     #: Simulated time and processor time since the beginning of the simulation, in order; without loading code.
@@ -42,11 +41,11 @@ class Pilot:
 
 
 class _Enough(BaseException):
-    """The time of the pilot run is over. No handler of the simulation catches it."""
+    """Ends the pilot run at its time limit. No handler in the simulation catches a BaseException."""
 
 
 class _Watch:
-    """Reads the processor's clock while a simulation runs, and ends the simulation at a limit."""
+    """Samples CPU time and memory during a simulation, and stops the simulation at a CPU time limit."""
 
     def __init__(self, sim: Simulation, duration_ns: int, limit_s: float) -> None:
         self._sim = sim
@@ -60,7 +59,7 @@ class _Watch:
         sim.call_later(self._step_ns, self._recheck)
 
     def check(self) -> float:
-        """Read the clock; returns the processor seconds since the last look."""
+        """Take a sample, and return the CPU seconds used since the previous sample."""
         clock_s, modules, resident = process_time(), len(sys.modules), resident_bytes()
         took_s, spent_s = clock_s - self._clock_s, self.samples[-1][1]
         if modules > self._modules and took_s > _CHECK_EVERY_S:
@@ -84,9 +83,9 @@ class _Watch:
 
 
 def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> Pilot:
-    """Build the platform of a scenario and simulate for ``limit_s`` seconds of processor time, or to the end.
+    """Build a scenario's platform, and simulate for ``limit_s`` CPU seconds or until the run ends.
 
-    ``build_twice`` tells the time of building apart from that of loading its code.
+    With ``build_twice``, only the second build is timed, so that the build time excludes loading code.
     """
     started_s = process_time()
     if build_twice:
@@ -108,7 +107,7 @@ def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> P
 
 
 def resident_bytes() -> int:
-    """Memory that this process has now; where the system does not tell, the most that it had."""
+    """Return this process's resident memory, or its peak if the system does not report the current value."""
     try:
         pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[1])
     except OSError:

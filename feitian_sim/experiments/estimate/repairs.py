@@ -53,7 +53,7 @@ def foreseen_repairs(loaded: Loaded) -> list[Repairs]:
 
 
 def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[float, float, float]:
-    """From when to when the repairs of a fault run, and how many there are until the run ends."""
+    """Return the start and end time of a fault's repairs, and the number completed before the run ends."""
     duration_s = scenario.duration / SECOND
     if fault.at is None:
         return 0.0, duration_s, lost
@@ -67,7 +67,7 @@ def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[f
 
 
 def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> float:
-    """Share of all replicas that a fault makes the cluster copy again, over all its strikes."""
+    """Return the fraction of all replicas that a fault forces to be re-copied, summed over its occurrences."""
     duration = getattr(fault, "duration", None)
     if not fault.loses_replicas or (duration is not None and duration.expected() <= scenario.pangu.heartbeat.timeout):
         return 0.0
@@ -96,7 +96,7 @@ def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float
 
 
 def injections(fault: Any, duration_s: float) -> float:
-    """Expected strikes of one target."""
+    """Return how often a recurring fault is expected to hit one target in ``duration_s``."""
     if fault.every is not None:
         return duration_s / float(fault.every / SECOND)
     if fault.rate is not None:

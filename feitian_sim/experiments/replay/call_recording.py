@@ -21,7 +21,7 @@ from feitian_sim.trust import replaying
 
 @dataclass(slots=True)
 class Stay:
-    """A span: a call at one process, or an incarnation of a daemon. ``end_ns`` is None if it had not ended."""
+    """A trace span: one side of a call, or the lifetime of a daemon process. ``end_ns`` is None while open."""
 
     machine: str
     process: str
@@ -30,14 +30,14 @@ class Stay:
     error: str = ""
 
     def end(self, time_ns: int, error: str = "") -> None:
-        """End it, unless it has ended."""
+        """Close the span, unless it is already closed."""
         if self.end_ns is None:
             self.end_ns, self.error = time_ns, error
 
 
 @dataclass(slots=True)
 class Call:
-    """A call at its caller, and at its server if it arrived there."""
+    """A recorded call: the caller's span, and the server's span if the request arrived."""
 
     method: str
     address: str
@@ -46,7 +46,7 @@ class Call:
 
 
 class CallRecording:
-    """The calls made between two times, at most ``maximum``, and the incarnations of all daemons."""
+    """Records up to ``maximum`` calls made within a time window, and the lifetimes of all daemon processes."""
 
     def __init__(self, from_s: float = 0.0, to_s: float = inf, maximum: float = inf) -> None:
         self._from_ns, self._to_ns, self._maximum = from_s * SECOND, to_s * SECOND, maximum

@@ -1,4 +1,4 @@
-"""Formats a causal chain as lines: long steps are shown, and the many short steps between are counted."""
+"""Formats a causal chain as lines, showing long steps individually and summarizing runs of short steps."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class Hop:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """One line of a chain: ``count`` steps, of which the last was at ``time_s``, and which took ``took_s`` together."""
+    """One line of a causal chain: ``count`` steps that took ``took_s`` in total and ended at ``time_s``."""
 
     time_s: float
     took_s: float
@@ -57,7 +57,7 @@ class Line:
         return (self.what, *self.facts)
 
     def document(self) -> dict[str, Any]:
-        """For JSON."""
+        """Return this line as a JSON-serializable dict."""
         return {
             "time_s": self.time_s,
             "took_s": self.took_s,
@@ -68,9 +68,9 @@ class Line:
 
 
 def hops_of(steps: Sequence[Step], facts: Callable[[int], tuple[str, ...]]) -> list[Hop]:
-    """The hops of a chain, newest first; ``facts(step)`` formats the facts emitted in a step.
+    """Convert the steps of a causal chain to hops, newest first; ``facts(step)`` formats a step's facts.
 
-    A message has two events if it had to wait at the receiver. They are one hop.
+    A message that was queued at its receiver has two events, which are merged into one hop.
     """
     hops: list[Hop] = []
     for step, cause in zip_longest(steps, steps[1:]):
@@ -89,7 +89,7 @@ def all_lines(hops: Sequence[Hop]) -> list[Line]:
 
 
 def folded_lines(hops: Sequence[Hop]) -> list[Line]:
-    """The chain folded for reading."""
+    """Format a causal chain as lines, collapsing runs of short steps into summary lines."""
     whole_ns = hops[0].step.time_ns - hops[-1].step.time_ns
     longest = sorted((hop.took_ns for hop in hops), reverse=True)
     enough_ns = max(1, int(whole_ns * _SHARE), *longest[_MAX_LINES : _MAX_LINES + 1])
@@ -110,7 +110,7 @@ def folded_lines(hops: Sequence[Hop]) -> list[Line]:
 
 
 def _without_repetition(lines: Sequence[Line]) -> Iterator[Line]:
-    """Equal lines that follow each other become one."""
+    """Merge consecutive identical lines, adding up their durations and counts."""
     for _, group in groupby(lines, key=lambda line: (line.what, line.facts)):
         same = list(group)
         took_s, count = sum(line.took_s for line in same), sum(line.count for line in same)
@@ -118,7 +118,7 @@ def _without_repetition(lines: Sequence[Line]) -> Iterator[Line]:
 
 
 def _counted(hops: Sequence[Hop]) -> list[Line]:
-    """One line for many short hops; none if no message and no transfer is among them."""
+    """Summarize a run of short hops in one line, or in no line if it has no messages or transfers."""
     names = Counter(hop.step.label[1] for hop in hops if hop.step.label[0] == MESSAGE)
     moved = sum(hop.step.label[0] == TRANSFER for hop in hops)
     count = names.total() + moved

@@ -51,7 +51,7 @@ class Diff:
         return self.run is None
 
     def document(self) -> dict[str, Any]:
-        """For JSON."""
+        """Return the comparison result as a JSON-serializable dict."""
         return {
             "schema_version": 1,
             "scenario": self.name,
@@ -101,7 +101,7 @@ def _journals(results: Results) -> list[StoredEvents]:
 def _lines(
     results: Results, number: int, stored: StoredEvents, window: Window, listener: Listener | None
 ) -> Sequence[EventLine]:
-    """The lines of a window and the one before it: as stored, or from a repetition."""
+    """Return the events in ``window`` and the event before it, from storage or by replaying the run."""
     start = max(0, window.first - 1)
     if stored.has_lines:
         return stored.lines(start, window.end)

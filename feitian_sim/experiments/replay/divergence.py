@@ -1,9 +1,9 @@
-"""Divergence of two event traces: the window, the first event in it that differs, and the first fact that differs.
+"""Finds where two event traces diverge: the checkpoint window, the first event and the first fact.
 
-The hash of a trace is chained: it differs ever after the first difference, so bisection finds the first checkpoint that
-differs. Between it and the one before, the lines of both runs are compared one by one. An event differs when its time,
-owner, handler or arguments differ, or when it is the same and emitted other facts. Facts of one instant are compared
-without regard to their order, as in the digest.
+A trace's hash is chained, so it keeps differing after the first difference, and bisection finds the first checkpoint that
+differs. Between that checkpoint and the previous one, the events of both runs are compared one by one. Two events differ
+if their time, owner, handler or arguments differ, or if they emitted different facts. Facts of the same instant are
+compared without regard to their order, as in the digest.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _SEPARATOR = "\x1f"
 
 @dataclass(frozen=True, slots=True)
 class Window:
-    """The window: two runs are equal before event ``first`` and differ before event ``end``."""
+    """The range of event numbers, from ``first`` up to ``end``, in which two runs first differ."""
 
     first: int
     end: int
@@ -33,10 +33,10 @@ class Window:
 
 @dataclass(frozen=True, slots=True)
 class Divergence:
-    """The first event that differs: its number, the last common event, and the event of each run.
+    """The first event that differs: its number, the last common event, and each run's event.
 
-    A run without such an event had ended before it. If both have the same event but it emitted other facts, the events
-    are equal and ``same_event`` is true.
+    A run's event is None if that run had already ended. ``same_event`` is true if the two events are equal but emitted
+    different facts.
     """
 
     number: int
@@ -46,13 +46,13 @@ class Divergence:
 
     @property
     def same_event(self) -> bool:
-        """Whether both runs have the same event, with other facts."""
+        """Whether both runs executed the same event but emitted different facts."""
         if self.first is None or self.second is None:
             return self.number == BEFORE_FIRST
         return self.first.compared == self.second.compared
 
     def document(self) -> dict[str, Any]:
-        """For JSON."""
+        """Return both facts as a JSON-serializable dict."""
         return {
             "number": self.number,
             "same_event": self.same_event,
@@ -64,16 +64,16 @@ class Divergence:
 
 @dataclass(frozen=True, slots=True)
 class FactDivergence:
-    """The first canonical fact that differs, as each run has it.
+    """The first canonical fact that differs between two runs, as each run emitted it.
 
-    None where a run has no such fact: no other fact at that instant, or no more facts.
+    A side is None if that run has no further fact at that instant, or no more facts at all.
     """
 
     first: FactLine | None
     second: FactLine | None
 
     def document(self) -> dict[str, Any]:
-        """For JSON."""
+        """Return both facts as a JSON-serializable dict."""
         return {"first": fact_document(self.first), "second": fact_document(self.second)}
 
 
@@ -111,7 +111,10 @@ def located(
     lines: tuple[Iterable[EventLine], Iterable[EventLine]],
     facts: tuple[Iterable[FactLine], Iterable[FactLine]],
 ) -> Divergence | None:
-    """The first event of the window that differs, or None; ``lines`` start one event earlier, if possible."""
+    """Return the first event in ``window`` that differs, or None.
+
+    ``lines`` should start one event before the window, if possible.
+    """
     emitted = tuple(_by_event(each, window) for each in facts)
     if not window.first and emitted[0].get(BEFORE_FIRST) != emitted[1].get(BEFORE_FIRST):
         return Divergence(BEFORE_FIRST, None, None, None)
@@ -155,7 +158,7 @@ def _instants(facts: Iterable[FactLine]) -> Iterator[list[FactLine]]:
 
 
 def _only(facts: list[FactLine], other: list[FactLine]) -> FactLine | None:
-    """The first fact of the first list that is missing from ``other``, or occurs there fewer times."""
+    """Return the first of ``facts`` that has no counterpart in ``other``, counting duplicates."""
     left = Counter(fact.line for fact in other)
     for fact in facts:
         if not left[fact.line]:
@@ -184,7 +187,7 @@ def format_fact(fact: FactLine | None) -> str:
 
 
 def seconds(time_ns: int) -> str:
-    """A time to the nanosecond, because two events may differ by one."""
+    """Format a time in seconds with nine decimals, because two events may differ by one nanosecond."""
     return f"{time_ns // SECOND}.{time_ns % SECOND:09} s"
 
 

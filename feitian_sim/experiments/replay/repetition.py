@@ -1,4 +1,4 @@
-"""The runs of a results folder, and how to replay each. Replay is exact, so it recovers what was not stored."""
+"""Lists the runs of a results folder and loads them for exact replay, which recovers unstored details."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from feitian_sim.trust import replaying
 
 
 class Made(NamedTuple):
-    """One finished run: the settings of its point in a sweep, its number there, its digest and its folder."""
+    """One finished run: the settings of its sweep point, its run number, its digest and its folder."""
 
     overrides: tuple[str, ...]
     number: int
@@ -57,16 +57,17 @@ def made(results: Results) -> list[Made]:
 
 @replaying()
 def loaded_again(results: Results, overrides: tuple[str, ...] = ()) -> Loaded:
-    """The scenario of the results as it was run, with the settings of a point. Run it within ``replaying()``.
+    """Load the stored scenario with a sweep point's ``overrides``. Run the result within ``replaying()``.
 
-    Raises ScenarioProblems that list its code and the files outside the folder, unless the level is ``Trust.ALL``.
+    Unless the trust level is ``Trust.ALL``, raises ScenarioProblems listing any code or outside files that the scenario
+    names.
     """
     return all_loaded_again(results, [overrides])[0]
 
 
 @replaying()
 def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> list[Loaded]:
-    """As :func:`loaded_again`, for the settings of several points; the error has the problems of all."""
+    """Like :func:`loaded_again`, but for several sweep points; one error reports the problems of all points."""
     path = results.directory / "scenario.resolved.yaml"
     return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
 

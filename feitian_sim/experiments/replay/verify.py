@@ -22,7 +22,7 @@ from feitian_sim.trust import replaying
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """Verified run: the digest in the folder and the digest of its repetition."""
+    """The stored digest of a run, and the digest from replaying it."""
 
     run: int
     stored: str
@@ -30,13 +30,13 @@ class Compared:
 
     @property
     def same(self) -> bool:
-        """Whether they are equal."""
+        """Whether the replay reproduced the stored digest."""
         return self.stored == self.repeated
 
 
 @dataclass(frozen=True, slots=True)
 class Verification:
-    """Result: the runs, files that have changed since (also those that the scenario reads), and changed versions."""
+    """The result of verifying a folder: run digests, changed result or input files, and changed versions."""
 
     name: str
     directory: Path
@@ -99,9 +99,9 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
 
 
 def _differing(folder: Path, done: Done) -> Iterator[Path]:
-    """The files of a stored run whose metrics or answers are not those of its repetition.
+    """Yield the files of a stored run whose metrics or query results differ from the replay.
 
-    The manifest's hashes cannot show this: whoever edits a file can update them.
+    The manifest's hashes cannot detect this, because anyone who edits a file can also update them.
     """
     record = read_record(folder)
     if record is None or not _agree(record.metrics, done.record.metrics):
@@ -113,7 +113,10 @@ def _differing(folder: Path, done: Done) -> Iterator[Path]:
 
 
 def _agree(stored: Mapping[str, float], repeated: Mapping[str, float]) -> bool:
-    """Whether the values that both have are equal up to rounding; another version may have other metrics."""
+    """Whether the metrics present in both mappings are equal up to rounding.
+
+    Other metrics are ignored, because another version may define different ones.
+    """
     pairs = ((value, repeated[name]) for name, value in stored.items() if name in repeated)
     return all(math.isclose(*pair, rel_tol=1e-9, abs_tol=1e-12) for pair in pairs if all(map(math.isfinite, pair)))
 

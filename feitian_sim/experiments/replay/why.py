@@ -59,11 +59,11 @@ class Why:
         )
 
     def lines(self, *, unfolded: bool = False) -> list[Line]:
-        """The chain for reading, or every step of it."""
+        """Return the causal chain as lines, with short steps collapsed unless ``unfolded`` is set."""
         return all_lines(self.hops) if unfolded else folded_lines(self.hops)
 
     def document(self, *, unfolded: bool = False) -> dict[str, Any]:
-        """For JSON."""
+        """Return the fact and its causal chain as a JSON-serializable dict."""
         return {
             "schema_version": 1,
             "scenario": self.name,
@@ -79,9 +79,9 @@ class Why:
 
 @replaying()
 def why(directory: str | Path, requested: Asked, name: str, run: int = 0, listener: Listener | None = None) -> Why:
-    """Find the causes of one thing that happened in run number ``run`` of a results folder.
+    """Trace the causes of a request, job, chunk or fact in run number ``run`` of a results folder.
 
-    Raises ScenarioError for what did not happen, and EnvironmentFailure for a run that cannot be repeated.
+    Raises ScenarioError if the run has no such item, and EnvironmentFailure if the run cannot be repeated.
     """
     results = Results(directory)
     stored_run = chosen(results, run)
@@ -125,7 +125,7 @@ def examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
 
 
 def chosen(results: Results, run: int) -> Made:
-    """A finished run by its place among all. Raises ScenarioError."""
+    """Return the finished run at index ``run``, counted over all variants. Raises ScenarioError."""
     runs = made(results)
     if not runs:
         raise EnvironmentFailure(f"{results.directory} holds no finished run")
@@ -142,7 +142,7 @@ def _started_ns(fields: dict[str, Any], now_ns: int) -> int | None:
 
 
 def _facts_of(causes: Causes, done: Done, steps: list[Step], reported: RecordedFact) -> Callable[[int], tuple[str, ...]]:
-    """The facts emitted in each step of a chain, as text, except the many about single operations."""
+    """Return a function that formats the facts emitted in a step, omitting the many per-operation facts."""
     numbers = np.array([step.number for step in steps[1:]], dtype=np.int32)
     found: dict[int, list[str]] = {}
     for kind, reported_in in causes.told.items():
@@ -155,7 +155,7 @@ def _facts_of(causes: Causes, done: Done, steps: list[Step], reported: RecordedF
 
 
 def format_fact(kind: str, fields: dict[str, Any]) -> str:
-    """A fact as short text: its kind, and its first names and numbers."""
+    """Format a fact briefly, as its kind followed by its first few field values."""
     values = [str(value) for name, value in fields.items() if value != "" and not name.endswith("_ns")]
     return " ".join([kind, *values[:_MAX_VALUES]])
 

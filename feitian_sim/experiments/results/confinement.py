@@ -24,10 +24,11 @@ from feitian_sim.kernel import EnvironmentFailure
 
 
 def confined(root: Path, *names: str) -> Path:
-    """The path ``root/names...``, which need not exist. Each name is a relative path with ``/`` as its separator.
+    """Join ``names`` onto ``root``, and verify that the resulting path stays inside ``root``.
 
-    Raises EnvironmentFailure for a name that is absolute, is empty or has a part ``.`` or ``..``, and for a path that
-    is, or leads through, anything but a regular file or a directory: a symbolic link, a FIFO, a socket or a device.
+    The path need not exist. Each name is a relative path with ``/`` as its separator. Raises EnvironmentFailure for a
+    name that is absolute, is empty or has a part ``.`` or ``..``, and for a path that is, or leads through, a symbolic
+    link, a FIFO, a socket or a device.
     """
     path = root
     for name in names:
@@ -89,7 +90,7 @@ def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
 
 @contextmanager
 def binary_file(root: Path, name: str) -> Iterator[BinaryIO]:
-    """A new file, which replaces ``root/name`` when it is complete. Raises EnvironmentFailure or OSError."""
+    """Open a temporary file that replaces ``root/name`` on success. Raises EnvironmentFailure or OSError."""
     path = confined(root, name)
     partial = child(path.parent, f".{path.name}.partial")
     try:
@@ -118,7 +119,7 @@ def write_file(root: Path, name: str, content: str | bytes) -> Path:
 
 @contextmanager
 def output_file(path: Path) -> Iterator[BinaryIO]:
-    """The file for an export: one that the user named with ``-o``, or a default from :func:`confined`.
+    """Open an export file for writing: the user's ``-o`` path, or a default from :func:`confined`.
 
     The user may name a symbolic link, a pipe or a device. Raises EnvironmentFailure.
     """
@@ -163,9 +164,10 @@ def remove(root: Path, name: str) -> None:
 
 
 def open_lock_file(root: Path, name: str) -> int:
-    """Open or create a lock file for reading and writing; returns its descriptor. Raises EnvironmentFailure or OSError.
+    """Open or create a lock file for reading and writing, and return its descriptor.
 
-    This is the only file that is written in place, so it must not have a second name.
+    This is the only file that is written in place, so hard links to it are rejected. Raises EnvironmentFailure or
+    OSError.
     """
     path = child(root, name)
     descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW, 0o644)

@@ -1,4 +1,4 @@
-"""Reuse of figures and report pages: a result that is rewritten without drawing keeps those of the same summary."""
+"""Keeps existing figures and reports when results are rewritten with an unchanged summary."""
 
 from __future__ import annotations
 

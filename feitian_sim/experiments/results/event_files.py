@@ -23,7 +23,7 @@ CHECKPOINTS, FACTS, LINES = "events.parquet", "event-facts.parquet", "event-line
 
 
 def recorder_for(what: str) -> EventRecorder | None:
-    """The event recorder for a run: none for "", else for ``checkpoints``, or for ``lines``, too."""
+    """Return the event recorder for a mode: "" (None), ``checkpoints``, or ``lines`` (every event too)."""
     assert what in ("", "checkpoints", "lines"), what
     return EventRecorder(end=None if what == "lines" else 0) if what else None
 

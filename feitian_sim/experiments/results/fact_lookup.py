@@ -28,7 +28,7 @@ class RecordedFact(NamedTuple):
 
 
 class LoadRequests(NamedTuple):
-    """The requests of one load that have ended: rows of one table."""
+    """The finished requests of one load, as row indices into the table of the fact ``kind``."""
 
     load: str
     kind: str
@@ -36,7 +36,7 @@ class LoadRequests(NamedTuple):
 
 
 class FactLookup:
-    """Looks facts up in the folder of one run. All methods raise ScenarioError for what did not happen."""
+    """Looks up facts in one run's folder. Methods raise ScenarioError if nothing matches."""
 
     def __init__(self, run_folder: Path) -> None:
         self._folder = run_folder / "facts"
@@ -108,7 +108,7 @@ class FactLookup:
         return found
 
     def last_about(self, field: str, name: str) -> RecordedFact:
-        """The last fact with this value in ``field``; of several at one instant, the one that has a duration."""
+        """Return the last fact whose ``field`` equals ``name``; on ties, prefer a fact with a duration."""
         latest: tuple[float, bool, RecordedFact] | None = None
         known: dict[Any, None] = {}
         for kind, names in self._kinds.items():

@@ -1,4 +1,4 @@
-"""Manifest of a results folder: what it is, where it comes from and how to reproduce it."""
+"""The manifest of a results folder, which records the results' origin and how to reproduce them."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def wall_clock() -> str:
 
 
 def total_digest(digests: Sequence[str]) -> str:
-    """The digest of an experiment: that of its only run, or one over the digests of all runs in order."""
+    """Combine run digests, in order, into the experiment's digest; a single digest is returned unchanged."""
     if len(digests) == 1:
         return digests[0]
     return blake2b("\n".join(digests).encode(), digest_size=16).hexdigest()
@@ -68,7 +68,7 @@ def total_digest(digests: Sequence[str]) -> str:
 
 @cache
 def versions() -> dict[str, str]:
-    """Versions of this package and of the packages that it uses, where installed, as this process found them."""
+    """Return the installed versions of this package and its dependencies, cached per process."""
     found = {}
     for name in ("feitian-sim", *PACKAGES):
         try:
@@ -80,9 +80,9 @@ def versions() -> dict[str, str]:
 
 @cache
 def source_revision() -> dict[str, Any]:
-    """Commit of the checkout that this code runs from, and whether it was changed; empty outside one.
+    """Return the git commit and dirty flag of the running code; empty outside a git checkout.
 
-    Looked up once in a process, as its code is imported once.
+    The result is cached, because a process imports its code only once.
     """
     here = Path(__file__).resolve().parents[2]
     if not (here / ".git").exists():
@@ -150,7 +150,7 @@ def command_line(arguments: Iterable[str] | None = None) -> str:
 
 
 def document(*, status: str, started: StartInfo, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
-    """The manifest of an experiment; ``about`` has its own entries (name, config hash, seed, ...)."""
+    """Build an experiment's manifest; ``about`` supplies extra entries (name, config hash, seed, ...)."""
     return {
         "schema_version": SCHEMA_VERSION,
         "status": status,

@@ -3,9 +3,9 @@
 Tables are pandas DataFrames over all runs, with ``run`` as the first column. The function that draws figures is passed
 in, because reports are in a layer above experiments.
 
-Small files are read when the folder is opened, and keep their values whatever happens to the folder. Facts are read when
-they are needed. Running the same scenario again gives the same facts; a folder that has other results by then is
-rejected.
+Small files are read when the folder is opened, so later changes to the folder do not affect them. Facts are read on
+demand. Running the same scenario again gives the same facts; if the folder has since been replaced with different
+results, reading facts raises an error.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ class Results:
 
     @cached_property
     def manifest(self) -> dict[str, Any]:
-        """The manifest: how, from what and with which versions the results were made."""
+        """The manifest, which records the command, inputs and package versions that produced the results."""
         return self._kept.json("manifest.json")
 
     @cached_property
@@ -164,7 +164,7 @@ class Results:
 
 
 class Kept:
-    """The small files of a results folder, as they were when it was opened. Raises EnvironmentFailure for problems."""
+    """A snapshot of a results folder's small files, taken when it is opened. Raises EnvironmentFailure."""
 
     def __init__(self, directory: Path, names: tuple[str, ...]) -> None:
         self._directory = directory.absolute()

@@ -20,10 +20,11 @@ class _Entry(BaseModel):
 
 
 class BatchHistory(_Entry):
-    """Batch of a rollout. ``verdict``: of its gate; ``waits`` while that is open, empty without one.
+    """The history of one rollout batch.
 
-    ``got``: how many of its machines had the version when the rollout continued; ``away``: how many of the others were
-    offline then; ``got_s``: when the last of them got it.
+    ``verdict`` is the decision at the batch's gate: ``waits`` while the gate awaits the operator, and empty without a
+    gate. ``got`` counts the machines that had the version when the rollout continued, and ``got_s`` is when the last of
+    them got it. ``away`` counts the other machines that were offline at that time.
     """
 
     role: str
@@ -41,10 +42,11 @@ class BatchHistory(_Entry):
 
 
 class RolloutHistory(_Entry):
-    """Rollout of a run. ``versions``: the new ones by module; none for the deployment of the platform.
+    """The history of one rollout.
 
-    ``outcome``: done, rolled-back, stopped or refused; at the end of the run also paused or under way.
-    ``machines_hit``: machines that ever ran one of its versions, known at its end.
+    ``versions`` maps modules to their new versions, and is empty for the initial deployment. ``outcome`` is done,
+    rolled-back, stopped or refused; if the run ended first, it is paused or under way. ``machines_hit`` counts the
+    machines that ever ran one of the new versions, and is known only once the rollout ends.
     """
 
     versions: dict[str, str]
@@ -64,7 +66,10 @@ class RolloutHistory(_Entry):
 
 
 class OpenGate(_Entry):
-    """Gate that waits for the operator. ``found``: alarms, or processes that did not start; ``away``: machines."""
+    """A rollout gate that waits for the operator's answer.
+
+    ``found`` describes alarms or processes that did not start. ``away`` lists the offline machines.
+    """
 
     at_s: _Seconds
     batch: BatchHistory
@@ -175,7 +180,7 @@ class _Machines:
         self._away = sorted(changes)
 
     def reached(self, batch: dict[str, Any], following: dict[str, Any]) -> dict[str, Any]:
-        """Progress of a batch when the next one started."""
+        """Count the machines of ``batch`` that were upgraded or offline when the ``following`` batch started."""
         role, version, got_s, until_s = batch["role"], batch["version"], batch["time_s"], following["time_s"]
         away = {machine: is_away for time_s, machine, is_away in self._away if time_s <= until_s}
         # A machine that has a package already does not fetch it, and the rollout continues once all online machines have
@@ -199,19 +204,19 @@ class _Machines:
 
 
 def reached(batches: Sequence[BatchHistory]) -> str:
-    """Number of machines of some batches that got the version, as ``50 of 60, 10 away``."""
+    """Format how many machines of ``batches`` got their version, such as ``50 of 60, 10 away``."""
     machines, got = sum(len(batch.machines) for batch in batches), sum(batch.got for batch in batches)
     away = sum(batch.away for batch in batches)
     return f"{machines if got == machines else f'{got} of {machines}'}{f', {away} away' if away else ''}"
 
 
 def _versions(text: str) -> dict[str, str]:
-    """``nuwa 1.1, pangu 1.1`` by module."""
+    """Parse text such as ``nuwa 1.1, pangu 1.1`` into a mapping from module to version."""
     return dict(item.split(" ") for item in text.split(", ") if item)
 
 
 def fact_rows(tables: Tables, kind: str) -> list[dict[str, Any]]:
-    """The facts of a kind, each with its values by name."""
+    """Return the facts of one kind as dicts keyed by column name."""
     columns = tables.columns(kind)
     lists = [column.tolist() for column in columns.values()]
     return [dict(zip(columns, row, strict=True)) for row in zip(*lists, strict=True)]

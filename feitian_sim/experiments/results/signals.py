@@ -23,7 +23,7 @@ class Terminated(KeyboardInterrupt):
 
 @contextmanager
 def interruptible() -> Iterator[None]:
-    """While the block runs, SIGTERM raises Terminated and Ctrl-C KeyboardInterrupt, in the main thread."""
+    """Make SIGTERM raise Terminated and Ctrl-C raise KeyboardInterrupt inside the block (main thread only)."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -39,7 +39,7 @@ def interruptible() -> Iterator[None]:
 
 @contextmanager
 def deferred() -> Iterator[None]:
-    """Delay both signals until the end of the block."""
+    """Delay SIGINT and SIGTERM until the end of the block."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -59,7 +59,7 @@ def deferred() -> Iterator[None]:
 
 
 def raise_if_requested() -> None:
-    """Raise the remembered signal, if a model swallowed its exception."""
+    """Raise the exception for a signal received earlier, in case simulated code swallowed it."""
     if _requested:
         raise _error(_requested[0])
 

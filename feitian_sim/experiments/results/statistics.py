@@ -18,9 +18,9 @@ CONFIDENCE = 0.95
 
 @dataclass(frozen=True, slots=True)
 class Estimate:
-    """A metric over runs: mean, interval (None for one run) and the number of runs that have it.
+    """A metric's mean over runs, its interval (None for one run), and the number of runs that measured it.
 
-    The mean is an :class:`AtLeast` where the value of a run is one.
+    The mean is an :class:`AtLeast` if any run's value is a lower bound.
     """
 
     name: str
@@ -31,7 +31,10 @@ class Estimate:
 
 
 def mean(values: Sequence[float]) -> float:
-    """The arithmetic mean, the same on every Python version; a lower bound if one of the values is one."""
+    """Return the arithmetic mean, identical on every Python version.
+
+    If any value is a lower bound, the result is a lower bound too.
+    """
     found = math.fsum(values) / len(values)
     if any(isinstance(value, AtLeast) for value in values):
         return AtLeast(found, math.fsum(map(upper_bound, values)) / len(values))
@@ -61,7 +64,7 @@ def interval(values: Sequence[float], confidence: float = CONFIDENCE) -> tuple[f
 
 
 def over_runs(runs: Sequence[Mapping[str, float]], units: Mapping[str, str]) -> list[Estimate]:
-    """Each metric of any run, in the order in which the runs name them."""
+    """Return the mean and confidence interval of every metric, in order of first appearance."""
     names = dict.fromkeys(name for values in runs for name in values)
     return [_estimate(name, units.get(name, ""), [values[name] for values in runs if name in values]) for name in names]
 
@@ -71,7 +74,10 @@ def _estimate(name: str, unit: str, values: list[float]) -> Estimate:
 
 
 def wilson(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:
-    """Wilson's score interval of a proportion (JASA 22, 1927); with no hit its upper end is the rule of three's, 3/n."""
+    """Return Wilson's score interval for a proportion (JASA 22, 1927).
+
+    With no hits, the upper bound is 3/n, by the rule of three.
+    """
     if hits in (0, trials):
         # One-sided: the proportion at which this many identical outcomes have a probability of 5 %.
         edge = min(1.0, -math.log(1 - confidence) / trials)
@@ -83,6 +89,9 @@ def wilson(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[floa
 
 
 def lowest(intervals: Mapping[str, tuple[float, float, float]]) -> list[str]:
-    """The labels whose interval does not lie wholly above another, by value. Each entry is (value, low, high)."""
+    """Return the labels tied for lowest, sorted by value: those whose interval is not wholly above another.
+
+    Each entry of ``intervals`` is (value, low, high).
+    """
     edge = min(high for _, _, high in intervals.values())
     return sorted((label for label, (_, low, _) in intervals.items() if low <= edge), key=lambda key: intervals[key][0])

@@ -1,9 +1,9 @@
-"""Result store: a results folder is complete or does not exist.
+"""Result store: writes results folders atomically, so a folder is either complete or absent.
 
-A run writes into a hidden folder beside it, ``.<folder>.partial``, which is renamed when everything is in it; this
-replaces an older result of the same name at once. The results of an interrupted run go to ``<folder>.interrupted``,
-with the finished runs and a manifest that says so. A killed process leaves its hidden folder, which the next run into
-the same folder removes and ``feitian resume`` continues.
+A run writes into a hidden sibling folder, ``.<folder>.partial``, which is renamed when it is complete and replaces any
+older result of the same name. The results of an interrupted run go to ``<folder>.interrupted``, with the finished runs
+and a manifest that marks them as interrupted. A killed process leaves its hidden folder behind; the next run into the
+same folder removes it, and ``feitian resume`` continues it.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class Building:
         self.placed: Path | None = None
 
     def start(self, *, take_up: bool = False) -> None:
-        """Create the hidden folder, or with ``take_up`` continue with the present one of the same result."""
+        """Create the hidden working folder, or with ``take_up`` resume from this result's existing folder."""
         if self._replaced.exists():
             # A process was killed between the two renames: the older result is still valid unless there is a newer one.
             if self.final.exists():
@@ -69,7 +69,7 @@ class Building:
         return self.final
 
     def keep_interrupted(self) -> Path:
-        """Move the finished runs to a folder that cannot be taken for a complete result."""
+        """Move the finished runs to ``<folder>.interrupted``, which cannot be mistaken for a complete result."""
         with wrapping_os_errors(self.interrupted), deferred():
             remove(self._root, self.interrupted.name)
             move(self._root, self.path.name, self.interrupted.name)
@@ -84,11 +84,11 @@ class Building:
 
 @contextmanager
 def building(root: Path, folder_name: str, *, take_up: bool = False, keeping: bool = False) -> Iterator[Building]:
-    """A results folder under ``root``, locked for this process; ``take_up`` continues with an existing part of it.
+    """Lock and create a results folder under ``root``; with ``take_up``, resume an existing partial folder.
 
     If the folder is neither committed nor kept as interrupted when the block ends, it is removed; with ``keeping`` its
-    finished runs stay for ``feitian resume``. Raises EnvironmentFailure when the folder is in use, cannot be written,
-    or when the disk is full.
+    finished runs stay for ``feitian resume``. Raises EnvironmentFailure when the folder is in use, cannot be written, or
+    when the disk is full.
     """
     root = root.absolute()
     final = child(root, folder_name)
@@ -169,7 +169,10 @@ def is_results_folder(path: Path) -> bool:
 
 
 def locate(path: Path) -> Path:
-    """The results folder at ``path``, or the only one under it, checked for links. Raises EnvironmentFailure."""
+    """Return the results folder at ``path``, or the only results folder inside it.
+
+    Raises EnvironmentFailure if there is no unique folder, or if it contains symbolic links.
+    """
     if is_results_folder(path):
         return check_tree(path)
     if not path.is_dir():

@@ -23,7 +23,7 @@ def copy_inputs(inputs: Mapping[str, Path], folder: Path) -> None:
 
 
 def input_dirs(folder: Path, recorded: Sequence[Path]) -> tuple[Path, ...]:
-    """The data folders for a replay, besides the standard ones. ``recorded`` ones are used only with ``--trust``."""
+    """Return the extra data folders for a replay; the ``recorded`` folders count only with ``--trust``."""
     return (folder / INPUTS, *(recorded if trust_level() is Trust.ALL else ()))
 
 
@@ -52,7 +52,7 @@ def load_stored(
 def _only_in_recorded(
     path: Path, folders: Sequence[Path], recorded: Sequence[Path], inputs: Iterable[str]
 ) -> Iterator[Problem]:
-    """The input files that a replay would find only with ``--trust``. None of them is opened."""
+    """Yield a problem for each input file that a replay can reach only with ``--trust``, without opening it."""
     for name in filter(is_plain_name, inputs):
         try:
             find_data_file(name, path.parent, folders)

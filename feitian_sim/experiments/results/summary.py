@@ -1,9 +1,9 @@
 """Summary of an experiment: every metric with its interval, every expectation with its verdict.
 
-``summary.csv`` is tidy: one row per (axes, run, metric) with value and unit, which any tool reads. ``at_least`` is 1
-where the value is a lower bound, because an operation that it measures had not ended. ``summary.json`` has the values
-over all runs. An expectation holds when it holds in each run. Its found value is the mean if it holds, otherwise that
-of the worst run in which it failed, or in which it is not known whether it holds.
+``summary.csv`` is tidy: one row per (axes, run, metric) with value and unit. ``at_least`` is 1 if the value is a lower
+bound, because a measured operation had not ended. ``summary.json`` has the values over all runs. An expectation holds if
+it holds in every run. Its reported value is then the mean; otherwise it is the value of the worst run in which the
+expectation failed or was undecided.
 """
 
 from __future__ import annotations
@@ -95,7 +95,7 @@ def _verdict(expectation: Expectation, records: Sequence[RunRecord]) -> Verdict:
 
 
 class _ByName(dict[str, str]):
-    """Units or definitions of values by name; the same for the machines of one kind as for all."""
+    """Maps value names to units or definitions, ignoring any machine kind qualifier in the name."""
 
     def get(self, name: str, default: str = "") -> str:  # type: ignore[override]
         return super().get(without_kind(name), default)
@@ -136,7 +136,7 @@ def metric_row(estimate: Estimate) -> dict[str, Any]:
 
 
 def measured(row: Mapping[str, Any]) -> float | None:
-    """The value in a row of such a document, as an ``AtLeast`` where it is a lower bound."""
+    """Read the value from a metric's JSON row, as an ``AtLeast`` if it is a lower bound."""
     value: float | None = row["value"]
     return value if value is None or not row["at_least"] else AtLeast(value)
 
@@ -161,7 +161,7 @@ def _definition(estimate: Estimate, definitions: Mapping[str, str]) -> dict[str,
 
 
 def plain(value: float) -> float | int | None:
-    """A number for JSON: whole numbers without a point, infinite and undefined ones as null."""
+    """Convert a number for JSON: whole numbers become ints, and infinity and NaN become None."""
     if not math.isfinite(value):
         return None
     # Not as an AtLeast, which JSON would write by its Python representation.
@@ -175,7 +175,10 @@ def write_csv(
     axes: Sequence[str] = (),
     values: Sequence[Sequence[str]] = (),
 ) -> None:
-    """The tidy table: one row per run and metric; for a sweep with its axes, and each record's ``values`` on them."""
+    """Write a tidy CSV table with one row per run and metric.
+
+    For a sweep, ``axes`` names the extra columns and ``values`` holds each record's values for them.
+    """
     with text_file(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow((*axes, *CSV_COLUMNS))

@@ -44,7 +44,7 @@ _Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.commands\[[0-9]+\]|d
 
 
 class Kept(BaseModel):
-    """Content of a rollout folder."""
+    """The saved state of an operator-driven rollout, stored in the rollout folder."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
 
@@ -74,7 +74,7 @@ class Kept(BaseModel):
 
     @property
     def is_steered(self) -> bool:
-        """Whether it has state that a fresh run would not reproduce: answers, commands or an open gate."""
+        """Whether a fresh run would lose state: operator answers, operator commands or an open gate."""
         return bool(self.answers or self.orders or self.gate)
 
     @property
@@ -85,7 +85,7 @@ class Kept(BaseModel):
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """Source and destination of a rollout: the scenario's file, settings, folder of traces, folder of results."""
+    """The inputs and output of a rollout: scenario file, overrides, trace folder and results folder."""
 
     file: Path
     overrides: tuple[str, ...] = ()
@@ -103,7 +103,7 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Steered:
-    """A rollout as it is now. ``experiment``: the run that has just ended, if there was one."""
+    """A rollout's current state. ``experiment`` is the run that just finished, or None if nothing ran."""
 
     folder: Path
     kept: Kept
@@ -113,7 +113,7 @@ class Steered:
 
 
 def kept_at(source: Source) -> Steered:
-    """Rollout of a scenario as its folder has it; ``source.file`` may also be the rollout folder. Simulates nothing."""
+    """Load a rollout's saved state without simulating. ``source.file`` is a scenario or a rollout folder."""
     if source.file.is_dir():
         return Steered(source.file, _read(check_tree(source.file)))
     loaded = source.load()
@@ -132,10 +132,11 @@ def apply(
     request: bool,
     seen: str | None = None,
 ) -> Steered:
-    """Run the scenario with its rollouts; with ``request``, up to the first gate without an answer.
+    """Run the scenario with its rollouts; with ``request``, stop at the first gate without an answer.
 
-    ``answers`` are added to those in the folder. Nothing is simulated if a gate is open and there is no new answer.
-    ``seen``: the digest of the run that they answer. They are rejected if the rollout has advanced since.
+    ``answers`` are appended to the answers saved in the folder. Nothing is simulated if a gate is open and there is no
+    new answer. ``seen`` is the digest of the run that the operator was looking at; the answers are rejected if the
+    rollout has advanced since.
     """
     loaded = source.load()
     folder = _folder(source, loaded)
@@ -158,7 +159,7 @@ def apply(
 
 
 def taken_up(source: Source, render: Render | None, listener: Listener | None) -> Steered:
-    """Rollout as the operator has left it; a new one is run to its first gate."""
+    """Return the saved state of a rollout in progress, or start a new rollout and run it to its first gate."""
     folder = _folder(source, source.load())
     if (folder / _KEPT).exists() and ((kept := _read(folder)).is_steered or kept.is_paused):
         return kept_at(source)
@@ -166,7 +167,7 @@ def taken_up(source: Source, render: Render | None, listener: Listener | None) -
 
 
 def offered_answers(kept: Kept) -> dict[Answer, str]:
-    """The answers that make sense now, each with the reason why it would be rejected, or an empty string."""
+    """Map each answer that applies now to the reason it would be rejected, or to "" if it is allowed."""
     last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
     if last is None:
         return {}
@@ -180,7 +181,7 @@ def offered_answers(kept: Kept) -> dict[Answer, str]:
 
 
 def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
-    """The planned batches of the last rollout; none if there was none."""
+    """Return the planned batches of the last rollout, or an empty tuple if there was no rollout."""
     scenario = source.load(kept.orders).scenario
     assert scenario.dayu is not None, "the scenario has rollouts"
     if not kept.rollouts:
@@ -344,7 +345,7 @@ def _write(folder: Path, kept: Kept) -> None:
 
 
 def _check_same(folder: Path, kept: Kept, loaded: Loaded) -> None:
-    """Raise EnvironmentFailure if the folder is of another scenario."""
+    """Raise EnvironmentFailure if the rollout folder belongs to a different scenario."""
     if kept.config_hash == loaded.config_hash:
         return
     now = resolved_data(loaded.scenario)

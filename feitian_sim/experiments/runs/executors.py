@@ -146,17 +146,17 @@ class DaskEngine:
 
 
 def engine_of(name: str, jobs: int, address: str | None = None) -> Engine:
-    """The engine with the name used by the command."""
+    """Return the execution engine for the ``--engine``, ``--jobs`` and ``--scheduler`` options."""
     if name == "dask":
         return DaskEngine(address, jobs)
     return HereEngine() if jobs == 1 else LocalEngine(jobs)
 
 
 class _Worker(ForkServerProcess):
-    """A process that does not import the program of its parent.
+    """A worker process that does not import its parent's ``__main__`` module.
 
-    Tasks name users' own classes by their file, and hold nothing of that program. A user's script without ``if __name__
-    == "__main__"`` would otherwise run again in each worker, and start the same study there.
+    Tasks refer to user classes by file, so they do not need that module. Importing it would rerun a user script that
+    lacks ``if __name__ == "__main__"``, and start the same study in each worker.
     """
 
     @staticmethod
@@ -206,7 +206,7 @@ def _kill(pool: ProcessPoolExecutor) -> None:
 
 
 def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> Outcome | None:
-    """Queue a run again whose process was killed; after the second time, return the reason to give up."""
+    """Requeue a run whose process was killed; after the second kill, return a failure reason instead."""
     deaths[number] += 1
     if deaths[number] < _DEATHS:
         waiting.appendleft(number)
@@ -224,7 +224,10 @@ def _result(future: Future[Outcome]) -> Outcome:
 
 
 def _of_same_code(future: Future[Outcome]) -> Outcome:
-    """The outcome. Raises EnvironmentFailure when the worker has another version of this package, or none."""
+    """Return a Dask task's outcome.
+
+    Raises EnvironmentFailure if the worker lacks this package or has a different version.
+    """
     try:
         return future.result()
     except EnvironmentFailure:

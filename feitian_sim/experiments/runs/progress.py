@@ -62,7 +62,7 @@ class ProgressReporter:
         self._setup_s: float | None = None
 
     def notify(self, run: int, sim_s: float, events: int, *, last: bool = False) -> None:
-        """Report the progress; skipped shortly after another report, unless it is the last one."""
+        """Report progress to the listener, rate-limited unless ``last`` is set."""
         if self._listener is None:
             return
         if run != self._present[0]:

@@ -151,7 +151,7 @@ def _simulate(
 
 
 def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
-    """Copy the user's classes and their imports beside the resolved scenario, so that the folder can run alone."""
+    """Copy user-defined classes and their imports into the results folder, to make it self-contained."""
     for part in parts:
         relative = Path(part.reference.rpartition(":")[0])
         if not relative.is_absolute() and ".." not in relative.parts:
@@ -162,7 +162,7 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
 
 
 def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, started: StartInfo) -> Experiment:
-    """Write the results over all runs; then the folder moves into place."""
+    """Write the summary, figures and manifest, then move the results folder into place."""
     metrics, records = tuple(loaded.metrics), list(done.records)
     errors: list[Exception] = []
     with wrapping_os_errors(folder.final):
@@ -195,7 +195,7 @@ def _complete(loaded: Loaded, options: Options, folder: Building, done: Experime
 
 @contextmanager
 def _deferred(errors: list[Exception]) -> Iterator[None]:
-    """Collect an error in presenting the results, such as a closed pipe, so that it does not cost the results."""
+    """Defer presentation errors, such as a closed pipe, so that the results are still saved."""
     try:
         yield
     except Exception as error:
@@ -207,7 +207,7 @@ def _deferred(errors: list[Exception]) -> Iterator[None]:
 def _keep(
     loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt
 ) -> None:
-    """Keep the finished runs of an interrupted experiment in a folder that cannot be taken for a complete result."""
+    """Save an interrupted experiment's finished runs in a folder marked as interrupted."""
     if folder.placed is not None:
         return
     if not records:

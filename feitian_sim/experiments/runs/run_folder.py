@@ -28,7 +28,7 @@ _written = count()
 
 
 def run_folder(folder: Path, number: int) -> Path:
-    """The folder of run ``number`` of the point at ``folder``."""
+    """Return the path of run ``number`` under ``folder``."""
     return folder / f"run={number:04}"
 
 
@@ -69,7 +69,7 @@ def write_run(folder: Path, number: int, done: Done) -> None:
 
 
 def answer_files(tables: Tables) -> dict[str, str]:
-    """The answer of each query by the name of its file, ``LOAD.NAME.csv``."""
+    """Return each query's result text, keyed by its file name, ``LOAD.NAME.csv``."""
     found = zip(*(tables.column(_ANSWER, column).tolist() for column in ("load", "name", "text")), strict=True)
     # A name may have characters that no file may have.
     return {re.sub(r"[^\w.-]", "_", f"{load}.{name}.csv"): text for load, name, text in found}

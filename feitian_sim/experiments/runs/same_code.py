@@ -1,8 +1,8 @@
-"""Makes other processes import the same ``feitian_sim`` as this one, whatever the current directory holds.
+"""Ensures that child processes import the same ``feitian_sim`` as this process.
 
-A Python started with ``-c`` or ``-m``, as every worker of ``multiprocessing`` is, searches the current directory first,
-and would import a folder ``feitian_sim`` there. So it gets its parent's module path, with that search disabled. Processes
-that this one does not start (Dask's, on other machines) are checked by the hash of their code.
+Python started with ``-c`` or ``-m``, as every ``multiprocessing`` worker is, searches the current directory first and
+would import a ``feitian_sim`` folder found there. So children get the parent's module path, with that search disabled.
+Processes started elsewhere, such as Dask workers on other machines, are checked by the hash of their code.
 """
 
 from __future__ import annotations
@@ -20,13 +20,16 @@ _ROOT = str(_PACKAGE.parent)
 
 
 def environment(path: Sequence[str] | None = None) -> dict[str, str]:
-    """Environment variables with which another Python finds this package, and everything on ``path`` (``sys.path``)."""
+    """Return environment variables that let a child Python find this package and the modules on ``path``.
+
+    ``path`` defaults to ``sys.path``.
+    """
     return {**os.environ, "PYTHONPATH": os.pathsep.join(_found_first(path)), "PYTHONSAFEPATH": "1"}
 
 
 @contextmanager
 def inherited() -> Iterator[None]:
-    """Let processes that start within the block, without an environment of their own, import the same modules."""
+    """Set the environment inside the block so that child processes import the same modules as this process."""
     variables, path = dict(os.environ), list(sys.path)
     os.environ.update(environment())
     sys.path[:] = _found_first()
@@ -42,7 +45,7 @@ def inherited() -> Iterator[None]:
 
 
 def _found_first(path: Sequence[str] | None = None) -> list[str]:
-    """The entries of a path, with this package's folder before any other that has a package of its name."""
+    """Return the module search path, ordered so that this copy of the package is found before any other."""
     entries = [entry or os.getcwd() for entry in (sys.path if path is None else path)]
     holders = [at for at, entry in enumerate(entries) if Path(entry, _PACKAGE.name, "__init__.py").is_file()]
     entries.insert(holders[0] if holders else len(entries), _ROOT)
@@ -51,7 +54,7 @@ def _found_first(path: Sequence[str] | None = None) -> list[str]:
 
 @cache
 def source_hash() -> str:
-    """SHA-256 over this package's sources, by which processes on different machines check that they are equal."""
+    """Return the SHA-256 of this package's sources, used to check that remote workers run the same code."""
     summed = sha256()
     for file in sorted(_PACKAGE.rglob("*.py")):
         summed.update(f"{file.relative_to(_PACKAGE).as_posix()}\n".encode())

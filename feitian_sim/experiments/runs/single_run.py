@@ -45,9 +45,11 @@ def run_once(
     causes: Causes | None = None,
     subscribe: Callable[[FactBus], None] | None = None,
 ) -> Done:
-    """Simulate run number ``run`` of a scenario; ``position`` is its place in the experiment, if different.
+    """Simulate run number ``run`` of a scenario.
 
-    A ``recorder`` keeps the event trace, and ``causes`` what led to what. ``subscribe`` is called before the first fact.
+    ``position`` is the run's index for progress reports, if it differs from ``run``. ``recorder`` records the event
+    trace, and ``causes`` records the causal links between events. ``subscribe`` is called before the first fact is
+    emitted.
     """
     global _unfreed_s  # The collector serves the whole process, too.
     if _unfreed_s >= _FREE_AFTER_S:

@@ -41,9 +41,9 @@ RUNS = 5
 
 @dataclass(frozen=True, slots=True)
 class Precision:
-    """Wanted precision: runs are added until the interval of ``metric`` is ``ratio`` of the mean.
+    """A target precision: runs are added until the interval of ``metric`` is within ``ratio`` of the mean.
 
-    ``metric`` None: the first goal that varies.
+    If ``metric`` is None, the first compared metric that varies between runs is used.
     """
 
     ratio: float
@@ -103,7 +103,7 @@ def completed(
 
 
 def _more_runs(study: Study, found: Found, precision: Precision) -> int:
-    """Number of runs of each variant that the precision needs, estimated from the finished ones."""
+    """Estimate from the finished runs how many runs per variant are needed to reach ``precision``."""
     comparison = compared(study, found)
     metric = precision.metric or _first_that_varies(comparison)
     if metric is None:

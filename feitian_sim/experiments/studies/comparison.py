@@ -30,7 +30,7 @@ _BOUNDS = {(True, False): "lower", (False, True): "upper", (True, True): "unknow
 
 @dataclass(frozen=True, slots=True)
 class Cell:
-    """Metric of a variant; ``difference`` is None for the baseline, and where no runs are paired."""
+    """One variant's estimate of a metric. ``difference`` is None for the baseline or without paired runs."""
 
     estimate: Estimate
     difference: Difference | None
@@ -38,7 +38,7 @@ class Cell:
 
 @dataclass(frozen=True, slots=True)
 class Reference:
-    """Published numbers, or those of a closed form, for a metric: what they are, and the value for each variant."""
+    """Published or closed-form reference values of a metric, by variant; ``quantity`` describes them."""
 
     quantity: str
     values: dict[str, float]
@@ -46,7 +46,7 @@ class Reference:
 
 @dataclass(frozen=True)
 class Comparison:
-    """The variants by label, in order, with the baseline, and the metrics of each run by number."""
+    """Compares variants with a baseline. ``runs`` holds the metrics by variant label and run number."""
 
     labels: tuple[str, ...]
     baseline: str
@@ -81,13 +81,16 @@ class Comparison:
 
     @cached_property
     def goals(self) -> tuple[Goal, ...]:
-        """The measured values that matter, most important first: those of ``show``, then by :func:`.goals.ranked`."""
+        """The measured metric values to compare, most important first.
+
+        The values named in ``show`` come first, and :func:`.goals.ranked` orders the rest.
+        """
         expected = [verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts]
         others = ranked(self.declarations, expected, (*self.show, *self.axes), self.differs)
         return tuple(self.goal(name) for name in dict.fromkeys((*self.shown_first, *others)) if name in self.metrics)
 
     def goal(self, metric: str) -> Goal:
-        """The label, direction and category of any value."""
+        """Return the label, preferred direction and category of a metric value."""
         return goal_of(metric, self._table)
 
     def differs(self, metric: str) -> bool:
@@ -105,7 +108,7 @@ class Comparison:
         return bool(self.runs[label]) and all(verdict.held for verdict in self.verdicts.get(label, ()))
 
     def cell(self, metric: str, label: str) -> Cell | None:
-        """A metric of a variant; None where no run of the variant has it."""
+        """Return a variant's estimate of a metric, or None if none of its runs measured the metric."""
         if (metric, label) not in self._cells:
             self._cells[metric, label] = self._found(metric, label)
         return self._cells[metric, label]
@@ -127,7 +130,7 @@ class Comparison:
         return {}
 
     def _difference(self, metric: str, label: str, other: str) -> Difference | None:
-        """One variant minus another, over the runs in which both have the value; None if there are none."""
+        """Return the paired difference ``label`` minus ``other``, or None if no pair of runs has the metric."""
         key = metric, label, other
         if key not in self._differences:
             ours, theirs = self.runs[label], self.runs[other]
@@ -139,7 +142,8 @@ class Comparison:
     def is_bound(self, goal: Goal, label: str) -> bool:
         """Whether a variant's value is only a lower bound.
 
-        If one total of a variant is, all its totals are: the traffic between racks grows with an unfinished repair.
+        If any total of a variant is a lower bound, all its totals are treated as such: for example, an unfinished repair
+        would have added traffic between racks.
         """
         return isinstance(self.mean(goal, label), AtLeast) or (goal.category == "total" and label in self._unfinished)
 
@@ -154,7 +158,7 @@ class Comparison:
         }
 
     def beats(self, goal: Goal, winner: str, loser: str) -> bool:
-        """Whether ``winner`` is better and the paired interval excludes a tie. A lower bound beats nothing."""
+        """Whether ``winner`` is significantly better than ``loser``. A value that is a lower bound never wins."""
         sign = -1 if goal.better == "lower" else 1
         if goal.better is None or self.is_bound(goal, winner):
             return False

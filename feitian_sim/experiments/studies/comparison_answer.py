@@ -1,7 +1,8 @@
-"""The answer of a comparison in a few sentences: which variants meet the expectations, which to choose, at what price.
+"""Summarizes a comparison: which variants meet the expectations, which to choose, and the trade-offs.
 
-The goals are taken in order of importance. At each, the candidates that another candidate beats significantly drop out.
-Whatever the remaining one loses in is its price. Every number in a sentence is a mean that the table also shows.
+Goals (the compared metrics) are taken in order of importance. At each goal, candidates that another candidate beats
+significantly drop out. The goals in which the remaining candidate is worse are reported as its price. Every number in a
+sentence is a mean that the table also shows.
 """
 
 from __future__ import annotations
@@ -27,7 +28,10 @@ _MAX_LISTED = 2
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """The sentences, the recommended variants (several if they tie), and the metric values that are cited."""
+    """A comparison's conclusion: its sentences, the recommended variants, and the metrics cited.
+
+    Several variants are recommended if they tie.
+    """
 
     sentences: tuple[str, ...]
     recommended: tuple[str, ...]
@@ -43,7 +47,10 @@ class _Gap:
 
 
 def answer_of(comparison: Comparison) -> Answer:
-    """The answer. No variant is recommended if none meets the expectations, or if none is better than another."""
+    """Summarize a comparison and recommend a variant.
+
+    No variant is recommended if none meets the expectations, or if none is better than another.
+    """
     finished = [label for label in comparison.labels if comparison.runs[label]]
     passing = [label for label in finished if comparison.passes(label)]
     candidates = passing or finished
@@ -101,7 +108,7 @@ def _miss(name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
 
 
 def _narrowed(comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str]) -> list[str]:
-    """The candidates that remain when, goal by goal, those that are beaten drop out."""
+    """Eliminate candidates that another candidate beats, goal by goal, and return the survivors."""
     remaining = list(candidates)
     for margin in _MARGINS:
         for goal in goals:
@@ -114,7 +121,7 @@ def _narrowed(comparison: Comparison, goals: Sequence[Goal], candidates: Sequenc
 
 
 def _leads(comparison: Comparison, goal: Goal, winner: str, loser: str, margin: float) -> bool:
-    """Whether ``winner`` is significantly better, and by at least this share of the larger value."""
+    """Whether ``winner`` is significantly better, by at least ``margin`` relative to the larger value."""
     if not comparison.beats(goal, winner, loser):
         return False
     ours, theirs = comparison.mean(goal, winner), comparison.mean(goal, loser)
@@ -167,7 +174,7 @@ def _choice(
 
 
 def _listed(comparison: Comparison, label: str, gaps: Sequence[_Gap]) -> str:
-    """``time at risk (3 min against 12 min with random)`` for each gap."""
+    """Format each gap as text, such as ``time at risk (3 min against 12 min with random)``."""
     texts = []
     for gap in gaps:
         unit, rival = comparison.units.get(gap.goal.metric, ""), gap.rivals[0]
@@ -194,7 +201,7 @@ def _no_winner(comparison: Comparison, goals: Sequence[Goal], candidates: Sequen
 def _caveats(
     comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str], finished: Sequence[str]
 ) -> tuple[list[str], list[str]]:
-    """Sentences about losses of the chosen variants and about unfinished work, and the values that they cite."""
+    """Return warnings about data loss in the chosen variants and unfinished work, and the metrics cited."""
     sentences, cited = [], []
     losses = [(goal, label) for goal in goals if goal.category == "loss" for label in chosen]
     for goal, label in losses:

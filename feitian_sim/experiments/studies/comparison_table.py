@@ -14,7 +14,10 @@ Part = Mapping[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class TableCell:
-    """The text of one variant in one row. ``notes`` follows ``text``: alternatives from the longest to the shortest."""
+    """One variant's cell in a table row.
+
+    ``notes`` holds alternative annotations to print after ``text``, from the longest to the shortest.
+    """
 
     text: str
     notes: tuple[str, ...] = ()
@@ -34,12 +37,16 @@ class TableRow:
 
 
 def expectation_label(text: str, metric: str, label: str) -> str:
-    """An expectation with the metric's label for its name: ``read latency, p99 < 200ms``."""
+    """Replace the metric name in an expectation with its label, as in ``read latency, p99 < 200ms``."""
     return f"{label} {text.strip().removeprefix(metric).strip()}"
 
 
 def verdict_cell(verdict: Part | None) -> TableCell:
-    """``FAILED 231 ms`` with ``in 2 of 5 runs``, for an expectation as in summary.json; UNKNOWN if work had not ended."""
+    """Format an expectation's verdict from summary.json as a table cell.
+
+    For example, the text is ``FAILED 231 ms`` and the note is ``in 2 of 5 runs``. The verdict is UNKNOWN if the measured
+    work had not ended.
+    """
     if verdict is None:
         return TableCell("-")
     state = "pass" if verdict["ok"] else "failed" if verdict["runs_failed"] else "unknown"
@@ -72,13 +79,16 @@ def main_rows(document: Part, room: int) -> list[TableRow]:
 
 
 def is_significant(row: Part) -> bool:
-    """Whether a variant differs significantly from the baseline in a metric, or has a value where it has none."""
+    """Whether any variant differs significantly from the baseline, or has a value that the baseline lacks."""
     differences = [cell.get("difference") for cell in row["variants"].values()]
     return differences.count(None) > 1 or any(found["significant"] for found in differences if found)
 
 
 def expectation_rows(document: Part, room: int) -> list[TableRow]:
-    """A row for each expectation, missed ones first; beyond ``room`` those that all variants meet share one row."""
+    """Return a row per expectation, failures first.
+
+    If the rows exceed ``room``, expectations that all variants meet are merged into one row.
+    """
     rows = [
         TableRow(entry["label"], tuple(verdict_cell(entry["variants"].get(label)) for label in document["variants"]))
         for entry in document["expectations"]
@@ -93,7 +103,7 @@ def expectation_rows(document: Part, room: int) -> list[TableRow]:
 
 
 def metric_rows(row: Part, document: Part) -> list[TableRow]:
-    """The row of a metric, followed by that of its published or closed-form values if it has any."""
+    """Return a metric's row, followed by a row of published or closed-form values if there are any."""
     labels: Sequence[str] = document["variants"]
     rows = [TableRow(row["label"], tuple(_cell(row, label, document["baseline"]) for label in labels), row)]
     if "reference" in row:
@@ -104,7 +114,7 @@ def metric_rows(row: Part, document: Part) -> list[TableRow]:
 
 
 def _loss_rows(document: Part) -> list[TableRow]:
-    """The number of runs that lost a chunk, with the interval of their share; no row if none did."""
+    """Return a row with the number of runs that lost a chunk and its interval; no row if nothing was lost."""
     losses = [document["runs_with_loss"][label] for label in document["variants"]]
     if not any(loss and loss["hits"] for loss in losses):
         return []
@@ -135,9 +145,9 @@ def _cell(row: Part, label: str, baseline: str) -> TableCell:
 
 
 def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]:
-    """The difference in percent of the baseline, with its interval, without it, and as short as possible.
+    """Format the difference from the baseline in percent: with its interval, without it, and in compact form.
 
-    If it is not significant, it is in brackets, or only ``~``.
+    A difference that is not significant is put in brackets, and its compact form is ``~``.
     """
     if difference["value"] is None or not baseline["value"]:
         return ()
@@ -165,7 +175,7 @@ def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]
 
 
 def _rounded(percent: float) -> str:
-    """Two significant digits, and no more than two decimals."""
+    """Format a percentage with two significant digits and at most two decimals."""
     return format_number(round(percent, 0 if percent >= 10 else 1 if percent >= 1 else 2))
 
 

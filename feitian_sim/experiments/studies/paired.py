@@ -49,9 +49,10 @@ class Difference:
 
 
 def difference(name: str, ours: Sequence[float], baseline: Sequence[float], variants: int) -> Difference:
-    """The difference of a metric over pairs of runs, with ``variants - 1`` other comparisons with this baseline.
+    """Return a metric's mean paired difference from the baseline, with its confidence interval.
 
-    Where values are lower bounds, the interval covers all possible differences, and may be unbounded.
+    The interval is corrected for ``variants`` simultaneous comparisons with this baseline. If some values are lower
+    bounds, it covers all possible differences and may be unbounded.
     """
     pairs = [float(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
     minimum = [float(our_value) - upper_bound(other) for our_value, other in zip(ours, baseline, strict=True)]
@@ -99,10 +100,10 @@ def bootstrapped(name: str, values: Sequence[float], confidence: float) -> tuple
 
 @lru_cache(maxsize=256)
 def critical_value(variants: int, freedom: int, confidence: float = CONFIDENCE) -> float:
-    """Dunnett's two-sided critical value for ``variants`` comparisons with one baseline; Student's for one.
+    """Return Dunnett's two-sided critical value for ``variants`` comparisons with one baseline.
 
-    The largest absolute value of ``variants`` t variables of ``freedom`` degrees, correlated by one half each, stays
-    below it with the given confidence.
+    For a single comparison, this is Student's t value. With probability ``confidence``, it bounds the largest absolute
+    value of ``variants`` t variables that have ``freedom`` degrees of freedom and pairwise correlation one half.
     """
     from scipy.optimize import brentq
     from scipy.stats import multivariate_t, t
@@ -134,9 +135,9 @@ def interval_of(name: str, values: Sequence[float]) -> tuple[float, float] | Non
 
 
 def runs_needed(values: Sequence[float], precision: float) -> int:
-    """Number of runs at which the interval's half width should be ``precision`` of the mean; the present one if it is.
+    """Estimate the runs needed to narrow the interval's half-width to ``precision`` times the mean.
 
-    Raises ValueError for fewer than two values.
+    Returns the current count if that is already enough. Raises ValueError for fewer than two values.
     """
     low_high = interval(values)
     if low_high is None:

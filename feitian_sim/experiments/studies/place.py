@@ -37,7 +37,7 @@ _LAYOUT_KEYS = (
 
 @dataclass(frozen=True, slots=True)
 class Placed:
-    """The survey of one policy; ``warnings`` are texts."""
+    """The layout measurements of one placement policy, with warnings for the user."""
 
     label: str
     survey: Survey
@@ -55,7 +55,7 @@ class Failed:
 def placed(
     path: Path, overrides: tuple[str, ...], axes: Axes, seed: int | None, data: tuple[Path, ...]
 ) -> tuple[list[Placed], list[Failed]]:
-    """Place the dataset of a scenario by each policy on its axes, or only by its own.
+    """Place a scenario's dataset with each policy in ``axes``, or with its own policy if ``axes`` is empty.
 
     Raises ScenarioError for mistakes in the scenario, when it has no dataset, and when every policy fails.
     """
@@ -97,7 +97,10 @@ def _config_of(loaded: Loaded) -> PanguConfig:
 
 
 def survey_of(loaded: Loaded) -> Survey:
-    """The survey of a scenario's layout. Raises ScenarioError, and PlacementImpossible as the policy does."""
+    """Place a scenario's dataset and measure the resulting layout.
+
+    Raises ScenarioError, and propagates PlacementImpossible from the policy.
+    """
     config = _config_of(loaded)
     own = next((part for part in loaded.policies if part.key == PLACEMENT), None)
     policy = own.create() if own is not None else placement_from(config.placement)
@@ -147,7 +150,7 @@ def warnings_of(found: Survey) -> tuple[str, ...]:
 
 
 def cheapest(found: Sequence[Placed]) -> list[str]:
-    """The variants that no other is certainly cheaper than, the cheapest first."""
+    """Return the variants tied for the lowest cost within their error margins, cheapest first."""
     intervals = {}
     for variant in found:
         usd, margin = variant.survey.usd_per_usable_tb_year, variant.survey.capacity_margin_ratio
@@ -156,14 +159,17 @@ def cheapest(found: Sequence[Placed]) -> list[str]:
 
 
 def deciding_burst(found: Sequence[Placed]) -> int | None:
-    """The first burst size (servers) that all variants have and that can destroy data in any; None if there is none."""
+    """Return the first number of simultaneous server failures that can lose data in any variant, or None.
+
+    Only burst sizes that were evaluated for all variants are considered.
+    """
     risks = [{risk.failures: risk.any_loss_ratio for risk in variant.survey.bursts} for variant in found]
     shared = (failures for failures in risks[0] if all(failures in by_size for by_size in risks))
     return next((failures for failures in shared if any(by_size[failures] for by_size in risks)), None)
 
 
 def safest(found: Sequence[Placed], failures: int) -> list[str]:
-    """The variants that no other is certainly safer than in a burst of this size, the safest first."""
+    """Return the variants tied for the lowest risk of loss when ``failures`` servers fail, safest first."""
     intervals = {}
     for variant in found:
         risk = variant.survey.burst_of(failures)

@@ -34,7 +34,10 @@ class Status:
 
 
 def status_of(directory: Path) -> Status:
-    """Status of the study in, or beside, a folder. Raises EnvironmentFailure when there is none."""
+    """Return the status of the study for ``directory``, also if it is still partial or was interrupted.
+
+    Raises EnvironmentFailure if there is no such study.
+    """
     root, name, present = unfinished(directory)
     plan = read_plan(present)
     records = [read_record(path) for path in finished_runs(present)]

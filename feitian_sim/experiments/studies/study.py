@@ -42,7 +42,7 @@ _FOLDER_LENGTH_MAX = 80
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """Combination: a value for each axis, in the form of ``--set``."""
+    """A sweep point: one value for each axis, in the syntax of ``--set``."""
 
     values: tuple[tuple[str, str], ...]
 
@@ -58,7 +58,7 @@ class Point:
 
     @property
     def label(self) -> str:
-        """Name in tables and figures: its values; ``true`` and ``false`` with the name of their key."""
+        """The point's display name: its values, with the key's name added to ``true`` and ``false``."""
         return ", ".join(
             f"{key.rpartition('.')[2]}: {value}" if value in ("true", "false") else value for key, value in self.values
         )
@@ -106,7 +106,7 @@ class Study:
 
     @property
     def folder_name(self) -> str:
-        """The folder's name, the same for the same inputs; another seed, axes or files of any point give another."""
+        """The results folder's name, which changes with the seed, the axes or any point's input files."""
         decides = (self.base.config_hash, list(self.axes.items()), self.hashes, self.baseline, self.until)
         over = blake2b(repr(decides).encode(), digest_size=4).hexdigest()
         return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{self.kind}"
@@ -176,9 +176,9 @@ def study_of(
     data: Sequence[Path],
     baseline: str | None = None,
 ) -> Study:
-    """The study of a scenario over ``axes``, or over its own where none are given.
+    """Plan a study of a scenario over ``axes``, or over the scenario's own sweep if ``axes`` is empty.
 
-    Raises ScenarioError for mistakes in the scenario at any point, before anything is run.
+    Raises ScenarioError for mistakes in the scenario at any sweep point, before anything is run.
     """
     path = Path(path).absolute()
     folders = tuple(Path(folder).absolute() for folder in data)
@@ -258,9 +258,9 @@ def read_plan(folder: Path) -> dict[str, Any]:
 
 
 def axes_of(loaded: Loaded, given: Axes) -> Axes:
-    """The axes to use: those given, or the scenario's own. Raises ScenarioError when there are none.
+    """Return the ``given`` axes, or else the scenario's own sweep. Raises ScenarioError if both are empty.
 
-    A key that ``--set`` gave one value keeps only that value on the scenario's own axis.
+    If ``--set`` fixes a key of the scenario's own sweep, that axis keeps only the fixed value.
     """
     settings = (override.partition("=") for override in loaded.overrides)
     fixed = {key_path(key): (value.strip(),) for key, _, value in settings}
@@ -278,7 +278,7 @@ def axes_of(loaded: Loaded, given: Axes) -> Axes:
 
 
 def points_of(axes: Mapping[str, Sequence[str]]) -> list[Point]:
-    """All combinations, the last axis fastest."""
+    """Return all combinations of the axis values, with the last axis varying fastest."""
     named = [[(key, value) for value in values] for key, values in axes.items()]
     return [Point(combination) for combination in itertools.product(*named)]
 
@@ -314,7 +314,7 @@ def said(value: Any) -> str:
 
 
 def _safe(value: str) -> str:
-    """A value as part of a path; a long one is cut and ends with its hash."""
+    """Sanitize a value for use in a path; a long value is truncated and suffixed with its hash."""
     kept = "".join(letter if letter.isalnum() or letter in "-_.:=, " else "_" for letter in value)
     if len(kept) > _FOLDER_LENGTH_MAX:
         suffix = f"-{blake2b(value.encode(), digest_size=4).hexdigest()}"

@@ -177,10 +177,10 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
 
 @replaying()
 def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
-    """Execute the missing runs of the sweep in, or beside, ``directory``.
+    """Run the missing runs of the stopped sweep whose results folder is ``directory``.
 
-    Raises EnvironmentFailure when there is none, or when its scenario has changed, and ScenarioProblems when its scenario
-    names code or outside files, unless the level is ``Trust.ALL``.
+    Raises EnvironmentFailure if there is no such sweep or its scenario has changed. Raises ScenarioProblems if the
+    scenario names code or outside files, unless the trust level is ``Trust.ALL``.
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)
@@ -194,7 +194,10 @@ def resume(directory: str | Path, options: SweepOptions, listener: Listener | No
 
 
 def unfinished(directory: Path) -> tuple[Path, str, Path]:
-    """Root and name of the result that ``directory`` is or will be, and the folder that has most of it now."""
+    """Locate a possibly unfinished study; return its parent folder, its final name and its current folder.
+
+    The current folder is the partial, the interrupted or the final folder, whichever is found first.
+    """
     # The user may name a link to the folder; the names that are derived from it must not be links.
     directory = Path(os.path.realpath(directory)) if directory.is_symlink() else directory.absolute()
     name = directory.name.removesuffix(".interrupted")
@@ -224,7 +227,7 @@ def stopped_in(root: Path) -> list[str]:
 
 @contextmanager
 def study_folder(output: Path, study: Study) -> Iterator[Building]:
-    """The folder of a new study, with its plan."""
+    """Create and lock the results folder of a new study, and write its scenario and plan there."""
     with building(output, study.folder_name, keeping=True) as folder:
         with wrapping_os_errors(folder.final):
             copy_own_classes(study.policies, folder.path)
@@ -309,7 +312,7 @@ def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None
 
 
 def _keep(study: Study, folder: Building, found: Found, started: StartInfo, error: KeyboardInterrupt) -> None:
-    """Keep the finished runs of an interrupted sweep in a folder that cannot be taken for a complete result."""
+    """Save an interrupted sweep's finished runs in a folder marked as interrupted."""
     if not found.records:
         error.add_note("no run was finished, nothing was kept")
         return
@@ -369,7 +372,10 @@ _ENDINGS = {"": "", "s": "_s", "B": "_bytes", "B/s": "_bytes_per_s", "1/s": "_pe
 
 
 def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
-    """Header of an axis in the tidy table, and its cell for each value: ``30s`` is 30 in a column ending in ``_s``."""
+    """Return an axis's CSV column header, and a mapping from its values to cell text.
+
+    Units move to the header: ``30s`` becomes 30 in a column whose name ends in ``_s``.
+    """
     numbers = parse_numbers(values)
     if numbers is None:
         return key, {value: value for value in values}
@@ -398,7 +404,10 @@ def verdicts_of(study: Study, found: Found) -> dict[Point, tuple[summaries.Verdi
 
 
 def _published(study: Study) -> dict[str, Reference]:
-    """The numbers of the scenario's ``validation:`` for the variants as the file has them, by metric."""
+    """Return the reference values from the scenario's ``validation:`` section, by metric.
+
+    The result is empty if overrides have changed the scenario.
+    """
     validation = study.base.scenario.validation
     found: dict[str, Reference] = {}
     if validation is None or study.overrides:

@@ -1,7 +1,7 @@
-"""Alarms on recorded series: a rule of the scenario sees a published series sample by sample, as if machines reported it.
+"""Validates an alarm rule by replaying a published time series, as if machines had reported its samples.
 
-The labels of the series say when there really was a fault. Each sample is counted by whether an alarm fires then, and
-whether there is a fault.
+The labels of the series mark the real faults. Each sample is classified by whether the alarm is firing and whether there
+is a fault.
 """
 
 from __future__ import annotations
@@ -27,7 +27,10 @@ _WHAT = "It is a recorded series of this validation, or its labels"
 
 
 def counted_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
-    """The number of samples for each value of ``series.count``. Raises ScenarioError, MissingDataError."""
+    """Count the samples that are true alarms, false alarms, missed faults and correctly quiet.
+
+    The keys are the possible values of ``series.count``. Raises ScenarioError or MissingDataError.
+    """
     file, labels = (
         find_data_file(name, loaded.base_dir, loaded.data_dirs, _WHAT) for name in (series.file, series.labels)
     )

@@ -42,10 +42,10 @@ FAILED, GAP, LEFT_OUT = "FAILED", "gap", "left out"
 
 @dataclass(frozen=True, slots=True)
 class Validated:
-    """Quantity: published and simulated in ``unit``; ``tolerance`` is the largest allowed difference.
+    """The result of comparing one simulated quantity with its published value, both in ``unit``.
 
-    Where the simulated value is a ``bound`` ("lower"), it must only not exceed the published one. ``left_out``: why
-    nothing was simulated.
+    ``tolerance`` is the largest allowed difference. If ``bound`` is set ("lower"), the simulated value passes as long as
+    it does not exceed the published value. ``left_out`` is the reason why the quantity was not simulated.
     """
 
     name: str
@@ -70,7 +70,7 @@ class Validated:
 
     @property
     def as_expected(self) -> bool:
-        """Within its tolerance, or within its known gap; nothing is expected of a quantity that was not simulated."""
+        """Whether the value is within its tolerance or its known gap; true if it was not simulated."""
         if self.left_out is not None or self.not_expressed is not None:
             return True
         if self.accepted is None:
@@ -92,7 +92,7 @@ class Validated:
         return "ok" if self.ok else GAP
 
     def document(self) -> dict[str, Any]:
-        """For a JSON document."""
+        """Return this result as a JSON-serialisable dict."""
         return {
             "name": self.name,
             "quantity": self.quantity,
@@ -115,10 +115,10 @@ class Validated:
 def validate(
     path: Path, *, quick: bool, data: tuple[Path, ...], listener: Listener | None, warn: Warn = lambda _: None
 ) -> list[Validated]:
-    """Run one validation scenario; empty when it is left out because it is not quick.
+    """Run one validation scenario; return no rows if ``quick`` is set and the scenario is not marked quick.
 
-    If a published file that it needs is missing, every quantity is left out, with the reason. ``warn`` is called with
-    each warning of the scenario's variants and of their runs.
+    If a required published file is missing, every quantity is marked as left out, with the reason. ``warn`` is called
+    with each warning from the scenario's variants and their runs.
     """
     loaded = load(path, data=data)
     validation = loaded.scenario.validation
@@ -138,7 +138,7 @@ def validate(
 
 
 def left_out_rows(loaded: Loaded, reason: str) -> list[Validated]:
-    """The rows of a validation scenario that is not run, each with the reason."""
+    """Return the result rows for a skipped validation scenario, each marked with ``reason``."""
     validation = loaded.scenario.validation
     assert validation is not None, loaded.path
     rows = [_validated(loaded, published, [], left_out=reason) for published in validation.quantities]
@@ -191,7 +191,7 @@ def _compared_with_published(
 
 
 def _estimated(loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...]) -> dict[int, Validated]:
-    """The quantities that are estimates of durability, by position."""
+    """Return the results for quantities that are durability estimates, keyed by position in the scenario."""
     requested: dict[Variant, dict[int, DurabilityEstimate]] = {}
     for place, published in enumerate(validation.quantities):
         if published.estimate is not None:
@@ -223,13 +223,13 @@ def _rounding(published: Published, reference: float) -> float:
 
 
 def _variants(published: Published) -> list[Variant]:
-    """Variants of the scenario: the one that is measured, and the one that it is compared with, if any."""
+    """Return the overrides for the measured variant of the scenario, and for its baseline if there is one."""
     compared = () if published.more_than is None else (published.more_than,)
     return [tuple(f"{key}={value}" for key, value in given.items()) for given in (published.given, *compared)]
 
 
 def _compared(published: Published, values: list[list[float]]) -> list[float]:
-    """For each run, the difference between the measured value and the one that it is compared with."""
+    """Return each run's measured value, as a difference from the baseline if there is a baseline."""
     measured, *others = values
     if not others:
         return measured
@@ -240,7 +240,7 @@ def _compared(published: Published, values: list[list[float]]) -> list[float]:
 
 
 def _more(value: float, other: float, is_share: bool) -> float:
-    """The excess of the first value over ``other``; a lower bound if either of them is one."""
+    """Return how much ``value`` exceeds ``other``; the result is a lower bound if either input is a lower bound."""
     minimum, greatest = (
         (high / low - 1 if low else math.inf) if is_share else high - low
         for high, low in ((float(value), upper_bound(other)), (upper_bound(value), float(other)))
@@ -320,7 +320,7 @@ def _oracle(loaded: Loaded, table: TableOracle) -> dict[str, float]:
 
 
 def _largest_difference(tables: Tables, table: TableOracle, oracle: dict[str, float]) -> float:
-    """The largest distance between the columns; infinite when a row is missing in either."""
+    """Return the largest difference between simulated and published rows; infinite if either lacks a row."""
     columns = tables.columns(table.fact)
     if not columns:
         return math.inf

@@ -1,1 +1,1 @@
-"""An attack from a compromised machine, as a load."""
+"""A load that simulates an attack from a compromised machine."""

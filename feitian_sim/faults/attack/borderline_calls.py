@@ -83,7 +83,10 @@ class AttackerCredentials:
 
 @dataclass(frozen=True, slots=True)
 class _Request:
-    """A request to one server. ``needs``: permissions with their resources, stated here apart from the server's table."""
+    """A request to one server.
+
+    ``needs`` lists the required (permission, resource) pairs, independently of the server's own table.
+    """
 
     part: str
     machine: Machine
@@ -95,7 +98,7 @@ class _Request:
 
 
 class BorderlineCalls:
-    """The borderline calls of the attack ``name``; ``operator`` requests the revocations."""
+    """Makes the boundary-value calls of the attack ``name``; ``operator`` requests the revocations."""
 
     def __init__(self, context: LoadContext, config: AttackLoad, name: str, operator: ServiceCaller) -> None:
         authority = context.cell(AuthorityCell)
@@ -131,7 +134,7 @@ class BorderlineCalls:
     # Capabilities
 
     def _around(self, server: Machine, limit: str, lender: str) -> Series:
-        """Calls around the instant at which a server must start or cease to accept a capability."""
+        """Return calls timed just before and after a capability becomes valid or expires on ``server``."""
         reading_ns = server.clock.wall_ns + _LEAD_NS
         if limit == "expiry":
             grant = replace(_EVERYTHING, expires_ns=max(0, reading_ns - self._skew_ns))
@@ -145,7 +148,7 @@ class BorderlineCalls:
         return [(0, seen), (before_ns, seen), (before_ns, unseen), (_LEAD_NS, seen), (_LEAD_NS, also_unseen)]
 
     def _revoked(self, lender: str) -> Series:
-        """Calls around the revocation of a capability that the server knows."""
+        """Schedule the revocation of a capability, and return calls that use it before and afterwards."""
         above = self._issuer.granted(lender, _EVERYTHING)
         mine = self._passed_on(above, _EVERYTHING)
         order = self._draw.choice((Revoke(serial=mine.serial), Revoke(serial=above.serial), Revoke(subject=lender)))
@@ -153,7 +156,7 @@ class BorderlineCalls:
         return [(0, mine), *((_LEAD_NS + after_ns, mine) for after_ns in _AFTER_ORDER_NS)]
 
     def _flawed(self, request: _Request, flaw: str, lender: str) -> Capability:
-        """A capability that would permit the request but for one thing."""
+        """Return a capability with a single flaw that prevents it from authorising ``request``."""
         permission, resource = self._draw.choice(request.needs)
         others = [other for _, other in request.needs if other != resource]
         short = replace(_EVERYTHING, permissions=_without(permission))
@@ -182,7 +185,7 @@ class BorderlineCalls:
         return self._passed_on(flawed, taken) if self._draw.integer(2) else flawed
 
     def _ill_formed(self) -> Capability:
-        """A capability with real signatures that breaks a rule of form."""
+        """Return a correctly signed but malformed capability (invalid pattern or overlong chain)."""
         if self._draw.integer(2):
             return self._issuer.granted(self._me, replace(_EVERYTHING, resources=(*_EVERYTHING.resources, "zz://../**")))
         capability = self._issuer.granted(self._me, _EVERYTHING)
@@ -196,7 +199,7 @@ class BorderlineCalls:
     # Calls
 
     def _run(self, number: int, request: _Request, series: Series, attempt: str, ended: Ended) -> None:
-        """Make the calls from a process of their own. ``attempt``: their kind, if they must be denied."""
+        """Make the calls in ``series`` from a new process. ``attempt`` names their kind if they must be denied."""
         context, key, left = self._context, self._issuer.key_of(self._me), len(series)
         owner = self._sim.owner(f"load.{self._name}.borderline.{number}")
         machine = context.datacenter.machine(self._config.machine)
@@ -221,7 +224,7 @@ class BorderlineCalls:
 
 
 def rejection_reason(error: CallError) -> str:
-    """The reason why an attempt has failed: that of the guard, or else the kind of the error."""
+    """Return why an attempt failed: the denial text if access was denied, otherwise the error kind."""
     return error.text if error.kind == "denied" else error.kind
 
 
@@ -230,7 +233,7 @@ def _without(permission: str) -> tuple[str, ...]:
 
 
 def _beside(resource: str) -> list[str]:
-    """Patterns that nearly cover a resource."""
+    """Return resource patterns that almost match ``resource``."""
     scheme, _, path = resource.partition("://")
     directory = resource.rpartition("/")[0]
     return [
@@ -246,7 +249,7 @@ def _beside(resource: str) -> list[str]:
 
 
 def _requests(context: LoadContext) -> list[list[_Request]]:
-    """The requests that the attacker knows: a list for each kind of message, with one for each server."""
+    """Return the attacker's possible requests: one list per message type, with one request per server."""
     authority, pangu = context.cell(AuthorityCell), context.cells.find(PanguCell)
     machines = context.datacenter.machines
 

@@ -204,7 +204,7 @@ class Attack:
         return replace(short, subject=self._me, subject_key=self._key.public)
 
     def _wish(self, key_id: str) -> Capability:
-        """A capability that the attacker wants, unsigned."""
+        """Return an unsigned capability with the access that the attacker wants."""
         self._made += 1
         return replace(self._own, serial=f"x{self._made}", grant=self._wanted(), key_id=key_id, signature=b"")
 

@@ -25,7 +25,7 @@ from feitian_sim.runtime.leader_election import LeaderDirectory
 
 @dataclass(frozen=True, slots=True)
 class ApplicationHost:
-    """The process of an application master, as the Tubo has made it."""
+    """The environment of an application master process, as created by the Tubo (the machine's agent)."""
 
     sim: Simulation
     datacenter: DataCenter
@@ -50,11 +50,11 @@ class ApplicationKind(Protocol):
     """The interface to the masters of one kind of application."""
 
     def start(self, host: ApplicationHost) -> None:
-        """Start in a new master process: from nothing, or as a later attempt from the state of the one before."""
+        """Start the master in a new process, either fresh or from the state of the previous attempt."""
         ...
 
     def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
-        """Why this cell cannot run such an application, as a text for the client; empty when it can."""
+        """Return why this cell cannot run the application, as a message for the client; empty if it can."""
         ...
 
 

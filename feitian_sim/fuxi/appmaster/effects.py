@@ -1,4 +1,4 @@
-"""Decisions of application masters' cores about workers and their units."""
+"""The worker and resource actions that an application master's decision logic returns."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ Place = TypeVar("Place", int, str)
 
 @dataclass(slots=True)
 class WorkerEffects(Generic[Place]):
-    """The decisions of a core about workers and their units. Keys are (machine, task or role), or the machine.
+    """The actions on workers and their resource units that an application master has decided to take.
 
-    Task or role ``n`` is unit ``n + 1`` of the application.
+    Keys are (machine, task or role), or just the machine. Task or role ``n`` is unit ``n + 1`` of the application.
     """
 
     #: Workers to start.

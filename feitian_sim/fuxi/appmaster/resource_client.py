@@ -42,44 +42,43 @@ class AppEvents(Protocol):
     """The events that an application master learns from the FuxiMaster."""
 
     def granted(self, unit: int, machine: str, count: int) -> None:
-        """Units are granted: ``count`` more workers may run on the machine."""
+        """Handle a grant: ``count`` more workers of ``unit`` may run on ``machine``."""
         ...
 
     def taken_back(self, unit: int, machine: str, count: int) -> None:
-        """Units are revoked: ``count`` workers must end on the machine.
+        """Handle a revocation: ``count`` workers of ``unit`` must stop on ``machine``.
 
-        After the grace period the Tubo kills those that are left.
+        After the grace period, the Tubo kills any that are still running.
         """
         ...
 
     def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
-        """Soft preemption: end ``count`` workers on the machine, each after its current instance, and return the units.
+        """Handle soft preemption: stop ``count`` workers as their instances finish, and return their units.
 
-        Other applications have less than their fair share. There is no deadline. A negative count reduces an earlier
-        request.
+        The FuxiMaster asks for this when other applications have less than their fair share. There is no deadline. A
+        negative count reduces an earlier request.
         """
         ...
 
     def lost(self, machine: str) -> None:
-        """The machine is lost, with all that ran there."""
+        """Handle the loss of ``machine`` and of every process that ran on it."""
         ...
 
     def disabled(self, machine: str) -> None:
-        """No units are granted on the machine any more; workers there may run on."""
+        """Handle a disabled machine: it gets no new grants, but its workers may keep running."""
         ...
 
     def enabled(self, machine: str) -> None:
-        """Units may be granted on the machine again."""
+        """Handle a re-enabled machine: units may be granted on it again."""
         ...
 
     def restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
-        """The first registration of this attempt: the units that an earlier attempt held, as the FuxiMaster knows
-        them."""
+        """Receive, at first registration, the FuxiMaster's record of the units that an earlier attempt held."""
         ...
 
 
 class _Unit:
-    """One unit: its definition, the requests for it, and the changes that have not been sent."""
+    """One resource unit: its definition, its outstanding request, and the changes not yet sent."""
 
     __slots__ = ("avoid", "avoid_sent", "changed_wanted", "changes", "preferences", "priority", "vector", "wanted")
 
@@ -119,7 +118,7 @@ class _Unit:
                 self.preferences.pop(key, None)
 
     def take_changes(self, unit: int) -> UnitDemand:
-        """The changes since the last message, which are marked as sent."""
+        """Return the changes since the last message, and mark them as sent."""
         preferences = tuple(Preference(level, name, count) for (level, name), count in self.changes.items() if count)
         avoid = None if self.avoid_sent else self.avoid
         demand = UnitDemand(unit, self.changed_wanted, self.vector, self.priority, preferences, avoid)
@@ -127,15 +126,17 @@ class _Unit:
         return demand
 
     def total(self, unit: int) -> UnitDemand:
-        """The whole request, which is marked as sent."""
+        """Return the full request, and mark all changes as sent."""
         preferences = tuple(Preference(level, name, count) for (level, name), count in self.preferences.items())
         self.forget()
         return UnitDemand(unit, self.wanted, self.vector, self.priority, preferences, self.avoid)
 
 
 class ResourceClient:
-    """The client of one attempt of an application master. It serves :class:`Granted` on the endpoint until its process
-    ends."""
+    """The FuxiMaster client for one attempt of an application master.
+
+    It handles :class:`Granted` messages on the endpoint until its process ends.
+    """
 
     def __init__(
         self,
@@ -213,9 +214,9 @@ class ResourceClient:
     ) -> None:
         """Change the number of wanted units by ``delta``. The total may fall below the number already granted.
 
-        ``vector`` and ``priority`` define the unit at its first use and are ignored later. ``preferences``: changes of
-        how many of the wanted units are preferred on each machine or rack. ``avoid``: the whole list of machines on
-        which the application wants no more grants, whenever it changes.
+        ``vector`` and ``priority`` define the unit at its first use and are ignored later. ``preferences`` adjusts how
+        many of the wanted units are preferred on each machine or rack. ``avoid`` is the full list of machines on which
+        the application wants no more grants; pass it whenever the list changes.
         """
         known = self._units.get(unit)
         if known is None:
@@ -227,10 +228,10 @@ class ResourceClient:
         self._flush_soon()
 
     def given_back(self, unit: int, machine: str, count: int) -> None:
-        """Subtract units whose workers have ended, or were stopped by the application.
+        """Remove from ``holdings`` the units whose workers have exited or were stopped by the application.
 
-        To be called for workers that the application had the Tubo stop, and for those that the Tubo reports as gone; not
-        for those that end because their units were revoked, which :meth:`AppEvents.taken_back` has subtracted.
+        Call this for workers that the application asked the Tubo to stop, and for workers that the Tubo reports as gone.
+        Do not call it for revoked units: they are already subtracted when :meth:`AppEvents.taken_back` is called.
         """
         left = self._holdings.get((unit, machine), 0) - count
         if left > 0:

@@ -25,9 +25,10 @@ from feitian_sim.kuafu import IncomingCall
 
 
 class AppMasterServer(ABC):
-    """One attempt of an application master; the FuxiMaster's decisions reach it as ``AppEvents``.
+    """One attempt of an application master; it receives the FuxiMaster's decisions as ``AppEvents``.
 
-    ``clock``: the core's time. ``adopt_ns``: after this time recovery ends without the machines that have not answered.
+    ``clock`` supplies the time for the core (the pure decision logic). After ``adopt_ns``, recovery finishes without
+    waiting for the machines that have not answered.
     """
 
     def __init__(self, host: ApplicationHost, calls: MachineCalls, clock: MachineClock, adopt_ns: int) -> None:
@@ -62,7 +63,7 @@ class AppMasterServer(ABC):
         self.link.on_registered.append(self._reconcile_workers)
 
     def kill(self) -> None:
-        """End the process. It does so itself when a later attempt may have replaced it."""
+        """Kill this process. The master calls this itself when a later attempt may have replaced it."""
         self._owner.kill()
 
     # What a subclass does
@@ -77,29 +78,29 @@ class AppMasterServer(ABC):
 
     @abstractmethod
     def _adopt(self, machine: str, reply: WorkersAre) -> None:
-        """Pass to the core the workers of an earlier attempt that run on a machine."""
+        """Tell the core about the workers from an earlier attempt that still run on ``machine``."""
 
     @abstractmethod
     def _emit_started(self) -> None:
-        """Emit that the master knows its application and its workers."""
+        """Emit the fact that this master has started and knows its application and workers."""
 
     @abstractmethod
     def _reconcile_workers(self) -> None:
         """Query all machines for their workers: exits during a FuxiMaster outage are not reported."""
 
     def _place(self, machine: str) -> Any:
-        """The core's name for a machine."""
+        """Convert a machine name to the identifier that the core uses."""
         return machine
 
     def _machine(self, place: Any) -> str:
-        """The name of a machine of the core."""
+        """Convert the core's identifier for a machine to the machine's name."""
         name: str = place
         return name
 
     # Recovery
 
     def _recover_workers(self) -> None:
-        """Query the machines on which an earlier attempt held units for their workers."""
+        """Start recovery: ask each machine on which an earlier attempt held units to list its workers."""
         assert self._held is not None, "the master has registered"
         self._requested = dict.fromkeys(machine for _, machine in self._held)
         for machine in list(self._requested):
@@ -127,20 +128,20 @@ class AppMasterServer(ABC):
     # From the FuxiMaster
 
     def restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
-        """The units that an earlier attempt held."""
+        """Record the units that an earlier attempt held, and continue startup."""
         self._held = dict(holdings)
         self._advance()
 
     def granted(self, unit: int, machine: str, count: int) -> None:
-        """More units are granted on a machine."""
+        """Tell the core that ``count`` more units were granted on ``machine``."""
         self.update_core("granted", unit - 1, self._place(machine), count)
 
     def taken_back(self, unit: int, machine: str, count: int) -> None:
-        """Units on a machine are taken back."""
+        """Tell the core that ``count`` units were revoked on ``machine``."""
         self.update_core("taken_back", unit - 1, self._place(machine), count)
 
     def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
-        """Units on a machine are to be given back without loss of work."""
+        """Ask the core to release ``count`` units on ``machine`` without losing work."""
         if self.core is None:
             # The workers of an earlier attempt are not known yet.
             self._owner.call_later(self._host.config.retry, self.reclaim_requested, unit, machine, count)
@@ -148,7 +149,7 @@ class AppMasterServer(ABC):
         self.update_core("reclaim_requested", unit - 1, self._place(machine), count)
 
     def lost(self, machine: str) -> None:
-        """A machine is lost: it is down or cannot be reached."""
+        """Handle a machine that is down or unreachable: drop its units and calls, and tell the core."""
         if self._held is not None:
             self._held = {key: count for key, count in self._held.items() if key[1] != machine}
         self.calls.lost(machine)
@@ -158,11 +159,11 @@ class AppMasterServer(ABC):
             self._finish_if_all_answered()
 
     def disabled(self, machine: str) -> None:
-        """No new units are granted on a machine."""
+        """Tell the core that no new units will be granted on ``machine``."""
         self.update_core("disabled", self._place(machine))
 
     def enabled(self, machine: str) -> None:
-        """A machine that was disabled may be used again."""
+        """Tell the core that a disabled machine may be used again."""
         self.update_core("enabled", self._place(machine))
 
     # From Tubos and workers
@@ -182,7 +183,10 @@ class AppMasterServer(ABC):
     # The core
 
     def update_core(self, method: str, *args: Any) -> None:
-        """Call a method of the core with the time, unless the application has ended, and execute its decisions."""
+        """Call the core's ``method`` with ``args`` and the current time, then execute the resulting decisions.
+
+        Does nothing if the application has ended.
+        """
         if self.core is not None and not self.core.is_over:
             getattr(self.core, method)(*args, self._clock.monotonic_ns)
             self._act()
@@ -201,7 +205,7 @@ class AppMasterServer(ABC):
             self.link.return_unused(number + 1, self._machine(place), count)
 
     def _wake_at(self, check_ns: int | None) -> None:
-        """Wake the core at a time of its clock, or earlier; None: no decision depends on the time."""
+        """Schedule the core to wake no later than ``check_ns`` on its clock; do nothing if that is None."""
         if check_ns is None or (self._check is not None and self._check.active and 0 <= self._check_ns <= check_ns):
             return
         if self._check is not None:

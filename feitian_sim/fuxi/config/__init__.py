@@ -71,11 +71,11 @@ class ResourcesConfig(StrictModel):
 
     @property
     def dimensions(self) -> Dimensions:
-        """The resources of the cell in the order of its vectors."""
+        """The cell's resource types, in the order used by resource vectors."""
         return Dimensions(tuple(self.virtual), self._gpus)
 
     def in_cluster(self, cluster: ClusterConfig) -> ResourcesConfig:
-        """These resources with the GPUs that the machines of a cluster have."""
+        """Return this configuration extended with the GPU models found in ``cluster``."""
         models = dict.fromkeys(kind.machine.gpu for kind in cluster.kinds if kind.machine.gpus)
         if not models:
             return self
@@ -84,7 +84,7 @@ class ResourcesConfig(StrictModel):
         return found
 
     def capacity(self, machine: MachineConfig) -> Vector:
-        """The resources that such a machine offers."""
+        """Return the resource vector that a machine with this configuration offers to applications."""
         amounts = {
             CPU: max(0, int((machine.cores - self.reserved_cores) * MILLICORES)),
             MEMORY: max(0, machine.memory - self.reserved_memory),
@@ -332,7 +332,7 @@ class FuxiConfig(StrictModel):
         return self
 
     def in_cluster(self, cluster: ClusterConfig) -> FuxiConfig:
-        """This configuration for a cluster, whose GPUs are resources too."""
+        """Return this configuration with the GPUs of ``cluster`` added as resources."""
         resources = self.resources.in_cluster(cluster)
         return self if resources is self.resources else self.model_copy(update={"resources": resources})
 

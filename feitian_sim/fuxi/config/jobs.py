@@ -8,7 +8,7 @@ from feitian_sim.kernel import Duration, Ratio, StrictModel, written
 
 
 class BackupConfig(StrictModel):
-    """The conditions for a backup instance beside a straggler; all three must hold (F9)."""
+    """The three conditions that must all hold before a straggler gets a backup instance (F9)."""
 
     enabled: bool = Field(default=True, description="Whether there are backup instances; default true. Source: F9.")
     finished: Ratio = Field(

@@ -105,5 +105,5 @@ class ServiceConfig(StrictModel):
 
     @property
     def wait_ns(self) -> int:
-        """For how long after its answer the ServiceMaster counts a worker's lease as valid."""
+        """How long the ServiceMaster treats a worker's lease as valid after answering a renewal."""
         return self.lease + self.margin + int(self.lease * self.drift)

@@ -1,4 +1,4 @@
-"""Liveness of the machines that Fuxi has disabled."""
+"""Liveness invariant: machines that Fuxi has disabled are eventually enabled again."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class DisabledMachinesReturn(EventualInvariant):
-    """FX10L: the blacklist of the cluster."""
+    """FX10L: a machine on the cluster's blacklist is eventually enabled again."""
 
     id = "FX10L"
     name = "fuxi.disabled-machines-return"
@@ -35,7 +35,7 @@ class DisabledMachinesReturn(EventualInvariant):
         self._returns[fact.machine] = self._returns.get(fact.machine, 0) + 1
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The disabled machines of the core."""
+        """Yield an open obligation for each machine in the healthy core that is still disabled."""
         self.evaluated += 1
         for machine in self.core.among(self._status.disabled):
             yield Open((machine, self._returns.get(machine)), f"{machine} is disabled", self._status.back_after_ns)

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class HealthyProcessesContinue(Invariant):
-    """FX8: evaluated at the end of each process, from the reason that its Tubo reports."""
+    """FX8: no failover kills or duplicates a healthy process; checked from each process's exit reason."""
 
     id = "FX8"
     name = "fuxi.failover-keeps-workers"
@@ -70,7 +70,7 @@ class HealthyProcessesContinue(Invariant):
 
     @on("operations.ordered")
     def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
-        """Masters are moved off a drained machine, even if it is returned before the drain has started."""
+        """Mark a machine as drained: its masters may be moved, even if it is returned before the drain starts."""
         if fact.action != "add":
             self._drained[fact.machine] = None
 
@@ -111,7 +111,7 @@ class HealthyProcessesContinue(Invariant):
 
     @on("fuxi.master_ordered")
     def _ordered(self, now_ns: int, fact: trace_facts.MasterOrdered) -> None:
-        """The FuxiMaster may start another master of an application only if it knows of no live one."""
+        """Flag live masters that the FuxiMaster already knew about when it ordered another for the application."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
             if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt and name[0] not in self._drained:

@@ -52,7 +52,7 @@ class JobSeen:
 
 
 class CommittedOnce(Invariant):
-    """FX5: of an instance, its backups and its retries, exactly one result counts."""
+    """FX5: exactly one result is committed for an instance, across all its backups and retries."""
 
     id = "FX5"
     name = "fuxi.instances-commit-once"
@@ -122,7 +122,7 @@ class CommittedOnce(Invariant):
 
 
 class InputsFirst(Invariant):
-    """FX4: order of tasks."""
+    """FX4: no instance is assigned before all tasks that it depends on are committed."""
 
     id = "FX4"
     name = "fuxi.dependency-order"
@@ -201,7 +201,7 @@ class DoneStaysDone(Invariant):
 
 
 class BadMachinesAreAvoided(Invariant):
-    """FX10 for the blacklists of jobs; each new JobMaster starts with an empty blacklist."""
+    """FX10j: a job assigns no instance to a blacklisted machine. Each new JobMaster's blacklist starts empty."""
 
     id = "FX10j"
     name = "fuxi.blacklist-respected"
@@ -233,7 +233,7 @@ class BadMachinesAreAvoided(Invariant):
 
 
 class OnlyFailuresCount(Invariant):
-    """FX20: a job fails when an instance has failed too often, so other ends of attempts must not count."""
+    """FX20: attempts that were preempted, outrun or lost with a machine do not count as a job's failures."""
 
     id = "FX20"
     name = "fuxi.only-failures-count"
@@ -259,7 +259,7 @@ class OnlyFailuresCount(Invariant):
 
 
 class JobsEnd(Invariant):
-    """FX11: evaluated from the counts of the loads that submitted the jobs."""
+    """FX11: every submitted job ends; checked from the counts that the submitting loads report."""
 
     id = "FX11"
     name = "fuxi.jobs-finish"

@@ -15,7 +15,7 @@ _FILES, _DECLARED = "fuxi-files", "fuxi-packages"
 
 
 class WholeBeforeUse(Invariant):
-    """FX15: evaluated from the contents of the disks."""
+    """FX15: a worker starts only where its package is complete and unpacked; checked from disk contents."""
 
     id = "FX15"
     name = "fuxi.package-complete-before-use"
@@ -34,7 +34,7 @@ class WholeBeforeUse(Invariant):
         self._disks: dict[str, dict[str, None]] = {}
 
     def has(self, machine: str, package: str, piece: int) -> bool:
-        """Whether a machine has a piece."""
+        """Return whether ``piece`` of ``package`` is stored on a disk of ``machine``."""
         return any(piece in self._pieces.get((disk, package), ()) for disk in self._disks.get(machine, ()))
 
     @on("fuxi.piece_stored")
@@ -73,7 +73,7 @@ class WholeBeforeUse(Invariant):
 
 
 class OnlyWhatOneHas(Invariant):
-    """FX16: a machine that sent anything else would corrupt the package of another."""
+    """FX16: a machine sends only package pieces that it stores, or it would corrupt the receiver's copy."""
 
     id = "FX16"
     name = "fuxi.peers-send-stored-pieces"

@@ -32,7 +32,7 @@ class _Owned:
 
 
 class OneOwner(Invariant):
-    """FX7: one owner."""
+    """FX7: at most one worker has a partition loaded at a time, and only that worker serves it."""
 
     id = "FX7"
     name = "fuxi.one-partition-owner"
@@ -85,7 +85,7 @@ class OneOwner(Invariant):
 
 
 class KeySpaceIsCovered(Invariant):
-    """FX7k: the partition table, across splits and moves."""
+    """FX7k: the partition table covers every key exactly once, across splits and moves."""
 
     id = "FX7k"
     name = "fuxi.key-space-covered"
@@ -123,7 +123,7 @@ class KeySpaceIsCovered(Invariant):
 
 
 class WritesAreRead(Invariant):
-    """FX7w: the writes to partitions without a program of their own."""
+    """FX7w: acknowledged writes survive a change of owner, for partitions that have no custom program."""
 
     id = "FX7w"
     name = "fuxi.no-lost-partition-writes"

@@ -29,17 +29,17 @@ class _Group:
         return tuple(has - sure for has, sure in zip(self.stays, self.minimum, strict=True))
 
     def is_owed(self, vector: Amounts) -> bool:
-        """Whether one more unit of this size stays within its minimum."""
+        """Return whether the group would stay within its guaranteed minimum with one more unit of ``vector``."""
         places = zip(vector, self.stays, self.claimed, self.minimum, strict=True)
         return all(not more or has + kept + more <= sure for more, has, kept, sure in places)
 
 
 class BorrowedIsGivenBack(Invariant):
-    """FX2g: within one interval of the FuxiMaster, borrowers are preempted and their room is reserved.
+    """FX2g: a group below its minimum gets room from borrowing groups within one FuxiMaster interval.
 
-    A machine counts if the resources of borrowers there, with those free or returning, make room for one more unit, and
-    if the borrowers would still borrow without them: their own minimum is not touched. The FuxiMaster may take back
-    more than that, but never less.
+    The borrowers are preempted and the freed resources are reserved. A machine qualifies if the borrowers' resources
+    there, plus those that are free or being released, fit one more unit, and if the borrowers would stay above their own
+    minimum. The FuxiMaster may reclaim more than that, but never less.
     """
 
     id = "FX2g"

@@ -28,7 +28,7 @@ def name_of(
     | trace_facts.WorkDone
     | trace_facts.MemoryOverused,
 ) -> Name:
-    """The process of a fact."""
+    """Return the (machine, application, unit, worker) tuple that identifies the process in ``fact``."""
     return fact.machine, fact.app, fact.unit, fact.worker
 
 
@@ -38,7 +38,7 @@ def vector_of(text: str) -> tuple[int, ...]:
 
 
 class MachinesHoldWhatFits(Invariant):
-    """FX1: evaluated from the processes that actually run."""
+    """FX1: no machine is overcommitted; checked from the processes that actually run."""
 
     id = "FX1"
     name = "fuxi.no-overcommit"
@@ -81,7 +81,7 @@ class MachinesHoldWhatFits(Invariant):
 
 
 class QuotaIsKept(Invariant):
-    """FX2: evaluated at each grant. Exceeding the quota because machines were lost is not a violation."""
+    """FX2: no grant takes a quota group above its maximum. An excess caused by lost machines is allowed."""
 
     id = "FX2"
     name = "fuxi.quota-limits"
@@ -100,7 +100,7 @@ class QuotaIsKept(Invariant):
 
 
 class TheLeastGoesFirst(Invariant):
-    """FX3: preemption."""
+    """FX3: a group's lowest-priority processes are preempted first, and masters are never preempted."""
 
     id = "FX3"
     name = "fuxi.preemption-order"
@@ -124,7 +124,7 @@ class TheLeastGoesFirst(Invariant):
 
 
 class BooksBalance(Invariant):
-    """FX9: accounting."""
+    """FX9: resource accounting balances, and the FuxiMaster and the Tubos agree once the cell is quiescent."""
 
     id = "FX9"
     name = "fuxi.resources-conserved"
@@ -168,7 +168,7 @@ class BooksBalance(Invariant):
 
 
 class DisabledGetNothing(Invariant):
-    """FX10: machines that the FuxiMaster has disabled."""
+    """FX10: disabled machines receive no grants, and only a limited share of machines is disabled."""
 
     id = "FX10"
     name = "fuxi.no-grants-on-disabled-machines"
@@ -202,7 +202,7 @@ class DisabledGetNothing(Invariant):
 
 
 class NothingFreeBesideWhoWaits(Invariant):
-    """FX11a: evaluated after each periodic adjustment of the FuxiMaster."""
+    """FX11a: no request waits while an acceptable machine has room; checked after each periodic adjustment."""
 
     id = "FX11a"
     name = "fuxi.work-conserving"
@@ -235,7 +235,7 @@ class NothingFreeBesideWhoWaits(Invariant):
 
 
 class ProcessesAreWatched(Invariant):
-    """FX12: Tubos watch their processes."""
+    """FX12: Tubos report each process start and exit once, and promptly kill processes that overuse memory."""
 
     id = "FX12"
     name = "fuxi.processes-supervised"

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def _numbers(text: str) -> tuple[int, ...]:
-    """Parses the numbers of tasks of a fact."""
+    """Parse a comma-separated list of task numbers from a fact."""
     return tuple(map(int, text.split(","))) if text else ()
 
 
@@ -36,7 +36,7 @@ class TaskTimes:
 
 
 class JobTimes:
-    """One job, from the start of its first JobMaster."""
+    """The task timings of one job, measured from the start of its first JobMaster."""
 
     def __init__(self, since_ns: int) -> None:
         self.since_ns = since_ns
@@ -128,7 +128,10 @@ class NoFasterThanItsChain(Invariant):
 
 
 class NoFasterThanTheMachines(Invariant):
-    """FX14: evaluated at each job's end, for every set of ended jobs that started since one of them."""
+    """FX14: no set of jobs finishes faster than the total capacity of the machines allows.
+
+    Checked whenever a job ends: for each finished job, over all finished jobs that started no earlier.
+    """
 
     id = "FX14"
     name = "fuxi.capacity-bound"

@@ -21,13 +21,13 @@ if TYPE_CHECKING:
 
 
 def _can_recover(core: Core) -> bool:
-    """Whether the core has what a service needs: the masters, and racks for the replicas of new files."""
+    """Return whether the healthy core can run a service: it needs the masters, and racks for new replicas."""
     has_room = "pangu.master" not in core.roles or core.has_racks(core.replicas)
     return not core.is_missing_data and core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
 
 
 class PartitionsAreServed(EventualInvariant):
-    """FX7L: a key is served while a live worker has it loaded under an unexpired lease."""
+    """FX7L: every key is eventually served, that is, loaded by a live worker with an unexpired lease."""
 
     id = "FX7L"
     name = "fuxi.partitions-served"
@@ -75,7 +75,10 @@ class PartitionsAreServed(EventualInvariant):
 
 
 class WorkersAreReplaced(EventualInvariant):
-    """FX7n: evaluated at the end of the run, when the FuxiMaster reports its pending requests and their reasons."""
+    """FX7n: every role of a service regains all its workers, unless a request for them is still pending.
+
+    Checked at the end of the run, when the FuxiMaster reports its pending requests and their reasons.
+    """
 
     id = "FX7n"
     name = "fuxi.workers-replaced"
@@ -138,7 +141,7 @@ class WorkersAreReplaced(EventualInvariant):
 
 
 class RequestsAreAnswered(Invariant):
-    """FX7r: NW15 for the clients of a service."""
+    """FX7r: new requests to a service are answered once the core is healthy (the counterpart of NW15)."""
 
     id = "FX7r"
     name = "fuxi.services-available"
@@ -171,5 +174,5 @@ class RequestsAreAnswered(Invariant):
             self.violate(now_ns, f"a request of {fact.load} has waited {waited_ns / 1e9:.1f} s in a healthy core")
 
     def settled(self, now_ns: int) -> bool:
-        """Each part of the key space has answered in the healthy core."""
+        """Return whether every requested key range has answered a request sent after the core healed."""
         return bool(self._is_served) and all(self._is_served.values())

@@ -1,4 +1,4 @@
-"""Invariant of worker stop commands, which may overtake the start commands."""
+"""Invariant for worker stop commands, which may arrive before the matching start commands."""
 
 from __future__ import annotations
 

@@ -21,7 +21,7 @@ from feitian_sim.kernel import ScenarioError, Simulation
 
 
 class JobApplication:
-    """The kind ``job``. ``programs``: users' own tasks, by their references."""
+    """The ``job`` application kind. ``programs`` maps references to user-defined task programs."""
 
     def __init__(
         self,

@@ -1,8 +1,8 @@
-"""Backup instances (F9): which stragglers get a second instance; the first of the two to end wins.
+"""Backup instances (F9): a straggler gets a second instance, and the first of the two to finish wins.
 
 A straggler meets the three conditions of the Fuxi paper (VLDB 2014, sec. 4.3.2). Most instances of the task have
-finished, so that there is a mean. This instance has run several times as long as that mean. It has also run longer than
-the time that the user calls normal, so that an instance with much input is left alone.
+finished, so their mean runtime is known. The straggler has run several times as long as that mean. It has also exceeded
+the user's normal runtime, which exempts instances that simply have a large input.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ def may_have_stragglers(table: InstanceTable, config: BackupConfig) -> bool:
 
 
 def stragglers(table: InstanceTable, config: BackupConfig, normal_runtime_ns: int, now_ns: int) -> list[int]:
-    """Instances that meet all three conditions, in order, including those that have a backup already."""
+    """Return the running instances that are stragglers, in order, including those that already have a backup."""
     if not may_have_stragglers(table, config):
         return []
     mean_ns = table.finished_ns / table.finished

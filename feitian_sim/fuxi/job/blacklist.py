@@ -12,7 +12,7 @@ from feitian_sim.fuxi.config.jobs import BlacklistConfig
 
 
 class Blacklist:
-    """The blacklist of one job. ``machines``: how many the cell has."""
+    """The machine blacklist of one job. ``machines`` is the number of machines in the cell."""
 
     def __init__(self, config: BlacklistConfig, machines: int) -> None:
         self._config = config
@@ -47,7 +47,7 @@ class Blacklist:
         return True
 
     def job_must_know(self, machine: int) -> bool:
-        """Whether enough tasks avoid a machine; if so, the whole job avoids it from now on."""
+        """Blacklist ``machine`` for the whole job if enough tasks avoid it. Return whether it was newly added."""
         marked = sum(machine in avoided for avoided in self._by_task.values())
         if machine in self.job or marked < self._config.job_after or len(self.job) >= self._maximum:
             return False
@@ -55,16 +55,16 @@ class Blacklist:
         return True
 
     def may_run(self, task: int, instance: int, machine: int) -> bool:
-        """Whether an instance may run on a machine.
+        """Return whether an instance may run on a machine.
 
-        If the instance and its task avoid at least half of all machines, it may run again on those where it failed
-        itself.
+        An instance avoids machines on which it has failed, unless it and its task together already avoid at least half of
+        all machines.
         """
         avoided = self._by_instance.get((task, instance), {})
         return machine not in avoided or 2 * len({*avoided, *self.of(task)}) >= self._machines
 
     def concerns_instances(self, task: int, machine: int) -> bool:
-        """Whether an instance of the task may have failed on a machine; if not, :meth:`may_run` is true for all."""
+        """Return whether the task has any failure on ``machine``; if not, :meth:`may_run` is always true there."""
         return (task, machine) in self._failed
 
     @property
@@ -73,7 +73,7 @@ class Blacklist:
         return not self._failed and not self.job
 
     def avoids(self, task: int, machine: int) -> bool:
-        """Whether no instance of the task should run on a machine."""
+        """Return whether ``machine`` is blacklisted for the task or for the whole job."""
         return machine in self.job or machine in self._by_task.get(task, ())
 
     def of(self, task: int) -> tuple[int, ...]:

@@ -1,6 +1,6 @@
-"""Commit tracker of a job: results in its snapshot, those being written, and those for the next one (F10).
+"""Tracks which of a job's results are in its snapshot, being written, or queued for the next one (F10).
 
-All results that arrive while a snapshot is being written go into the next one together.
+All results that arrive while a snapshot is being written go into the next snapshot together.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _Entry = tuple[Piece, int, int]
 
 
 class OutputReferences:
-    """The outputs on local disks that consumers still need. Each task comes after the tasks that it reads from."""
+    """Tracks which local-disk outputs consumers still need. ``tasks`` must be in dependency order."""
 
     def __init__(self, tasks: Sequence[TaskMaster]) -> None:
         self._tasks = tasks
@@ -34,8 +34,7 @@ class OutputReferences:
         return any(task.table.done < task.table.count for task in self._readers[number])
 
     def may_be_needed(self) -> list[bool]:
-        """For each task, whether its output may still be needed, also if the output of its consumers is lost before it
-        is read."""
+        """Return, per task, whether its output may still be needed, including to recompute lost consumer output."""
         may = [False] * len(self._tasks)
         for number in range(len(self._tasks) - 1, -1, -1):
             may[number] = any(
@@ -46,7 +45,10 @@ class OutputReferences:
 
 
 class CommitTracker:
-    """Tracks results on their way into the snapshot. ``references``: which outputs on local disks may still be needed."""
+    """Tracks results until they are committed to the snapshot.
+
+    ``references`` tells which outputs on local disks may still be needed.
+    """
 
     def __init__(self, tasks: Sequence[TaskMaster], attempt: int, references: OutputReferences) -> None:
         self._tasks = tasks
@@ -66,7 +68,7 @@ class CommitTracker:
         self.is_urgent = False
 
     def ended(self, piece: Piece, machine: int, worker: int) -> None:
-        """An instance has a valid result."""
+        """Queue an instance's valid result for the next snapshot."""
         self._ended.append((piece, machine, worker))
         self.dirty = True
         table = self._tasks[piece[0]].table
@@ -74,12 +76,12 @@ class CommitTracker:
             self.is_urgent = True
 
     def lost(self) -> None:
-        """The output of an instance that has ended is lost."""
+        """Record that a finished instance's output was lost, so that a new snapshot is needed."""
         self.changes += 1
         self.dirty = self._has_losses = True
 
     def start(self) -> Snapshot:
-        """The snapshot to write now."""
+        """Build and return the next snapshot to write, and mark its new results as in flight."""
         self._number += 1
         self.dirty = self.is_urgent = False
         self._in_flight, self._ended = self._ended, []
@@ -109,7 +111,7 @@ class CommitTracker:
         )
 
     def saved(self) -> list[_Entry]:
-        """The snapshot is durable: its results are committed, unless they have been lost meanwhile."""
+        """Commit and return the results in the snapshot that just became durable, except those lost meanwhile."""
         in_flight, self._in_flight = self._in_flight, []
         committed: list[_Entry] = []
         for entry in in_flight:

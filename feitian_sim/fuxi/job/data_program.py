@@ -18,7 +18,7 @@ from feitian_sim.kernel import SimulatedError, record
 
 
 class ContentMissing(SimulatedError):
-    """A program that runs on data reads a file of which only the size is known."""
+    """Raised when a program needs the content of a file for which only the size is simulated."""
 
 
 class Content(Protocol):
@@ -26,12 +26,14 @@ class Content(Protocol):
 
     @property
     def size_bytes(self) -> int:
-        """Its size as it is stored and sent."""
+        """The size of the content when it is stored or sent."""
         ...
 
     def part(self, pattern: Pattern, number: int, parts: int) -> Content:
-        """The part for one of several readers. Along a shuffle, the same key is in the part of the same number in all
-        outputs; otherwise, the parts follow each other."""
+        """Return part ``number`` of ``parts``, for one of several readers.
+
+        In a shuffle, a given key has the same part number in every output. Otherwise the parts are consecutive ranges.
+        """
         ...
 
 
@@ -39,8 +41,8 @@ class Content(Protocol):
 class DataOutput:
     """The result of an instance: its compute time on a healthy core, and its output.
 
-    ``files``: the files that it writes if its task writes to Pangu, each as a suffix for the instance's file name and the
-    content. If empty, one file holds all of the content.
+    ``files`` lists the files to write if the task writes to Pangu, as (file name suffix, content) pairs. If it is empty,
+    one file holds all of the content.
     """
 
     compute_ns: int
@@ -58,11 +60,11 @@ class DataProgram(Protocol):
         files: Sequence[tuple[Split, Content]],
         taken: Mapping[tuple[str, Pattern], Sequence[Content]],
     ) -> DataOutput:
-        """The result of an instance.
+        """Run one instance and return its result.
 
-        ``files``: its parts of files, each with the content of the whole file; they are offered whole, even if it reads
-        only some columns. ``taken``: by earlier task and pattern, what it has read of each of their instances. Raises
-        :class:`~feitian_sim.kernel.SimulatedError` when the instance fails.
+        ``files`` holds the instance's file splits, each with the content of the whole file; they are offered whole, even
+        if the instance reads only some columns. ``taken`` maps each (upstream task, pattern) to the content read from
+        each instance of that task. Raises :class:`~feitian_sim.kernel.SimulatedError` when the instance fails.
         """
         ...
 
@@ -82,7 +84,7 @@ class JobCommitter(Protocol):
 
 @record
 class DataRead:
-    """What an instance reads of an earlier task: the same part of each of its outputs."""
+    """Identifies the part that an instance reads from every output of an upstream task."""
 
     task: str
     pattern: Pattern
@@ -92,7 +94,11 @@ class DataRead:
 
 @record
 class DataWork:
-    """What an instance needs to run on data. ``reads``: one for each of its offers; ``contents``: of the cell's files."""
+    """The program and inputs that an instance needs to run on real data.
+
+    ``reads`` has one entry per offer of upstream outputs. ``contents`` maps the paths of the cell's files to their
+    content.
+    """
 
     program: DataProgram
     sight: InstanceSight
@@ -100,7 +106,7 @@ class DataWork:
     contents: dict[str, Content]
 
     def files(self) -> list[tuple[Split, Content]]:
-        """The instance's parts of files with the content of each file. Raises :class:`ContentMissing`."""
+        """Return the instance's file splits, each with its file's content. Raises :class:`ContentMissing`."""
         for split in self.sight.files:
             if split.path not in self.contents:
                 raise ContentMissing(f"of {split.path} only the size is known, and no content")

@@ -72,7 +72,7 @@ class ResourceConfig(StrictModel):
         return self
 
     def amounts(self) -> dict[str, int]:
-        """Named amounts in the units of resource vectors."""
+        """Return the resource amounts by name, in the units of resource vectors."""
         physical = {"cpu": max(1, round(self.cpu * 1000)), "memory": self.memory, "storage": self.storage}
         models = (self.gpu_model,) if isinstance(self.gpu_model, str) else self.gpu_model or ()
         gpus = gpus_requested(0 if self.gpu is None else max(1, round(self.gpu * ONE_GPU)), models)
@@ -96,7 +96,7 @@ class EdgeConfig(StrictModel):
 
 
 def _edges(value: Any) -> Any:
-    """Accepts ``map``, ``[map, filter]`` and ``{map: stream}`` beside the full form."""
+    """Expand the shorthands ``map``, ``[map, filter]`` and ``{map: stream}`` into a mapping of edges."""
     if isinstance(value, str):
         return {value: {}}
     if isinstance(value, (list, tuple)):
@@ -115,7 +115,7 @@ Edge = Annotated[EdgeConfig, BeforeValidator(_edge)]
 
 
 class InputConfig(StrictModel):
-    """Files that a task reads from Pangu; its instances share their bytes in splits."""
+    """The Pangu files that a task reads; they are divided into splits among its instances."""
 
     files: tuple[str, ...] = Field(
         min_length=1, description="Paths in Pangu; ``*`` and ``?`` in the last part are wildcards."
@@ -163,7 +163,7 @@ class OutputConfig(StrictModel):
 
 
 class SortConfig(StrictModel):
-    """The sort of what the instances of a task read: an external merge sort (:mod:`.external_sort`)."""
+    """Settings for the external merge sort of each instance's input (:mod:`.external_sort`)."""
 
     memory: Ratio = Field(
         default=0.7,

@@ -33,14 +33,15 @@ class Order(NamedTuple):
 
     @property
     def piece(self) -> Piece:
-        """The name of this piece of work."""
+        """The (task, instance, attempt) tuple that identifies this piece of work."""
         return self.task, self.instance, self.attempt
 
 
 class Attempt(NamedTuple):
-    """An attempt of an instance that has ended.
+    """A finished attempt of an instance.
 
-    ``held_ns``: how long its worker had it, as the JobMaster measured; -1 if unknown. ``output``: what a result contains.
+    ``held_ns`` is how long it was assigned to its worker, as measured by the JobMaster; -1 if unknown. ``output`` is the
+    output reported in its result.
     """
 
     task: int
@@ -58,7 +59,7 @@ class Attempt(NamedTuple):
 
 @dataclass(slots=True)
 class Effects(WorkerEffects[int]):
-    """All decisions after an event, each kind in its order."""
+    """The JobMaster's decisions after an event, grouped by kind and in order within each kind."""
 
     wants: list[Want] = field(default_factory=list)
     orders: list[Order] = field(default_factory=list)

@@ -22,7 +22,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class ExternalSort:
-    """An external merge sort: its memory, its merges, and how it reads what it sorts."""
+    """The parameters of an external merge sort: memory, merge fan-in and read sizes."""
 
     #: Memory for the data that is being sorted.
     memory_bytes: int
@@ -56,5 +56,5 @@ class ExternalSort:
         return size_bytes * depths // runs
 
     def reads(self, size_bytes: int) -> int:
-        """Pieces in which merges read this much data."""
+        """Return the number of disk reads that the merges need for ``size_bytes`` of data."""
         return -(-size_bytes // self.read_bytes)

@@ -45,9 +45,9 @@ class TaskEnded(Fact):
 class JobEnded(Fact):
     """A JobMaster reports that its job has ended.
 
-    Times are means. For a worker: from the start command until it is ready. For an instance: the time that its JobMaster
-    measured, minus the time on its worker. ``critical_ns``: the longest path through the graph, where each task takes as
-    long as its longest instance computes.
+    ``worker_start_ns`` is the mean time from a worker's start command until it is ready. ``instance_overhead_ns`` is the
+    mean of an instance's time as measured by the JobMaster minus its time on the worker. ``critical_ns`` is the longest
+    path through the graph, where each task takes as long as its longest instance computes.
     """
 
     job: str
@@ -74,10 +74,10 @@ class JobEnded(Fact):
 
 @fact("fuxi.job_decisions", canonical=False)
 class JobDecisions(Fact):
-    """The work of a JobMaster whose job has ended: how many instances it scheduled, and how long it took to decide.
+    """The number of instances that a finished job's JobMaster scheduled, and the time it spent deciding.
 
-    Decision time runs from when the JobMaster knows of free workers until all of them have their instances, including
-    the wait for a core of its machine. Events of different instants are decided on different cores.
+    Decision time runs from when the JobMaster learns of free workers until all of them have instances, including the wait
+    for a CPU core. Events at different instants are decided on different cores.
     """
 
     job: str
@@ -88,10 +88,10 @@ class JobDecisions(Fact):
 
 @fact("fuxi.job_open", canonical=False)
 class JobOpen(Fact):
-    """At the end of a run: the state of a job that has not ended, as its last JobMaster that was ready knows it.
+    """The state of an unfinished job at the end of a run, as known to its last ready JobMaster.
 
-    Columns are those of ``fuxi.job_ended`` and ``fuxi.job_decisions``, as far as they are known. ``starting``: workers
-    that were not ready yet, and the sum of the times since they were requested.
+    The columns are those of ``fuxi.job_ended`` and ``fuxi.job_decisions``, as far as they are known. ``starting`` counts
+    the workers that were not ready yet, and ``starting_ns`` sums the times since they were requested.
     """
 
     job: str
@@ -127,8 +127,10 @@ class InstanceOpen(Fact):
 
 @fact("fuxi.instance_ended", canonical=False)
 class InstanceEnded(Fact):
-    """An attempt of an instance has ended. ``reason``: the reason if it was not ok; ``raced``: the other attempt was
-    faster."""
+    """An attempt of an instance has ended.
+
+    ``reason`` says why it did not succeed; ``raced`` means that the other attempt finished first.
+    """
 
     job: str
     task: str
@@ -192,8 +194,11 @@ class OutputLost(Fact):
 
 @fact("fuxi.task_planned", canonical=False, detail=True)
 class TaskPlanned(Fact):
-    """An attempt of a JobMaster knows a task. ``after``, ``along``: numbers, joined by commas, of the tasks that must
-    be done before, and of those whose output it reads while they run. ``vector``: the resources of a worker."""
+    """A JobMaster attempt has planned a task.
+
+    ``after`` lists the tasks that must finish first, and ``along`` the tasks whose output it streams; both are
+    comma-separated task numbers. ``vector`` is the resources of one worker.
+    """
 
     app: str
     incarnation: int
@@ -208,8 +213,10 @@ class TaskPlanned(Fact):
 
 @fact("fuxi.instance_drawn", canonical=False, detail=True)
 class InstanceDrawn(Fact):
-    """The computing time of an instance on a healthy machine, as an attempt of a JobMaster knows it; emitted after its
-    task's plan."""
+    """The compute time that a JobMaster attempt drew for an instance, assuming a healthy machine.
+
+    Emitted after the plan of the instance's task.
+    """
 
     app: str
     incarnation: int
@@ -220,8 +227,7 @@ class InstanceDrawn(Fact):
 
 @fact("fuxi.instance_restored", canonical=False, detail=True)
 class InstanceRestored(Fact):
-    """A later attempt of a JobMaster has read from the snapshot that an instance is done; emitted before its
-    ``fuxi.job_started``."""
+    """A restarted JobMaster found an instance marked done in the snapshot; precedes ``fuxi.job_started``."""
 
     app: str
     incarnation: int
@@ -231,7 +237,7 @@ class InstanceRestored(Fact):
 
 @fact("fuxi.instance_ordered", canonical=False, detail=True)
 class InstanceOrdered(Fact):
-    """A JobMaster has decided that a worker runs an instance."""
+    """A JobMaster has assigned an instance to a worker."""
 
     app: str
     incarnation: int

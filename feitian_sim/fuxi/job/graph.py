@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
 
 def graph_of(after: Mapping[str, Sequence[str]]) -> nx.DiGraph[str]:
-    """Edges from each task to the tasks that depend on it."""
+    """Build a directed graph with an edge from each task to each task that depends on it."""
     import networkx as nx  # A tenth of all imports, so only where there are jobs.
 
     graph: nx.DiGraph[str] = nx.DiGraph()
@@ -20,7 +20,7 @@ def graph_of(after: Mapping[str, Sequence[str]]) -> nx.DiGraph[str]:
 
 
 def cycle_message(after: Mapping[str, Sequence[str]]) -> str:
-    """The edges of a cycle, as text; empty when there is none."""
+    """Return an error message that describes a dependency cycle, or "" if there is none."""
     import networkx as nx
 
     graph = graph_of(after)
@@ -33,7 +33,7 @@ def cycle_message(after: Mapping[str, Sequence[str]]) -> str:
 
 
 def order_of(after: Mapping[str, Sequence[str]]) -> list[str]:
-    """The tasks, each after all tasks that it depends on; otherwise in the order of the description."""
+    """Return the tasks in topological order, breaking ties by their order in the job description."""
     import networkx as nx
 
     place = {name: number for number, name in enumerate(after)}
@@ -41,7 +41,7 @@ def order_of(after: Mapping[str, Sequence[str]]) -> list[str]:
 
 
 def critical_path(after: Mapping[str, Sequence[str]], duration_ns: Mapping[str, int]) -> tuple[int, list[str]]:
-    """The longest path through the graph by the duration of the tasks: no run can be shorter."""
+    """Return the length and tasks of the longest path by task duration, a lower bound on the job's runtime."""
     end_ns: dict[str, int] = {}
     previous: dict[str, str | None] = {}
     for name in order_of(after):

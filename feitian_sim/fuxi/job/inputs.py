@@ -49,7 +49,7 @@ def _splits(task: TaskPlan, pattern: str, client: PanguClient) -> Generator[Any,
 
 
 def cut(path: str, located: Located, split_bytes: int) -> list[Split]:
-    """The splits of a file: single chunks, or several chunks or parts of them that make ``split_bytes``."""
+    """Divide a file into splits of ``split_bytes``, or into one split per chunk if that is 0."""
     found: list[Split] = []
     offset = 0
     chunks: list[tuple[int, int, tuple[int, ...]]] = []
@@ -68,7 +68,7 @@ def cut(path: str, located: Located, split_bytes: int) -> list[Split]:
 
 
 def _best(chunks: Sequence[tuple[int, int, tuple[int, ...]]], first: int, start: int, end: int) -> tuple[int, ...]:
-    """The machines that store most of a range of bytes; if it lies in one chunk, that chunk's machines."""
+    """Return the machines that store the most bytes of the range from ``start`` to ``end``."""
     there: dict[int, int] = {}
     for launch, length, machines in chunks[first:]:
         if launch >= end:

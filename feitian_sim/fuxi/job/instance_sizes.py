@@ -1,8 +1,7 @@
-"""Instance sizes, what each one reads, computes and writes: arrays by instance number, known before any instance
-runs.
+"""The input size, compute time and output size of each instance, calculated before any instance runs.
 
-The sizes follow from the plan, the splits of the input files and the job's own random streams. So they are the same for
-every attempt of a JobMaster and every attempt of an instance.
+The sizes are arrays indexed by instance number. They follow from the plan, the splits of the input files and the job's
+own random streams, so they are the same for every attempt of a JobMaster and every attempt of an instance.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ Ints = npt.NDArray[np.int64]
 
 @dataclass(frozen=True, slots=True)
 class TaskSizes:
-    """The sizes of one task's instances."""
+    """The input bytes, compute times and output bytes of one task's instances."""
 
     input_bytes: Ints
     compute_ns: Ints
@@ -40,7 +39,7 @@ class TaskSizes:
 
 
 def sizes_of(plan: JobPlan, splits: Sequence[Sequence[Split]], stream: Stream) -> list[TaskSizes]:
-    """The sizes of all tasks; ``splits``: for each task, in the order of its files."""
+    """Return the instance sizes of every task. ``splits`` holds each task's input splits, in file order."""
     sized: list[TaskSizes] = []
     for task, parts in zip(plan.tasks, splits, strict=True):
         count = task.instances or max(1, len(parts))
@@ -85,7 +84,7 @@ def taken(edge: EdgePlan, output_bytes: Ints, consumers: int) -> Ints:
 
 
 def sources_of(edge: EdgePlan, consumer: int, producers: int, consumers: int) -> tuple[int, int]:
-    """The producers whose output a consumer reads a part of: the first, and the one after the last."""
+    """Return the half-open range of producer instances whose output ``consumer`` reads from."""
     if edge.pattern == "none":
         return 0, 0
     if edge.pattern != "one-to-one":
@@ -128,7 +127,7 @@ def _amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: St
 def _requested(
     plan: JobPlan, task: TaskPlan, offered: Ints, dealt: tuple[tuple[Split, ...], ...], takes: Sequence[Ints]
 ) -> TaskSizes:
-    """The sizes that the user's program returns for each instance."""
+    """Ask the user's program for each instance's read size, compute time and output size."""
     program = task.program
     assert program is not None, f"{task.name} has no program"
     before = [plan.tasks[edge.source].name for edge in task.edges]

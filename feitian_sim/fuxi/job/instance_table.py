@@ -22,7 +22,7 @@ NONE = -1
 
 
 class InstanceTable:
-    """The rows of one task, with a count of each state."""
+    """A table with one row per instance of a task, plus the number of instances in each state."""
 
     def __init__(self, instances: int, first_attempt: int) -> None:
         self.count = instances
@@ -69,7 +69,7 @@ class InstanceTable:
         return self.by_state[COMMITTED]
 
     def has_result_of(self, instance: int, attempt: int) -> bool:
-        """Whether the valid result of an instance is that of an attempt."""
+        """Return whether the accepted result of ``instance`` came from ``attempt``."""
         return self.state[instance] >= ENDED and self.attempt[instance] == attempt
 
     def on(self, machine: int) -> Ints:
@@ -81,7 +81,7 @@ class InstanceTable:
         return np.flatnonzero(np.asarray(self.state) == state)
 
     def finish(self, duration_ns: int) -> None:
-        """An attempt has succeeded after this time."""
+        """Record a successful attempt that took ``duration_ns``."""
         self.finished += 1
         self.finished_ns += duration_ns
 

@@ -62,7 +62,7 @@ class TaskInput:
 
 @record
 class InstanceWork:
-    """The work of one attempt of an instance. Running does not change it."""
+    """The work for one attempt of an instance. Running it does not modify this object."""
 
     piece: Piece
     task: TaskInput
@@ -143,7 +143,7 @@ class _Run:
         self._pull(0)
 
     def _pull(self, number: int) -> None:
-        """Read the outputs along one of the task's edges, then along the next."""
+        """Fetch the upstream outputs for edge ``number``, then continue with the next edge."""
         work = self._work
         self._have = 0
         if number == len(work.task.edges):
@@ -196,7 +196,7 @@ class _Run:
             self._pull_offer(offer, pulled)
 
     def _pull_content(self, offer: Offer, read: DataRead, done: Callable[[tuple[int, ...]], object]) -> None:
-        """Pull outputs with their content; each has the size that it really has for this instance."""
+        """Fetch the offered outputs with their content, using the real size of this instance's part of each."""
         before = self._parts(offer, read)
         sizes = [1 if part is None else max(1, part.size_bytes) for part in before]
         real = Offer(offer.app, offer.task, offer.instances, offer.machines, np.array(sizes, dtype=np.int64))
@@ -222,7 +222,7 @@ class _Run:
         return [None if content is None else content.part(read.pattern, read.number, read.parts) for content in found]
 
     def _pull_offer(self, offer: Offer, pulled: Callable[[tuple[int, ...]], object]) -> None:
-        """Pull its part of each output; every part is one access of a disk, or several where the task sorts."""
+        """Fetch this instance's part of each output; a part costs one disk access, or several if the task sorts."""
         task, instance = self._work.task, self._work.piece[1]
         parts = Parts(instance, 0, 1) if task.sort is None else Parts(instance, task.sort.part_bytes, task.sort.moves)
         task.shuffles.pull(self._context.machine, self._context.owner, offer, task.instances, pulled, parts)
@@ -317,7 +317,7 @@ class _Run:
 
 
 def _bit_mask(positions: Ints) -> int:
-    """The number in which exactly these bits are set."""
+    """Return an integer with exactly the bits at ``positions`` set."""
     bits = np.bincount(positions).astype(np.bool_)
     return int.from_bytes(np.packbits(bits, bitorder="little").tobytes(), "little")
 

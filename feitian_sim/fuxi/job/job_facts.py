@@ -39,7 +39,7 @@ from feitian_sim.kernel import Simulation
 
 
 class JobRecorder:
-    """The facts of one attempt of one job's master."""
+    """Emits the facts for one attempt of a job's JobMaster."""
 
     def __init__(self, sim: Simulation, app: str, core: JobMaster, machines: Sequence[Machine]) -> None:
         self._sim = sim
@@ -61,7 +61,7 @@ class JobRecorder:
         }
 
     def started(self) -> None:
-        """The JobMaster is ready to run the job."""
+        """Emit ``JobStarted``: the JobMaster is ready to run the job."""
         tasks = self._core.tasks
         instances = sum(task.table.count for task in tasks)
         committed = sum(task.table.committed for task in tasks)
@@ -69,7 +69,7 @@ class JobRecorder:
         self._sim.emit(JobStarted(self._app, self._core.attempt, *known))
 
     def planned(self) -> None:
-        """The JobMaster knows its tasks, and which instances are committed."""
+        """Emit the detail facts for the planned tasks, their compute times and the already committed instances."""
         if self._sim.facts.wants(TaskPlanned):
             self._emit_tasks()
         if self._sim.facts.wants(InstanceDrawn):
@@ -96,7 +96,7 @@ class JobRecorder:
                 self._sim.emit(InstanceRestored(self._app, self._core.attempt, task.number, instance))
 
     def ready(self, workers: Iterable[int]) -> None:
-        """Workers are ready."""
+        """Record the startup time of workers that have become ready."""
         for worker in workers:
             requested_ns = self._starting.pop(worker, None)
             if requested_ns is not None:
@@ -118,7 +118,7 @@ class JobRecorder:
             self._overhead_ns += held_ns - read_ns - compute_ns - write_ns
 
     def effects(self, effects: Effects) -> None:
-        """The core has made decisions."""
+        """Emit the facts for the JobMaster's latest decisions, and update the totals."""
         for workers in effects.starts.values():
             for worker in workers:
                 self._starting[worker] = self._sim.now
@@ -168,7 +168,7 @@ class JobRecorder:
                 facts.emit_at(ended_ns, reported)
 
     def ended(self, ok: bool, reason: str, snapshots: int) -> None:
-        """The job has ended."""
+        """Emit ``JobEnded`` with the job's outcome and totals."""
         core = self._core
         computed = {task.plan.name: self._compute_ns(task) for task in core.tasks}
         longest = {name: int(times_ns.max()) for name, times_ns in computed.items()}
@@ -196,7 +196,7 @@ class JobRecorder:
         return times_ns
 
     def _sums(self) -> dict[str, int]:
-        """The numbers of all instances and workers so far."""
+        """Return the instance and worker statistics so far, keyed by fact field name."""
         tasks = self._core.tasks
         return {
             "instances": sum(task.table.count for task in tasks),
@@ -212,7 +212,7 @@ class JobRecorder:
         }
 
     def open(self, scheduled: int, deciding_ns: int) -> None:
-        """The run has ended before the job: emit the job's progress and its running instances."""
+        """Emit the progress and running instances of a job that is unfinished at the end of the run."""
         core, now_ns = self._core, self._sim.now
         starting = [
             now_ns - requested_ns for worker, requested_ns in self._starting.items() if worker in core.pool.workers

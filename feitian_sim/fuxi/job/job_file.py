@@ -23,7 +23,7 @@ _SHAPES: Mapping[str, type[BaseModel]] = {
 
 
 def read_job(file: Path) -> JobDescription:
-    """The job of a file. Raises :class:`ScenarioError` with all errors in it."""
+    """Read a job description from ``file``. Raises :class:`ScenarioError` listing all errors in the file."""
     try:
         text = file.read_text(encoding="utf-8")
     except (OSError, UnicodeDecodeError) as error:
@@ -56,7 +56,7 @@ def job_of(data: Any, source: str = "job") -> JobDescription:
 
 
 def _line(data: Any, place: Sequence[int | str], message: str, source: str) -> str:
-    """``file:line: key: message``; the line is that of the innermost key that the file has."""
+    """Format an error as ``file:line: key: message``, using the line of the innermost key in the file."""
     line, at = None, data
     for key in place:
         where = getattr(at, "lc", None)

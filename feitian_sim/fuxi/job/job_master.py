@@ -68,7 +68,7 @@ class JobMaster:
         return self.pool.effects
 
     def take_effects(self) -> Effects:
-        """Return the decisions, and start a new list."""
+        """Return the pending decisions and clear them."""
         effects, self.pool.effects = self.pool.effects, Effects()
         return effects
 
@@ -92,15 +92,14 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def restore(self, snapshot: Snapshot | None, holdings: Mapping[tuple[int, int], int]) -> None:
-        """Start a later attempt from the snapshot, and from the units of each (task, machine) that the FuxiMaster
-        counts."""
+        """Restore a later attempt's state from the snapshot and the FuxiMaster's unit counts per (task, machine)."""
         self._holdings = dict(holdings)
         self.pool.is_held = True
         if snapshot is not None:
             self.commits.restore(snapshot)
 
     def adopt(self, machine: int, states: Iterable[WorkerState], kept: Iterable[Result], now_ns: int) -> None:
-        """Take over what a machine reports: workers of an earlier attempt, and results that are not in the snapshot."""
+        """Adopt an earlier attempt's workers on ``machine``, and their results that are not in the snapshot."""
         for state in states:
             self._adopt(machine, state, now_ns)
         self.results(machine, kept, now_ns)
@@ -131,7 +130,7 @@ class JobMaster:
             self.pool.stop(worker)
 
     def finish_recovery(self, now_ns: int) -> None:
-        """Resume the job once all machines have reported or timed out. Granted units without a worker get one."""
+        """Resume the job after all machines have reported or timed out, and start workers for unused grants."""
         self.pool.is_held = False
         for task in self.tasks:
             task.fill()
@@ -148,7 +147,7 @@ class JobMaster:
     # From the FuxiMaster
 
     def granted(self, number: int, machine: int, count: int, now_ns: int) -> None:
-        """Units of a task are granted on a machine."""
+        """Handle ``count`` units granted to task ``number``: start the workers needed, and return the surplus."""
         task = self.tasks[number]
         task.granted(machine, count)
         room = 0 if self.is_over else max(0, task.needed() - len(task.workers))
@@ -161,7 +160,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def taken_back(self, number: int, machine: int, count: int, now_ns: int) -> None:
-        """Units of a task are revoked on a machine. Idle workers end first, then the most recently assigned."""
+        """Handle revoked units of task ``number``: stop idle workers first, then the most recently assigned."""
         there = [worker for worker in self.pool.on(machine) if worker.task == number]
         there.sort(key=lambda worker: (worker.instance != NONE, worker.ready, -worker.given_ns, -worker.number))
         for worker in there[:count]:
@@ -171,12 +170,12 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def reclaim_requested(self, number: int, machine: int, count: int, now_ns: int) -> None:
-        """Units of a task are to be given back between two instances, since others have less than their fair share."""
+        """Release ``count`` units of task ``number`` as instances finish, so others can reach their fair share."""
         self.pool.reclaim(machine, number, count)
         self.pool.settle(now_ns)
 
     def lost(self, machine: int, now_ns: int) -> None:
-        """A machine is lost, with its workers and all output on its disks."""
+        """Handle a lost machine: remove its workers, and rerun instances whose output there is still needed."""
         for worker in self.pool.on(machine):
             self._remove(worker, "machine lost", now_ns)
         for key in [key for key in self._holdings if key[1] == machine]:
@@ -188,7 +187,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def output_lost(self, number: int, machine: int, now_ns: int) -> None:
-        """The output of a task on a machine's disks is lost: those instances must run again."""
+        """Requeue the instances of task ``number`` whose output on ``machine`` was lost."""
         task = self.tasks[number]
         for instance in task.table.on(machine).tolist():
             if task.table.state[instance] == COMMITTED:
@@ -206,7 +205,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def enabled(self, machine: int, now_ns: int) -> None:
-        """A machine that was disabled may be used again."""
+        """Allow a previously disabled machine to be used again."""
         self.pool.closed.pop(machine, None)
         for task in self.tasks:
             self.pool.touched[task.number] = None
@@ -215,7 +214,7 @@ class JobMaster:
     # From workers and Tubos
 
     def workers_ready(self, machine: int, number: int, workers: Iterable[int], now_ns: int) -> None:
-        """Workers of a task are ready and idle."""
+        """Mark workers of task ``number`` as ready, and assign instances to them."""
         for name in workers:
             worker = self.pool.workers.get(name)
             if worker is None:
@@ -229,7 +228,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def workers_gone(self, machine: int, workers: Iterable[int], reason: str, now_ns: int) -> None:
-        """Workers have exited unexpectedly, or did not start."""
+        """Handle workers that exited unexpectedly or failed to start."""
         for name in workers:
             worker = self.pool.workers.get(name)
             if worker is None:
@@ -243,7 +242,10 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def handed_back(self, unbegun: Iterable[tuple[int, Piece]], now_ns: int) -> None:
-        """Workers have ended a batch without these instances; :meth:`results` of the same report comes next."""
+        """Requeue the instances that workers returned unstarted from their batches.
+
+        Call :meth:`results` for the same report next.
+        """
         for name, (number, instance, attempt) in unbegun:
             worker = self.pool.workers.get(name)
             if worker is None or not worker.has(instance, attempt):
@@ -256,7 +258,7 @@ class JobMaster:
             self.pool.touched[number] = None
 
     def results(self, machine: int, results: Iterable[Result], now_ns: int) -> None:
-        """Instances have ended."""
+        """Process the results of finished attempts on ``machine``, and give the freed workers new instances."""
         pool = self.pool
         for result in results:
             number, instance, attempt = result.piece
@@ -343,7 +345,7 @@ class JobMaster:
     # alone.
 
     def _instance_failed(self, task: TaskMaster, instance: int, machine: int, reason: str) -> None:
-        """An attempt of an instance failed on a machine."""
+        """Record a failed attempt; blacklist the machine or fail the job if the failure limits are reached."""
         self.failed_attempts += 1
         task.table.failures[instance] += 1
         if self._blacklist.instance_failed(task.number, instance, machine):
@@ -353,7 +355,7 @@ class JobMaster:
             self.pool.end(False, f"instance {instance} of task {task.plan.name} failed {times} times: {reason}")
 
     def _worker_failed(self, task: TaskMaster, worker: int, machine: int, reason: str) -> None:
-        """A worker did not start on a machine."""
+        """Record a worker that failed to start; blacklist the machine or fail the job if a limit is reached."""
         if reason == "no-package":
             task.without_package += 1
             times = task.without_package
@@ -402,7 +404,7 @@ class JobMaster:
         return self.streams.must_be_watched
 
     def saved(self, now_ns: int) -> None:
-        """The last snapshot is durable: its results are committed."""
+        """Commit the results in the snapshot that just became durable, and advance the job."""
         effects = self.effects
         for piece, machine, worker in self.commits.saved():
             effects.committed.append(piece)
@@ -447,7 +449,7 @@ class JobMaster:
         return source.ready and (task.was_started or source.table.committed >= min(enough, source.table.count))
 
     def _remove(self, worker: Worker, reason: str, now_ns: int, *, failed: bool = False) -> None:
-        """A worker has ended, and with it the instance that it ran."""
+        """Remove a worker that has exited, and end the attempt that it was running."""
         task = self.tasks[worker.task]
         backup = task.backups.get(worker.instance) == worker.number
         given_ns = worker.given_ns

@@ -1,5 +1,7 @@
-"""Messages between running instances and their JobMaster, beside work and results. Docstrings name sender and
-receiver."""
+"""Messages between running instances and their JobMaster, other than work assignments and results.
+
+Each docstring names the sender and the receiver.
+"""
 
 from __future__ import annotations
 
@@ -11,10 +13,10 @@ from feitian_sim.fuxi.messages import per_item
 
 @dataclass(frozen=True, slots=True)
 class AskOutputs:
-    """Instance to JobMaster: which outputs of an edge are new?
+    """Instance to JobMaster: request the outputs on an edge that the instance has not fetched yet.
 
-    ``have``: one bit for each producer whose output it has. ``gone``: machines that did not have the output that they
-    should have.
+    ``have`` is a bitmap of the producers whose output it has fetched. ``gone`` lists the machines on which an expected
+    output was missing.
     """
 
     app: str
@@ -32,9 +34,10 @@ class AskOutputs:
 
 @dataclass(frozen=True, slots=True)
 class OutputsAre:
-    """JobMaster to instance: these outputs are new; ``is_all``: with them the instance has everything.
+    """JobMaster to instance: an offer of new outputs. ``is_all`` means that no further outputs will follow.
 
-    ``must_release``: the producers of the missing outputs wait for workers, so the instance must end and free its own.
+    ``must_release`` means that the producers of the missing outputs are waiting for workers, so the instance must end and
+    release its worker.
     """
 
     offer: Offer

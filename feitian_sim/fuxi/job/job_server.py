@@ -163,7 +163,7 @@ class JobServer(AppMasterServer):
             self.calls.query(name, partial(self._reconciled, place, [number for number, ready in known.items() if ready]))
 
     def _reconciled(self, place: int, known: list[int], reply: WorkersAre) -> None:
-        """Reconcile with a machine's reply: workers that were ready at the query but do not run there are gone."""
+        """Reconcile workers with a machine's reply; ``known`` workers missing from the reply count as gone."""
         there = {state.worker: state.unit for state in reply.workers}
         self.update_core("results", place, reply.kept)
         self.update_core("workers_gone", place, [number for number in known if number not in there], "vanished")
@@ -190,7 +190,7 @@ class JobServer(AppMasterServer):
         self._reported(Report(call, message.machine, workers), "results", message.results)
 
     def _reported(self, report: Report, method: str, *args: Any) -> None:
-        """Pass a report of workers to the core, and reply with their next instances."""
+        """Pass a report from workers to the core's ``method``, and reply with the workers' next instances."""
         self._report = report
         self.update_core(method, self._place(report.machine), *args)
         if self._report is not None:

@@ -32,7 +32,7 @@ class LocalOutputs:
         datacenter.on_change(self._changed)
 
     def disk_for(self, machine: Machine, size_bytes: int) -> Disk | None:
-        """The disk for the next output of this size: each disk in turn, without those that are too full."""
+        """Pick a disk for the next output in round-robin order, skipping disks without ``size_bytes`` free."""
         disks = machine.disks
         turn = self._next_disk.get(machine.index, machine.index)
         for step in range(len(disks)):
@@ -80,7 +80,7 @@ class LocalOutputs:
         return all(self.disk_of(app, machine, task, instance) is not None for instance in instances)
 
     def end(self, app: str) -> None:
-        """The application has ended: remove its outputs."""
+        """Delete the outputs of an application that has ended."""
         for machine in self._apps.pop(app, ()):
             for there in self._held.get(machine, {}).pop(app, {}).values():
                 self._release(there)

@@ -32,14 +32,14 @@ def _ended(tables: Tables, *, ok: bool, settled: bool = False) -> dict[str, Colu
 
 
 def open_jobs(tables: Tables) -> dict[str, float]:
-    """The jobs that had not ended, and when each was submitted; also those that no FuxiMaster has answered."""
+    """Return the submission time of each unfinished job, including jobs that no FuxiMaster has answered."""
     ended = dict.fromkeys(tables.column(_ENDED, "app").tolist())
     since = {**_waited_for(tables), **_submissions(tables)}
     return {job: since_s for job, since_s in since.items() if job not in ended}
 
 
 def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
-    """Jobs that loads are waiting for, and since when; ``steady``: only those of continuing loads."""
+    """Return the start time of each job that a load still awaits; ``steady`` keeps only ongoing loads."""
     jobs = rows(tables.columns("run.unfinished"), ends_as=_ENDED)
     if not jobs:
         return {}
@@ -49,9 +49,9 @@ def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
 
 
 def _with_open(tables: Tables, ended: Column | None, so_far: Mapping[str, float]) -> Durations | None:
-    """Combine the values of ended jobs with the values so far of open jobs (given by name).
+    """Combine the final values of finished jobs with ``so_far``, the partial values of unfinished jobs.
 
-    If no job has ended, the jobs of a continuing load may never end either, so their values are lower bounds too.
+    If no job has finished, the jobs of an ongoing load may never finish either, so their values are lower bounds too.
     """
     if ended is None and not so_far:
         return None
@@ -128,7 +128,7 @@ def _master_starts(tables: Tables) -> Durations | None:
 
 
 def _mean(column: str, weight: str, *, with_open: bool = True) -> Callable[[Tables], float | None]:
-    """Mean of a column that holds the mean of each job, weighted by the column that counts its values."""
+    """Return a metric that averages the per-job means in ``column``, weighted by the counts in ``weight``."""
 
     def measured(tables: Tables) -> float | None:
         found = [tables.settled(_JOB), tables.columns(_OPEN) if with_open else {}]
@@ -155,7 +155,7 @@ def _worker_start(tables: Tables) -> Measured:
 
 
 def _overhead(tables: Tables) -> Measured:
-    """The three overheads of table 2 of the Fuxi paper, each a mean, over the mean time of a job."""
+    """Return the sum of the three mean overheads (Fuxi paper, table 2) divided by the mean job duration."""
     took, masters = _completion(tables), _master_starts(tables)
     workers = _mean("worker_start_s", "workers", with_open=False)(tables)
     instances = _mean("instance_overhead_s", "attempts", with_open=False)(tables)
@@ -186,7 +186,7 @@ def _summed(column: str) -> Callable[[Tables], float | None]:
 
 
 def _work(total: Callable[[Tables], float | None]) -> Callable[[Tables], Measured]:
-    """A total of the work of jobs; a lower bound while a job is open, unless its load is a continuing one."""
+    """Wrap the metric ``total`` to be a lower bound while a job is unfinished, unless its load is ongoing."""
 
     def measured(tables: Tables) -> Measured:
         found, steady = total(tables), _waited_for(tables, steady=True)

@@ -1,7 +1,7 @@
-"""Instances that wait for a worker, by the location of their input (F8); taking one needs constant time.
+"""Queues of instances that wait for a worker, indexed by input location (F8), with constant-time dequeue.
 
-A worker gets an instance whose input is on its machine, else in its rack, else the one that has waited longest. An
-instance is in several lists; entries of instances that were taken from another list are skipped.
+A worker gets an instance whose input is on its machine, else in its rack, else the instance that has waited longest. An
+instance is in several queues; entries for instances already taken from another queue are skipped.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class PendingInstances:
         return bool(self._places)
 
     def add(self, instances: Iterable[int]) -> None:
-        """Append instances that wait from now on."""
+        """Add ``instances`` to the back of the queue."""
         new = [instance for instance in instances if instance not in self._waits]
         self._waits.update(dict.fromkeys(new))
         self._order.extend(new)
@@ -47,14 +47,14 @@ class PendingInstances:
             self._line_up(instance, first=False)
 
     def put_back(self, instance: int) -> None:
-        """Put an instance that must run again before the others, since a consumer may already wait for it."""
+        """Requeue an instance at the front, because a consumer may already be waiting for its output."""
         if instance not in self._waits:
             self._waits[instance] = None
             self._order.appendleft(instance)
             self._line_up(instance, first=True)
 
     def _line_up(self, instance: int, *, first: bool) -> None:
-        """Enter an instance in the lists of the machines and racks with its input."""
+        """Add an instance to the queues of the machines and racks that hold its input."""
         racks: dict[int, None] = {}
         for machine in self.places_of(instance):
             line = self._by_machine.setdefault(machine, deque())
@@ -65,7 +65,7 @@ class PendingInstances:
             (line.appendleft if first else line.append)(instance)
 
     def take(self, machine: int, may: May) -> tuple[int, Near] | None:
-        """The instance for a worker on a machine, and how near its input is; None if no instance may run there."""
+        """Dequeue an instance for a worker on ``machine``; return it with its locality, or None if none may run."""
         if not self._waits:
             return None
         if self._places:
@@ -79,7 +79,7 @@ class PendingInstances:
         return (found[0], "any") if found else None
 
     def take_oldest(self, count: int, may: May) -> list[int]:
-        """Up to ``count`` instances, those that have waited longest."""
+        """Dequeue up to ``count`` instances, longest-waiting first."""
         return self._first(self._order, count, may)
 
     def places_of(self, instance: int) -> Sequence[int]:
@@ -87,7 +87,7 @@ class PendingInstances:
         return self._places[instance] if self._places else ()
 
     def is_at(self, machine: int) -> bool:
-        """Whether an instance waits whose input is on a machine."""
+        """Return whether any waiting instance has its input on ``machine``."""
         return any(instance in self._waits for instance in self._by_machine.get(machine, ()))
 
     def discard(self, instance: int) -> None:
@@ -112,10 +112,10 @@ class PendingInstances:
         return found
 
     def preferences(self, maximum: int, every_replica: bool = False) -> dict[int, int]:
-        """The number of workers preferred on each machine, for the first ``maximum`` waiting instances; spreads them
-        evenly.
+        """Return how many workers to prefer on each machine, for the first ``maximum`` waiting instances.
 
-        ``every_replica``: also on the other machines with the input of an instance, after those that are chosen first.
+        Preferences are spread evenly over the machines that hold the input. With ``every_replica``, the other machines
+        that hold an instance's input are added after the first choices.
         """
         wanted: dict[int, int] = {}
         others: list[int] = []

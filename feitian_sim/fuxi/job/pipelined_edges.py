@@ -37,11 +37,11 @@ class PipelinedEdges:
 
     @property
     def must_be_watched(self) -> bool:
-        """Whether decisions depend on the time."""
+        """Whether :meth:`check` must run periodically because a producer is short of workers."""
         return bool(self._consumers) and (bool(self.starving) or any(map(self._is_short, self._consumers)))
 
     def check(self, now_ns: int) -> list[Worker]:
-        """The workers of consumers that must stop for their producers."""
+        """Return the consumer workers to stop so that starved producers can get workers."""
         gone: list[Worker] = []
         for number, consumers in self._consumers.items():
             if not self._is_short(number):

@@ -1,5 +1,4 @@
-"""The plan of a job, as its JobMaster runs it: plain integers, checked against a cell; made from a description or a
-trace.
+"""A job's execution plan: plain integers, built from a description or a trace and checked against a cell.
 
 Each task comes after all tasks that it depends on, and is identified by its position.
 """
@@ -21,7 +20,7 @@ from feitian_sim.kernel.units import bytes_per_s
 
 @dataclass(frozen=True, slots=True)
 class EdgePlan:
-    """The input of a task from an earlier one."""
+    """A task's dependency on an earlier task, and how it reads that task's output."""
 
     #: Position of the earlier task.
     source: int
@@ -71,7 +70,7 @@ class TaskPlan:
 
 @dataclass(frozen=True, slots=True)
 class JobPlan:
-    """A job's tasks in order."""
+    """The execution plan of a job, with its tasks in dependency order."""
 
     name: str
     tasks: tuple[TaskPlan, ...]
@@ -86,8 +85,10 @@ class JobPlan:
         return {task.name: [self.tasks[edge.source].name for edge in task.edges] for task in self.tasks}
 
     def noted(self) -> list[int]:
-        """For each task, how many numbers the snapshot keeps for an instance: the machine with its output, or the valid
-        attempt."""
+        """Return, per task, how many integers the snapshot stores for each instance (0 or 1).
+
+        The integer is the machine that holds the instance's output, or the number of its valid attempt.
+        """
         read = {edge.source for task in self.tasks for edge in task.edges if edge.pattern != "none"}
         return [1 if task.output_path or number in read else 0 for number, task in enumerate(self.tasks)]
 
@@ -104,10 +105,10 @@ def plan_of(
     files: Callable[[str], bool] | None = None,
     programs: Mapping[str, object] | None = None,
 ) -> JobPlan:
-    """The plan of a described job on a cell whose machines have these capacities.
+    """Build the plan for ``job`` on a cell whose machines have the capacities in ``machines``.
 
-    ``files(pattern)``: whether Pangu will have such a file (None: not known yet). ``programs``: users' own programs, by
-    reference. Raises :class:`ScenarioError` naming the task.
+    ``files(pattern)`` tells whether Pangu will have a matching file; pass None if that is not known yet. ``programs``
+    maps references to user-defined programs. Raises :class:`ScenarioError` naming the task.
     """
     order = order_of({name: tuple(task.after) for name, task in job.tasks.items()})
     place = {name: number for number, name in enumerate(order)}

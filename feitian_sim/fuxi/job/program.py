@@ -30,7 +30,7 @@ Reference = str | dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class InstanceSight:
-    """The description of an instance for a program."""
+    """The information about an instance that is passed to a user's task program."""
 
     job: str
     task: str
@@ -63,7 +63,7 @@ class ReadsPart(Protocol):
     """A program that reads only a part of its files."""
 
     def read_bytes(self, instance: InstanceSight) -> int:
-        """Bytes that an instance reads, from the start of its parts of files."""
+        """Return how many bytes the instance reads, counted from the start of its file splits."""
         ...
 
 
@@ -78,8 +78,7 @@ class MayFail(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class JobSight:
-    """The data for a program that is to describe a job: its number in the load, from 0 on, and its own
-    random stream."""
+    """The arguments for a job program: the job's number in the load (from 0) and its own random stream."""
 
     number: int
     draws: Stream
@@ -90,7 +89,7 @@ class JobProgram(Protocol):
     """Describes the jobs of a load."""
 
     def describe(self, job: JobSight) -> Mapping[str, Any]:
-        """A job in the form of a YAML file: ``{"tasks": ...}``, or of another kind with its own keys."""
+        """Return a job as a mapping in job-file format: ``{"tasks": ...}``, or another kind with its own keys."""
         ...
 
 
@@ -101,7 +100,7 @@ def is_reference(value: Any) -> bool:
 
 
 def key_of(value: Reference) -> str:
-    """A text for a program and its options, used as the key of loaded programs."""
+    """Return the string key under which a program and its options are stored among the loaded programs."""
     return value if isinstance(value, str) else json.dumps(value, sort_keys=True)
 
 
@@ -112,7 +111,7 @@ def place_of(program: object, method: str) -> str:
 
 
 def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceSight) -> int:
-    """A program's answer about an instance, as a whole number that is not negative. Raises :class:`ScenarioError`."""
+    """Call ``method`` of ``program`` and return its non-negative integer result. Raises :class:`ScenarioError`."""
     reported = getattr(program, method)(instance)
     try:
         whole = index(reported)

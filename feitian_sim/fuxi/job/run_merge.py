@@ -12,10 +12,10 @@ from feitian_sim.hardware.disk import Disk
 
 
 class RunMerge:
-    """Writes and reads what one instance spills, on as many of its machine's disks as it has runs.
+    """Simulates the disk writes and reads of one instance's sort spills, using up to one disk per sorted run.
 
-    ``done(reason)`` is called once, with an empty text when it has succeeded. The runs take no space: they are gone when
-    the instance ends.
+    ``done(reason)`` is called once, with an empty string on success. The runs use no disk space, since they are deleted
+    when the instance ends.
     """
 
     __slots__ = ("_context", "_done", "_left", "_outputs", "_sort")
@@ -31,7 +31,7 @@ class RunMerge:
         self._left = 0
 
     def start(self, input_bytes: int) -> None:
-        """Sort this much input."""
+        """Start sorting ``input_bytes`` of input."""
         spilled_bytes = self._sort.spilled_bytes(input_bytes)
         if not spilled_bytes:
             self._done("")

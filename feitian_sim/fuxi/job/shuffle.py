@@ -40,9 +40,9 @@ Done = Callable[[tuple[int, ...]], object]
 
 
 class Offer:
-    """The outputs of one task for one consumer: which instances, on which machines, how much of each.
+    """The outputs of one task that a consumer can fetch: producer instances, their machines, and sizes.
 
-    All consumers with the same offer share it; it never changes.
+    An offer is immutable, and is shared by all consumers that read the same outputs.
     """
 
     __slots__ = ("_by_machine", "app", "instances", "is_hot", "machines", "mean_bytes", "sizes", "task")
@@ -79,7 +79,7 @@ class Offer:
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """The parts in which a consumer reads outputs."""
+    """The read size and seek cost with which a consumer reads its share of each output."""
 
     #: The consumer's number: consumers start with different disks of a machine.
     consumer: int
@@ -112,9 +112,10 @@ class Shuffles:
     def pull(
         self, machine: Machine, owner: Owner, offer: Offer, consumers: int, done: Done, parts: Parts | None = None
     ) -> None:
-        """Pull an offer to the machine of a consumer, one of ``consumers``; then call ``done(lost)``.
+        """Fetch the offered outputs to ``machine``, then call ``done`` with the machines whose outputs were lost.
 
-        ``parts``: how it reads the outputs; None: sequentially, without seeks.
+        ``consumers`` is the total number of consumers. ``parts`` says how the outputs are read; None means sequentially,
+        without seeks.
         """
         sources = offer.by_machine()
         if not sources:
@@ -199,7 +200,7 @@ class _Pull:
         )
 
     def _disk(self, index: int) -> Disk | None:
-        """The disk that represents all of a machine's disks with the offered outputs."""
+        """Pick one disk to represent all disks of machine ``index`` that hold the offered outputs."""
         offer, outputs = self._offer, self._shuffles.outputs
         there = offer.of(index)
         if self._parts is None:
@@ -221,7 +222,7 @@ class _Pull:
         )
 
     def _failed(self, index: int, size_bytes: int) -> None:
-        """The transfer has stalled. Retry if the output still exists; give up if it stays unreachable."""
+        """Handle a stalled transfer: retry if the output still exists, and give up if it stays unreachable."""
         tries = self._tries[index] = self._tries.get(index, 0) + 1
         if tries < self._shuffles.config.tries and not self._is_gone(index):
             self._waiting.append((index, size_bytes))
@@ -257,7 +258,7 @@ class _Batch:
 
 
 class Bundles:
-    """Pulls of many consumers together, with one flow for each pair of racks."""
+    """Merges the fetches of many consumers into one network flow (a bundle) per pair of racks."""
 
     def __init__(self, datacenter: DataCenter, config: ShuffleConfig) -> None:
         self._datacenter = datacenter

@@ -1,10 +1,9 @@
-"""A job's durable record (F10), as the bytes of one file in Nuwa: which instances are done, and where their outputs
-are.
+"""A job's snapshot (F10): one file in Nuwa that records the finished instances and their outputs.
 
-Each task has a bitmap of its instances. A task whose output lies on local disks also has the machine of each finished
-instance, and one that writes to Pangu the attempt whose file counts. A JobMaster computes everything else again or
-learns it from workers. The file is written under the version that was read, and contains the attempt of the JobMaster,
-so of two attempts only the later one can write.
+Each task has a bitmap of its instances. For output on local disks, the snapshot also stores the machine of each finished
+instance; for output in Pangu, it stores the attempt whose file is valid. A JobMaster recomputes everything else or learns
+it from workers. Writes are conditional on the version that was read, and the file contains the JobMaster's attempt
+number, so only the later of two attempts can write.
 """
 
 from __future__ import annotations
@@ -38,7 +37,7 @@ class TaskRecord:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The durable state of a job. ``attempt``: of the JobMaster that wrote it; ``number``: of its writes."""
+    """The durable state of a job. ``attempt`` identifies the JobMaster that wrote it; ``number`` counts writes."""
 
     attempt: int
     number: int
@@ -63,7 +62,7 @@ class Snapshot:
 
 
 def decoded(data: bytes) -> Snapshot:
-    """The snapshot of these bytes."""
+    """Decode a snapshot from ``data``."""
     attempt, number, tasks = _HEAD.unpack_from(data)
     at = _HEAD.size
     records: list[TaskRecord] = []
@@ -89,12 +88,12 @@ def decoded(data: bytes) -> Snapshot:
 
 
 def largest_bytes(tasks: Sequence[tuple[int, int]]) -> int:
-    """The largest size of the snapshot, for tasks given as (instances, numbers kept for each instance beside its bit)."""
+    """Return the maximum snapshot size for tasks given as (instance count, integers stored per instance)."""
     return _HEAD.size + sum(_TASK.size + -(-count // 8) + 4 * numbers * count for count, numbers in tasks)
 
 
 def too_large(tasks: Sequence[tuple[int, int]]) -> str:
-    """Why the snapshot of such a job does not fit into a file of Nuwa; empty when it does."""
+    """Return an error message if the snapshot for ``tasks`` might not fit in a Nuwa file, otherwise ""."""
     size = largest_bytes(tasks)
     if size <= LARGEST_BYTES:
         return ""

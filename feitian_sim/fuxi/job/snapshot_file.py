@@ -22,9 +22,9 @@ _MOVED = ("exists", "bad-version", "no-node")
 
 
 class SnapshotFile:
-    """The file of one job, for one attempt of its master. ``client(number)``: the n-th session that it needs.
+    """A job's snapshot file in Nuwa, as accessed by one JobMaster attempt.
 
-    Failed Nuwa operations are retried after ``retry_ns``.
+    ``client(number)`` creates the client for session ``number``. Failed Nuwa operations are retried after ``retry_ns``.
     """
 
     def __init__(
@@ -109,7 +109,7 @@ class SnapshotFile:
         self._file.write(snapshot.encoded(), done)
 
     def _check(self, snapshot: Snapshot, then: Callable[[], object]) -> None:
-        """See whether the snapshot was written after all."""
+        """Check whether a write with an unknown outcome was applied, and repeat it if not."""
 
         def found(there: Snapshot | None) -> None:
             if there is not None and there.attempt == self._attempt and there.number == snapshot.number:

@@ -17,7 +17,7 @@ class Split:
 
 
 def first_bytes(parts: Sequence[Split], wanted: int) -> tuple[Split, ...]:
-    """The parts up to ``wanted`` bytes in total; the last one is truncated."""
+    """Return the splits that cover the first ``wanted`` bytes, truncating the last split."""
     found: list[Split] = []
     for part in parts:
         if wanted <= 0:

@@ -1,5 +1,4 @@
-"""The decisions of a TaskMaster about one task: which worker runs which instance, how many workers it wants, and its
-stragglers.
+"""The TaskMaster: assigns one task's instances to workers, requests workers, and detects stragglers.
 
 Pure. It is a child of the JobMaster, which passes events to it and sends its requests to the FuxiMaster.
 """
@@ -45,12 +44,12 @@ class Worker:
         self.works: list[Work] = []
 
     def has(self, instance: int, attempt: int) -> bool:
-        """Whether it runs this attempt of an instance, or is to run it in its batch."""
+        """Return whether this worker is running ``attempt`` of ``instance``, or has it queued in its batch."""
         return (self.instance == instance and self.attempt == attempt) or self.ahead.get(instance) == attempt
 
 
 class TaskMaster:
-    """One task of a job."""
+    """Schedules the instances of one task of a job."""
 
     def __init__(
         self,
@@ -118,7 +117,7 @@ class TaskMaster:
     # Workers
 
     def needed(self) -> int:
-        """The number of workers that it can use."""
+        """Return the number of workers that the task can use now."""
         by_state = self.table.by_state
         running = by_state[RUNNING] + len(self.backups) - self.ahead
         if not self.ready:
@@ -137,7 +136,7 @@ class TaskMaster:
             self.preferred.pop(machine, None)
 
     def next_for(self, machine: int) -> tuple[int, bool] | None:
-        """The instance for a worker on this machine, and whether it is a backup."""
+        """Dequeue the next instance for a worker on ``machine``; return it and whether it is a backup, or None."""
         if not self.ready or self._blacklist.avoids(self.number, machine):
             return None
         taken = self.waiting.take(machine, self._may_run_on(machine))
@@ -152,7 +151,7 @@ class TaskMaster:
         return None
 
     def _may_run_on(self, machine: int) -> Callable[[int], bool] | None:
-        """The test of whether an instance may run on a machine; None if all may."""
+        """Return a predicate for whether an instance may run on ``machine``, or None if all instances may."""
         if not self._blacklist.concerns_instances(self.number, machine):
             return None
         return lambda instance: self._blacklist.may_run(self.number, instance, machine)
@@ -203,7 +202,7 @@ class TaskMaster:
         return worker.ahead
 
     def next_of_batch(self, worker: Worker, started_ns: int) -> None:
-        """A worker has ended its instance: it runs the next one of its batch since then."""
+        """Advance ``worker`` to the next instance in its batch, which started at ``started_ns``."""
         worker.instance = instance = next(iter(worker.ahead))
         worker.attempt = worker.ahead.pop(instance)
         worker.given_ns = self.table.started_ns[instance] = started_ns
@@ -211,12 +210,12 @@ class TaskMaster:
         self.attempts_started += 1
 
     def take_ahead(self, worker: Worker, instance: int) -> None:
-        """An instance does not wait in a worker's batch any more."""
+        """Remove a queued instance from a worker's batch."""
         del worker.ahead[instance]
         self.ahead -= 1
 
     def drop(self, worker: Worker) -> tuple[int, int] | None:
-        """A worker has ended. Returns the instance and attempt that it ran, if any."""
+        """Remove a worker that has exited. Return the (instance, attempt) that it was running, if any."""
         del self.workers[worker.number]
         self.idle.pop(worker.number, None)
         had = (worker.instance, worker.attempt) if worker.instance != NONE else None
@@ -227,12 +226,12 @@ class TaskMaster:
         return had
 
     def hand_back(self, worker: Worker, instance: int) -> None:
-        """An instance of a worker's batch will not run there."""
+        """Take an unstarted instance out of a worker's batch, and requeue it unless it runs elsewhere."""
         self.take_ahead(worker, instance)
         self._left(worker, instance)
 
     def leave(self, worker: Worker) -> bool:
-        """A worker no longer runs its instance. Returns whether the instance waits again because of that."""
+        """Detach a worker from its current instance. Return whether the instance was requeued as a result."""
         instance, worker.instance = worker.instance, NONE
         return self._left(worker, instance)
 
@@ -270,8 +269,7 @@ class TaskMaster:
     # Requests
 
     def turn_away(self) -> list[int]:
-        """If no waiting instance may run on the idle workers, avoid their machines; returns those workers, to be
-        stopped."""
+        """Return the idle workers to stop because no waiting instance may run on them, and avoid their machines."""
         if not self.ready or not self.idle or not (len(self.waiting) or self.late):
             return []
         for number in self.idle:
@@ -292,7 +290,7 @@ class TaskMaster:
         return avoid
 
     def _is_of_use(self, machine: int) -> bool:
-        """Whether no instance waits, or a waiting one may run on the machine.
+        """Return whether a waiting instance may run on ``machine``; also true if no instance is waiting.
 
         A backup does not run on the machine of its original.
         """

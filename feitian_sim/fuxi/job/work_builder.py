@@ -1,5 +1,4 @@
-"""Builds the work of an instance from the JobMaster's decision: what it reads, computes and writes, and whether it will
-fail."""
+"""Turns a JobMaster's assignment into an instance's work: input, compute time, output and any failure."""
 
 from __future__ import annotations
 
@@ -25,7 +24,7 @@ _HOT = 5
 
 
 class WorkBuilder:
-    """Builds the work of one job's instances, and answers instances that read along streams."""
+    """Builds the work for one job's instances, and answers their requests for streamed outputs."""
 
     def __init__(
         self,
@@ -61,14 +60,14 @@ class WorkBuilder:
         self._may_fail = {number: program for number, program in programs if isinstance(program, MayFail)}
 
     def _local_edges(self, number: int) -> tuple[int, ...]:
-        """Positions of a task's edges whose outputs lie on machines: first those behind a barrier, then the streams."""
+        """Return the indices of the task's edges that read from local disks: barrier edges first, then streams."""
         tasks = self._core.tasks
         edges = [(place, edge) for place, edge in enumerate(tasks[number].plan.edges) if edge.pattern != "none"]
         barriers = [place for place, edge in edges if not edge.stream and tasks[edge.source].leaves_local]
         return (*barriers, *(place for place, edge in edges if edge.stream))
 
     def work(self, order: Order) -> InstanceWork:
-        """The work of an attempt of an instance."""
+        """Build the work for the instance attempt that ``order`` assigns."""
         _, _, number, instance, attempt, _ = order
         task = self._core.tasks[number]
         sizes = task.sizes
@@ -96,7 +95,7 @@ class WorkBuilder:
     def _behind_barriers(
         self, number: int, instance: int
     ) -> tuple[tuple[Split, ...], tuple[Offer, ...], tuple[DataRead, ...]]:
-        """The inputs of an instance from tasks that have ended: files in Pangu, outputs on machines, and its part."""
+        """Return an instance's inputs from finished tasks: Pangu splits, local-output offers, and the part of each."""
         task = self._core.tasks[number]
         files: tuple[Split, ...] = ()
         offers: tuple[Offer, ...] = ()
@@ -113,7 +112,7 @@ class WorkBuilder:
         return files, offers, reads
 
     def _read(self, edge: EdgePlan, instance: int, consumers: int) -> DataRead:
-        """What an instance reads of each output along an edge."""
+        """Return which part of each upstream output ``instance`` reads along ``edge``."""
         source = self._core.tasks[edge.source]
         first, _ = sources_of(edge, instance, source.table.count, consumers)
         parts, part = _parts(edge, instance, first, source.table.count, consumers)
@@ -133,7 +132,7 @@ class WorkBuilder:
         return "the instance failed" if self._draws.child(name).uniform() < share else ""
 
     def _files(self, edge: EdgePlan, instance: int, consumers: int) -> tuple[Split, ...]:
-        """The files in Pangu that a consumer reads of its producers."""
+        """Return the splits of the producers' Pangu output files that ``instance`` reads."""
         source = self._core.tasks[edge.source]
         first, last = sources_of(edge, instance, source.table.count, consumers)
         found: list[Split] = []
@@ -166,7 +165,7 @@ class WorkBuilder:
         return OutputsAre(offer, is_all, must_release=is_blocked and not edge.stream)
 
     def _offer(self, number: int, place: int, instance: int, have: int) -> Offer:
-        """The committed outputs along an edge that a consumer does not have."""
+        """Return an offer of the committed outputs on edge ``place`` that are not in the bitmap ``have``."""
         task = self._core.tasks[number]
         edge = task.plan.edges[place]
         source = self._core.tasks[edge.source]
@@ -198,13 +197,13 @@ class WorkBuilder:
 
 
 def _bits(mask: int, count: int) -> np.ndarray[tuple[int], np.dtype[np.bool_]]:
-    """The bits of a number, lowest first."""
+    """Unpack the lowest ``count`` bits of ``mask`` into a boolean array, lowest bit first."""
     data = np.frombuffer(mask.to_bytes(-(-count // 8), "little"), dtype=np.uint8)
     return np.unpackbits(data, count=count, bitorder="little").astype(np.bool_)
 
 
 def _parts(edge: EdgePlan, instance: int, producer: int, producers: int, consumers: int) -> tuple[int, int]:
-    """Into how many parts a producer's output is divided over an edge, and which of them a consumer reads."""
+    """Return the number of parts in a producer's output, and the index of the part that ``instance`` reads."""
     if edge.pattern == "broadcast":
         return 1, 0
     if edge.pattern == "shuffle":

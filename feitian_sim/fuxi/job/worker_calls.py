@@ -1,7 +1,7 @@
-"""A JobMaster's calls to Tubos and worker runtimes: those of every application master, and the assignment of
-instances.
+"""A JobMaster's calls to Tubos and worker runtimes, including the assignment of instances to workers.
 
-A worker that reports gets its next instance with the answer. The others are called.
+The other calls are common to all application masters. A worker that reports receives its next instance in the reply.
+Other workers receive theirs in a separate call.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Report(NamedTuple):
 
 
 class WorkerCalls(MachineCalls):
-    """The calls of one attempt of a JobMaster."""
+    """Sends the calls from one JobMaster attempt to its workers and their machines."""
 
     def __init__(self, host: ApplicationHost, config: JobConfig) -> None:
         super().__init__(host)
@@ -50,8 +50,10 @@ class WorkerCalls(MachineCalls):
         self._deciding = self._since_ns = 0
 
     def forget(self, machine: str, pieces: Sequence[Piece]) -> None:
-        """Let a machine forget results. This is sent with the machine's next instance, since keeping a result longer
-        does no harm."""
+        """Queue a notice that ``machine`` may discard these results.
+
+        The notice is sent with the machine's next instance, since keeping a result longer does no harm.
+        """
         waiting = self._forgotten.setdefault(machine, [])
         waiting += pieces
         if len(waiting) >= _FORGET_AT_ONCE:
@@ -59,7 +61,7 @@ class WorkerCalls(MachineCalls):
             self._host.endpoint.call(workers_at(machine), message, self._host.config.call, nothing, nothing)
 
     def recall(self, machine: str, workers: Sequence[int]) -> None:
-        """Have workers end their batches."""
+        """Tell ``workers`` to end their batches early and return the unstarted instances."""
         self._call(machine, workers_at(machine), Recall(self._app, self._attempt, tuple(workers)))
 
     def lost(self, machine: str) -> None:
@@ -68,13 +70,14 @@ class WorkerCalls(MachineCalls):
         self._forgotten.pop(machine, None)
 
     def _to_forget(self, machine: str) -> tuple[Piece, ...]:
-        """The results to forget that the next message to the machine contains."""
+        """Dequeue the results that ``machine`` may discard, for inclusion in the next message to it."""
         return tuple(self._forgotten.pop(machine, ()))
 
     def assign(self, orders: Sequence[Order], report: Report | None) -> None:
-        """Assign instances to workers, after the JobMaster's computing time for these decisions.
+        """Send the assignments in ``orders`` to workers, after simulating the JobMaster's decision time.
 
-        ``report``: what the decisions react to, if it came from workers; they are its answer.
+        ``report`` is the worker report that triggered the decisions, if any; its workers get their assignments in the
+        reply.
         """
         if not self._deciding:
             self._since_ns = self._host.sim.now
@@ -102,10 +105,10 @@ class WorkerCalls(MachineCalls):
             self._call_workers(self._host.datacenter.machines[machine].name, list(workers))
 
     def answer(self, report: Report) -> None:
-        """Answer a report with the present instances of its workers.
+        """Reply to a report with the instances currently assigned to its workers.
 
-        They may have been assigned after an earlier report: if an answer is lost, the workers report again. They then
-        keep the results that they were to forget until they end, which does no harm.
+        The instances may have been assigned after an earlier report, because workers report again if a reply is lost. In
+        that case the workers also miss the notice to discard results, and keep them until they exit, which does no harm.
         """
         report.call.reply(self._next_work(report.machine, report.workers))
 
@@ -123,7 +126,7 @@ class WorkerCalls(MachineCalls):
         return Assign(self._app, self._attempt, self._host.endpoint.address, tuple(work), forget, batch_ns)
 
     def _call_workers(self, machine: str, workers: Sequence[int]) -> None:
-        """Call workers that do not wait for an answer."""
+        """Send assignments to workers that are not waiting for a reply, retrying on failure."""
         message = self._next_work(machine, workers)
         if not message.work:
             self.forget(machine, message.forget)

@@ -1,4 +1,4 @@
-"""The worker pool of a job: which workers run what, which start or stop, and how many more are wanted."""
+"""A job's worker pool: assigns instances to workers, starts and stops workers, and requests more."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ class WorkerPool:
             self.effects.starts.setdefault((machine, task.number), []).append(self._last)
 
     def feed(self, worker: Worker, now_ns: int) -> bool:
-        """Assign an instance to an idle worker, or note that there is none. Returns whether there was one."""
+        """Assign an instance to an idle worker, or mark it idle or stop it. Return whether one was assigned."""
         task = self._tasks[worker.task]
         if (worker.machine, worker.task) in self.to_return or (self._delays and self._is_misplaced(worker, task)):
             self.stop(worker)
@@ -95,16 +95,17 @@ class WorkerPool:
         return True
 
     def _is_misplaced(self, worker: Worker, task: TaskMaster) -> bool:
-        """With delay scheduling: whether a worker has finished and no waiting instance has input on its machine.
+        """Return whether delay scheduling should release a worker: no waiting instance has input on its machine.
 
-        Those instances then wait until the FuxiMaster grants machines with their input.
+        This applies only after the worker has run an instance. The waiting instances then wait until the FuxiMaster
+        grants machines that hold their input.
         """
         waiting = task.waiting
         can_wait = worker.attempt > 0 and not self.is_held and waiting.has_places and len(waiting) > 0
         return can_wait and not waiting.is_at(worker.machine)
 
     def _prefer_less(self, task: TaskMaster, instance: int, worker: Worker) -> None:
-        """An instance starts: withdraw the preferences for the other machines with its input."""
+        """Withdraw the machine preferences that were requested for an instance that is now starting."""
         # A grant has already reduced the preference for its machine.
         is_granted = worker.attempt == 0
         places = [place for place in task.waiting.places_of(instance) if not (is_granted and place == worker.machine)]
@@ -121,7 +122,7 @@ class WorkerPool:
         self.touched[worker.task] = None
 
     def reclaim(self, machine: int, task: int, count: int) -> None:
-        """Give ``count`` more (or fewer) workers of a task back: at once if they have no instance, else after it."""
+        """Adjust by ``count`` the workers of ``task`` to release: idle ones now, busy ones after their instance."""
         self._expect(machine, task, count)
         for worker in self.on(machine):
             if worker.task == task and (machine, task) in self.to_return:
@@ -135,7 +136,7 @@ class WorkerPool:
             self.effects.recalls.setdefault(worker.machine, []).append(worker.number)
 
     def released(self, worker: Worker) -> None:
-        """A worker's unit is free again: one less is to be given back there."""
+        """Count a worker's freed unit toward the units that must be returned on its machine."""
         self._expect(worker.machine, worker.task, -1)
 
     def _expect(self, machine: int, task: int, count: int) -> None:
@@ -153,7 +154,7 @@ class WorkerPool:
             self.to_return = {key: count for key, count in self.to_return.items() if key[0] != worker.machine}
 
     def settle(self, now_ns: int) -> None:
-        """For each changed task, adjust requests and workers to what it needs."""
+        """Adjust the resource requests and workers of each changed task to match its needs."""
         if self.is_held or self.is_over or not self.touched:
             return
         touched, self.touched = self.touched, {}
@@ -184,7 +185,7 @@ class WorkerPool:
                 self.stop(worker)
 
     def _changed(self, task: TaskMaster, delta: int) -> dict[int, int]:
-        """The changes of the preferences for a change of the number wanted."""
+        """Return the changes to machine preferences that go with requesting ``delta`` more workers."""
         if delta > 0:
             return task.waiting.preferences(delta, every_replica=self._delays)
         if self._delays and task.requested + delta > 0:

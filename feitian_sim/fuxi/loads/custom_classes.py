@@ -24,14 +24,14 @@ HOTSPOT = ("feitian_sim.fuxi.service.hotspot.HotspotPolicy", ("relieve",))
 
 
 def of_jobs(path: KeyPath, load: FuxiJobsLoad, data: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
-    """The programs of the jobs and of their tasks."""
+    """Yield the user-defined program classes named by the load's jobs and their tasks."""
     for number, choice in enumerate(load.jobs):
         top = _written(data, (*path, "jobs", number))
         yield from _of_job(data, top, choice.job, data_file)
 
 
 def of_service(path: KeyPath, load: FuxiServiceLoad, *_: object) -> Iterator[Named]:
-    """The programs of the roles, and the hot-spot policy."""
+    """Yield the user-defined classes named by the service's roles and its hot-spot policy."""
     service = load.service
     for name, role in service.roles.items():
         if is_reference(role.program):

@@ -35,11 +35,11 @@ class OwnJob(StrictModel):
 
     @property
     def key(self) -> str:
-        """Key under which the object of this class is kept."""
+        """The key under which the loaded object of this class is stored."""
         return key_of({"kind": self.program, **self.options} if self.options else self.program)
 
     def job(self, own: object, number: int, draws: Stream) -> JobDescription:
-        """The job with this number; ``own`` is an object of the class. Raises :class:`ScenarioError`."""
+        """Build job ``number`` by calling ``own``, an instance of the user's class. Raises :class:`ScenarioError`."""
         if not isinstance(own, JobProgram):
             raise ScenarioError(f"{self.program} is not loaded, or has no describe(job)")
         reported = own.describe(JobSight(number, draws))

@@ -21,7 +21,7 @@ class TraceRead(Fact):
 
 @fact("fuxi.trace_dropped")
 class TraceDropped(Fact):
-    """This number of rows of a trace were left out, for one reason."""
+    """``rows`` rows of a trace were dropped for ``reason``."""
 
     load: str
     reason: str
@@ -30,7 +30,7 @@ class TraceDropped(Fact):
 
 @fact("fuxi.trace_noted")
 class TraceNoted(Fact):
-    """This number of rows of a trace were kept after a value was corrected or filled in."""
+    """``rows`` rows of a trace were kept after a value was corrected or filled in."""
 
     load: str
     what: str

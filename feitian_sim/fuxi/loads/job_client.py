@@ -49,7 +49,7 @@ class JobTaker(Protocol):
         ...
 
     def capacity_of(self, machine: Machine) -> Vector:
-        """The resources that a machine offers."""
+        """Return the resource vector that ``machine`` offers to applications."""
         ...
 
     def known_apps(self) -> Container[str] | None:

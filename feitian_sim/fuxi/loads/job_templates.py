@@ -91,7 +91,7 @@ class PaperJob(_Shape):
     )
 
     def job(self, name: str, times: Stream) -> JobDescription:
-        """The job with this name; uses one draw."""
+        """Build a job called ``name``, using one random draw from ``times``."""
         time = self._time(self.time.sample(times))
         left = f"{int(self.split * _LEFT[self.kind])}B"
         tasks = {
@@ -101,7 +101,7 @@ class PaperJob(_Shape):
         return JobDescription.model_validate({"name": name, "tasks": tasks, **self._whose()})
 
     def _time(self, mean_ns: int) -> str | dict[str, Any]:
-        """Duration of an instance in the form of a job description, with this mean."""
+        """Return an instance duration with mean ``mean_ns``, in job-description syntax."""
         if not self.spread:
             return f"{mean_ns}ns"
         median_ns = round(mean_ns / exp(self.spread * self.spread / 2))
@@ -112,11 +112,12 @@ class PaperJob(_Shape):
 
 
 class SortJob(_Shape):
-    """A sort of files in Pangu.
+    """A job that sorts files in Pangu.
 
-    To simulate a published sort on fewer machines, keep what each machine has: its data, maps, reduces, workers and share
-    of the links between racks. Only the parts that reduces read would grow, so give the real size in ``sort.part``: the
-    output of a map divided by the real number of reduces, as in ``scenarios/validation/hadoop-graysort.yaml``.
+    To simulate a published sort on fewer machines, keep the per-machine data, maps, reduces, workers and share of the
+    links between racks unchanged. Only the parts that reduces read would then be too large, so set ``sort.part`` to their
+    real size: the output of a map divided by the real number of reduces, as in
+    ``scenarios/validation/hadoop-graysort.yaml``.
     """
 
     kind: Literal["sort"]
@@ -156,7 +157,7 @@ class SortJob(_Shape):
         return (value,) if isinstance(value, str) else value
 
     def job(self, name: str, times: Stream) -> JobDescription:
-        """The job with this name; uses no draw."""
+        """Build a job called ``name``, without using a random draw."""
         common = {**self._worker(name), "normal_runtime": f"{self.normal_runtime}ns", "sort": self.sort}
         tasks = {
             "map": {
@@ -198,7 +199,7 @@ def _per_s(bandwidth: int | None) -> str | None:
 
 
 def _kind(value: Any) -> Any:
-    """Add ``kind: dag`` to a whole description without a kind; expand a user-defined class."""
+    """Default a job's ``kind`` to ``dag``, and expand the shorthand for a user-defined class."""
     return {"kind": "dag", **value} if isinstance(value, Mapping) and "kind" not in value else spelt_out(value)
 
 
@@ -215,7 +216,7 @@ JobTemplate = Annotated[
 class JobChoice(StrictModel):
     """One kind of job of a load, and its relative frequency."""
 
-    #: A job without a weight is short for one with weight 1.
+    #: Wrap a bare job in ``{"job": ...}``, so that it gets the default weight of 1.
     short_for: ClassVar[str] = "job"
 
     weight: float = Field(default=1.0, gt=0, description="Frequency relative to the other jobs; default 1.")
@@ -223,7 +224,7 @@ class JobChoice(StrictModel):
 
 
 def _chosen(value: Any) -> Any:
-    """A job without a weight is short for one with weight 1."""
+    """Wrap a bare job in ``{"job": ...}``, so that it gets the default weight of 1."""
     return value if isinstance(value, JobChoice) or (isinstance(value, Mapping) and "job" in value) else {"job": value}
 
 

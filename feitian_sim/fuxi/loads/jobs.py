@@ -171,7 +171,7 @@ class FuxiJobs:
         self._driver = LoadDriver.of(context, self.name, self._start, config)
 
     def _maker(self, choice: JobChoice, context: LoadContext) -> Callable[[int, str], JobDescription]:
-        """A function that builds the job for a given number; its purpose argument selects the random stream."""
+        """Return a function ``(number, purpose)`` that builds a job; ``purpose`` selects the random stream."""
         job = choice.job
         if isinstance(job, PaperJob | SortJob):
             base = job.name or job.kind
@@ -255,7 +255,7 @@ class FuxiTrace:
         return f"load {self.name}: no job of {self._account.rows} rows of {files} comes in this run ({cause}): {where}"
 
     def _inputs(self, context: LoadContext) -> Inputs | None:
-        """The input files of jobs: from the dataset, if there is one and the scenario does not say otherwise."""
+        """Return the function that picks each job's input files from the dataset, or None if jobs read none."""
         cell, reads = context.cells.find(PanguCell), self.config.reads
         has_dataset = cell is not None and cell.dataset_paths() > 0
         if reads == "nothing" or (reads is None and not has_dataset):
@@ -272,7 +272,10 @@ class FuxiTrace:
         return MachineSize(dimensions, memory_bytes, tuple(capacities))
 
     def _own_pace(self, context: LoadContext) -> LoadDriver | None:
-        """The load's own arrivals or clients, instead of the trace's times; for traces without arrival times, too."""
+        """Return a driver for the load's own ``arrival`` or ``clients`` setting, or None to use the trace's times.
+
+        This also works for traces without arrival times.
+        """
         config = self.config
         if config.arrival is None and config.clients is None:
             return None

@@ -1,8 +1,8 @@
-"""Inputs of trace jobs from the dataset, for traces that give bytes but no files of this cell. Pure.
+"""Picks dataset files as input for trace jobs that specify only a byte count. Pure.
 
-A job reads a run of consecutive files, whose first one is chosen by a hash of the input's name. So jobs that read the
-same input in the trace read the same here, whatever the seed. The last file is read in part. After the last file of the
-dataset the first comes next: a job that read more than the dataset has reads some of it again.
+A job reads consecutive files, starting at a file chosen by a hash of the input's name. So jobs that share an input in the
+trace also share it here, whatever the seed. The last file is read in part. The sequence wraps around at the end of the
+dataset, so a job that reads more than the dataset holds reads some files again.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ Inputs = Callable[[str, int], tuple[str, ...]]
 
 
 def inputs_of(count: int, path: Callable[[int], str], size_bytes: Callable[[int], int]) -> Inputs:
-    """Inputs from a dataset of ``count`` files, each with its path and its size."""
+    """Return a function that maps an input's name and size to files from a dataset of ``count`` files."""
 
     def chosen(name: str, wanted: int) -> tuple[str, ...]:
         number = int.from_bytes(blake2b(name.encode(), digest_size=8).digest(), "big") % count

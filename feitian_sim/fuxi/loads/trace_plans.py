@@ -1,10 +1,9 @@
-"""Conversion of trace jobs to jobs that can run: instance times, cores, bytes of memory. Pure.
+"""Converts trace jobs to runnable plans, with instance times, cores and bytes of memory. Pure.
 
-A trace's duration is that of a whole task or of an instance, as its format says (see ``traces``). A whole task's
-duration covers all its waves: with k instances one after the other on each worker, an instance takes a k-th of it.
-Memory given as a share of a machine becomes that share of a machine here, so that a trace fills larger machines as it
-filled its own. Bytes that a task read are files of the dataset where there is one (:mod:`.trace_inputs`); otherwise
-they only take time.
+Depending on its format, a trace gives the duration of a whole task or of an instance (see ``traces``). If each worker
+runs k instances in sequence, an instance takes 1/k of the task's duration. Memory given as a share of a machine becomes
+the same share of a simulated machine, so that a trace fills larger machines as it filled its own. A task reads its input
+from the dataset if there is one (:mod:`.trace_inputs`); otherwise reading only takes time.
 """
 
 from __future__ import annotations
@@ -26,9 +25,9 @@ TOO_LARGE = "asks for more than a machine has"
 
 @dataclass(frozen=True, slots=True)
 class MachineSize:
-    """Machine sizes: the reference for a trace's shares, and what a machine of each kind offers.
+    """The capacity of each machine kind, and the memory size that a trace's memory shares refer to.
 
-    ``memory_bytes``: where machines differ, of the one with most memory.
+    If machines differ, ``memory_bytes`` is the memory of the largest.
     """
 
     dimensions: Dimensions
@@ -53,10 +52,10 @@ def arrivals_of(
     inputs: Inputs | None = None,
     end_ns: int | None = None,
 ) -> list[TraceArrival]:
-    """The plans of the jobs in their order; jobs that cannot run are counted as dropped.
+    """Return the arrival time and plan of each job, in order; jobs that cannot run are counted as dropped.
 
-    Those are jobs that fit on no machine, and jobs that arrive at ``end_ns`` after the load's start or later.
-    ``inputs``: gives the files that jobs read; None: reading only takes time.
+    A job cannot run if it fits on no machine, or arrives ``end_ns`` or more after the load's start. ``inputs`` picks the
+    files that jobs read; if it is None, reading only takes time.
     """
     found = []
     for job in jobs:
@@ -92,7 +91,7 @@ def plan_of_trace(
 
 
 def _order(tasks: Sequence[TraceTask]) -> list[int]:
-    """Positions of the tasks, each after its parents; otherwise in the order of the trace."""
+    """Return the task indices in dependency order, otherwise keeping the order of the trace."""
     placed: dict[int, None] = {}
     for start in range(len(tasks)):
         path = [start]
@@ -133,7 +132,7 @@ def _task(
 
 
 def _vector(task: TraceTask, config: FuxiTraceLoad, size: MachineSize) -> Vector:
-    """Resources that an instance of the task needs. Raises KeyError when it needs GPUs and the cell has none of these."""
+    """Return the resource vector of one instance. Raises KeyError if the cell lacks the GPUs that it needs."""
     share_ppm = task.memory_ppm or round(config.memory * WHOLE_MACHINE_PPM)
     memory = task.memory_bytes or size.memory_bytes * share_ppm // WHOLE_MACHINE_PPM
     return size.dimensions.vector(

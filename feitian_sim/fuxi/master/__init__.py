@@ -1,4 +1,5 @@
-"""The FuxiMaster: applications, machines and resource requests, with hard state in Nuwa.
+"""The FuxiMaster: manages applications, machines and resource requests, with durable state in Nuwa.
 
-:mod:`.server` is the process, :mod:`.leader_term` what it does while it is elected, :mod:`.master` decides.
+:mod:`.server` is the process, :mod:`.leader_term` serves requests while the process is the leader, and :mod:`.master`
+makes the decisions.
 """

@@ -1,4 +1,4 @@
-"""The life cycle of applications at the FuxiMaster: submitted, started, registered, ended. A role of the core.
+"""The FuxiMaster component that manages application life cycles: submitted, started, registered, ended.
 
 An application is identified by the name that its client gave it, so submission is idempotent. Its master is a process
 like any other: unit 0 of the application, granted by the scheduler. When the master ends before the application does,
@@ -105,7 +105,7 @@ class Applications:
         return next((name for name, group in groups.items() if group.admits(message.user)), next(iter(groups)))
 
     def submitted(self, record: AppRecord, now_ns: int) -> None:
-        """The description is durable: answer the client, and request a master."""
+        """Finish a submission once its description is durable: answer the client and request a master."""
         context = self._context
         app = context.apps[record.app]
         for ticket in app.tickets:
@@ -116,13 +116,13 @@ class Applications:
         self.want_master(app, now_ns)
 
     def not_submitted(self, record: AppRecord, reason: str) -> None:
-        """The description cannot be persisted: reject the application."""
+        """Reject a submission whose description could not be persisted."""
         app = self._context.apps.pop(record.app)
         for ticket in app.tickets:
             self._context.do(Reject(ticket, f"{record.app} cannot be kept: {reason}"))
 
     def recover(self, record: AppRecord, now_ns: int) -> None:
-        """A new FuxiMaster has found the application in the hard state."""
+        """Restore an application from its persisted record after a FuxiMaster failover."""
         app = self._context.apps[record.app] = AppState(record, "waiting", now_ns)
         self.add(app)
 
@@ -134,7 +134,7 @@ class Applications:
         app.state = "waiting"
 
     def stop(self, ticket: int, message: Stop, now_ns: int) -> None:
-        """A client ends an application."""
+        """Handle a client's request to stop an application."""
         context = self._context
         app = context.apps.get(message.app)
         if app is None:
@@ -145,7 +145,7 @@ class Applications:
             self.end(app, False, "stopped", ticket)
 
     def status(self, ticket: int, message: AskStatus) -> None:
-        """Answer how an application is doing, or wait for its end."""
+        """Reply with an application's status, or defer the reply until it ends if ``until_ended`` is set."""
         context = self._context
         app = context.apps.get(message.app)
         if app is not None and message.until_ended:
@@ -160,7 +160,7 @@ class Applications:
             context.do(Reply(ticket, Status(message.app, "unknown")))
 
     def answer_now(self, ticket: int, message: AskStatus) -> None:
-        """Answer a request that waits for the end of an application now."""
+        """Reply immediately, with the current status, to a request that was waiting for an application to end."""
         app = self._context.apps.get(message.app)
         if app is not None:
             app.watching.pop(ticket, None)
@@ -169,7 +169,7 @@ class Applications:
     # The application master
 
     def want_master(self, app: AppState, now_ns: int) -> None:
-        """The application has no master: request resources for one."""
+        """Mark the application as having no master, and request resources to start one."""
         context = self._context
         app.state = "waiting"
         app.machine, app.address, app.registered, app.ordered = -1, "", False, False
@@ -181,10 +181,10 @@ class Applications:
             context.apply(context.scheduler.register(app.name, (demand,), now_ns), now_ns)
 
     def _has_master(self, app: AppState, attempt: int, machine: int, now_ns: int) -> None:
-        """Record this attempt on this machine as the application's master, and withdraw the request for another.
+        """Record ``attempt`` on ``machine`` as the application's master, and cancel any request for another.
 
-        An earlier attempt elsewhere is ended. It is left over when a partitioned FuxiMaster has started this one, and
-        would keep the application's lock from all its successors.
+        An earlier attempt on another machine is stopped. Such an attempt survives when a partitioned FuxiMaster has
+        started the new one, and it would withhold the application's lock from all its successors.
         """
         context = self._context
         if app.requested:
@@ -233,7 +233,7 @@ class Applications:
             self.order_master(app)
 
     def master_runs(self, master: MasterProcess, machine: MachineState, now_ns: int) -> None:
-        """A Tubo reports that an application master runs, or is being started."""
+        """Handle a Tubo's report that an application master is running or starting."""
         context = self._context
         app = context.apps.get(master.app)
         if app is None or app.state in ("keeping", "ending"):
@@ -261,7 +261,7 @@ class Applications:
             app.state, app.address = "running", address
 
     def master_ended(self, name: str, attempt: int, reason: str, now_ns: int) -> None:
-        """An application master has ended; if it was the latest attempt, another is started."""
+        """Handle the exit of an application's latest master: start another, or fail after too many exits."""
         context = self._context
         app = context.apps.get(name)
         if app is None or attempt != app.attempt or app.state not in ("starting", "running"):
@@ -280,7 +280,7 @@ class Applications:
             self.want_master(app, now_ns)
 
     def move_master(self, app: AppState, now_ns: int) -> None:
-        """The machine of an application's master is being drained: end the master, and start another elsewhere."""
+        """Stop an application's master on a machine that is being drained, and start another elsewhere."""
         context = self._context
         machine = context.machines[app.machine]
         context.emit(AppMasterEnded(app.name, machine.name, app.attempt, "drained"))
@@ -290,7 +290,7 @@ class Applications:
         self.want_master(app, now_ns)
 
     def check_attempt(self, ticket: int, name: str, attempt: int) -> AppState | None:
-        """The application, if the attempt is not outdated; otherwise the request is rejected."""
+        """Return the application if it is running and ``attempt`` is current; otherwise reject the request."""
         context = self._context
         app = context.apps.get(name)
         if app is None or app.state in ("keeping", "ending"):
@@ -302,17 +302,17 @@ class Applications:
         return app
 
     def note_registration(self, app: AppState, message: Register, now_ns: int) -> None:
-        """An application master registers; this FuxiMaster may not have known it."""
+        """Record the registration of an application master, which may be new to this FuxiMaster."""
         if message.attempt > app.attempt or app.address != message.address:
             machine = self._context.index.get(TcpAddress.parse(message.address).machine, -1)
             self._has_master(app, message.attempt, machine, now_ns)
         self._now_running(app, message.address, now_ns)
 
     def announce_term(self) -> None:
-        """Notify application masters that were started under an earlier FuxiMaster that a new one leads.
+        """Announce this FuxiMaster to the application masters that were started under an earlier one.
 
-        The new FuxiMaster may run where the last one did: an application master that finds the same address in Nuwa has
-        noticed no change, and one that only waits sends no message that would show it.
+        The new FuxiMaster may have the same address as its predecessor. An application master then sees no change in
+        Nuwa, and if it is only waiting, it sends no message that would reveal the failover.
         """
         context = self._context
         for app in context.apps.values():
@@ -322,7 +322,7 @@ class Applications:
     # The end of an application
 
     def ended(self, ticket: int, message: Ended) -> None:
-        """The application master reports that the application has ended."""
+        """Handle an application master's report that its application has ended."""
         context = self._context
         app = context.apps.get(message.app)
         if app is None:
@@ -334,7 +334,7 @@ class Applications:
             self.end(app, message.ok, message.reason, ticket)
 
     def end(self, app: AppState, ok: bool, reason: str, ticket: int = 0) -> None:
-        """End an application once the end record is durable; the request ``ticket`` is answered then."""
+        """Start ending an application by persisting its end record; ``ticket`` is answered once that is durable."""
         if ticket:
             app.tickets.append(ticket)
         if app.state != "ending":
@@ -342,7 +342,7 @@ class Applications:
             self._context.do(Keep(EndRecord(app.record.number, app.name, ok, reason)))
 
     def end_kept(self, record: EndRecord, now_ns: int) -> None:
-        """The end record is durable: stop the application's remaining processes."""
+        """Finish an application once its end record is durable: answer waiting requests and stop its processes."""
         context = self._context
         app = context.apps.pop(record.app)
         context.changed_apps[record.app] = None

@@ -1,8 +1,8 @@
-"""Application and machine state shared by the FuxiMaster's roles, and the conversion of moves to messages.
+"""The state shared by the FuxiMaster's components, and the conversion of scheduler moves to messages.
 
-The scheduler decides. Each of its moves is put into the outboxes of the two processes concerned: the machine's Tubo (what
-it may run) and the application master (what it holds). The outboxes are flushed once per instant, by
-:meth:`MasterContext.messages`.
+A move is a grant or revocation decided by the scheduler. Each move goes into two outboxes: that of the machine's Tubo,
+which learns the processes it may run, and that of the application master, which learns the units it holds. The outboxes
+are flushed once per instant, by :meth:`MasterContext.messages`.
 """
 
 from __future__ import annotations
@@ -31,7 +31,11 @@ Standing = Literal["unknown", "up", "lost"]
 
 
 class UnitState:
-    """A unit of an application. ``outstanding``: wanted less granted; negative when a cancellation crossed its grant."""
+    """The FuxiMaster's record of one resource unit of an application.
+
+    ``outstanding`` is the number requested minus the number granted; it is negative if a cancellation crossed a grant in
+    flight.
+    """
 
     __slots__ = ("outstanding", "priority", "vector")
 
@@ -97,7 +101,7 @@ class AppState:
 
     @property
     def name(self) -> str:
-        """Its name."""
+        """The application's name."""
         return self.record.app
 
 
@@ -155,7 +159,7 @@ class MachineState:
 
 
 class MasterContext:
-    """The state that the roles of one FuxiMaster share."""
+    """The state shared by the components of one FuxiMaster."""
 
     def __init__(
         self, config: FuxiConfig, places: Sequence[Place], capacities: Sequence[Vector], scheduler: Scheduler, epoch: int
@@ -199,7 +203,7 @@ class MasterContext:
         self._effects.append(Emit(fact))
 
     def take(self) -> list[Effect]:
-        """The effects added since the last call."""
+        """Return the effects added since the last call, and clear them."""
         effects, self._effects = self._effects, []
         return effects
 
@@ -257,7 +261,7 @@ class MasterContext:
     # Holdings from the time of another FuxiMaster
 
     def claimed(self, app: AppState, machine: MachineState, now_ns: int) -> None:
-        """An application claims to hold units on a machine. If it does not, notify it that they are lost."""
+        """Verify an application's claim to hold units on a machine, and report them lost if the claim is false."""
         if machine.standing == "unknown":
             app.claims[machine.index] = None
             return
@@ -269,7 +273,8 @@ class MasterContext:
     def notify_lost(self, app: AppState, machine: MachineState, now_ns: int) -> None:
         """Notify an application that its units on a machine are lost.
 
-        It never learns of grants there that were not sent yet. It still waits for them, so they are requested again.
+        Grants on that machine that were not yet sent are dropped and requested again, since the application is still
+        waiting for them.
         """
         for number, count in app.grants.lost(machine.name).items():
             unit = app.units[number]
@@ -280,7 +285,7 @@ class MasterContext:
         self.notify_app(app.name)
 
     def settle_claims(self, machine: MachineState, now_ns: int) -> None:
-        """A machine has reported or is lost: check what applications say that they hold there."""
+        """Verify the applications' pending claims on a machine that has now reported or been declared lost."""
         for app in self.apps.values():
             if machine.index in app.claims:
                 self.claimed(app, machine, now_ns)
@@ -288,11 +293,11 @@ class MasterContext:
     # Messages
 
     def notify_machine(self, index: int) -> None:
-        """The machine's outbox may have something to send."""
+        """Mark the machine's outbox to be checked at the next flush."""
         self._machines_to_notify[index] = None
 
     def notify_app(self, app: str) -> None:
-        """The application's outbox may have something to send."""
+        """Mark the application's outbox to be checked at the next flush."""
         self._apps_to_notify[app] = self.changed_apps[app] = None
 
     @property
@@ -321,14 +326,14 @@ class MasterContext:
     # Queries
 
     def fits_somewhere(self, vector: Vector) -> bool:
-        """Whether any machine, when it is empty, could run one of these."""
+        """Return whether a process that needs ``vector`` would fit on some empty machine."""
         return any(fits(vector, machine.capacity) for machine in self.machines)
 
     def holdings(self, app: str) -> list[tuple[int, MachineState, int]]:
-        """The units that an application holds: unit, machine, count; without its master."""
+        """Return the application's holdings as (unit, machine, count), excluding its master."""
         held = self.scheduler.holdings(app)
         return [(unit, self.machines[machine], count) for (unit, machine), count in held.items() if unit]
 
 
 def _nobody(_: AppState, __: MachineState, ___: int) -> None:
-    """No-op callback, until the role that handles it is created."""
+    """Do nothing; a placeholder until the real callback is set."""

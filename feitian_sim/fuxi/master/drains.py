@@ -1,12 +1,12 @@
-"""Drains: machines that the operator takes out of service, until no work is left there. A role of the core.
+"""The FuxiMaster component that drains machines: it moves work off them at the operator's request.
 
 A drained machine is disabled (:mod:`.machine_blacklist`) until the operator returns it. So it gets no new work, services
 move their partitions away, and jobs start no more instances there. Application masters are replaced at once by new ones
 elsewhere. After the timeout ``drain`` the units that jobs still hold there are revoked: their instances run again
 elsewhere, which is not a failure. A service keeps its units until its partitions have moved.
 
-The output of finished instances stays on the machine's disks. If the machine is switched off while their job still needs
-it, the JobMaster reruns them, as after a loss.
+The output of finished instances stays on the machine's disks. If the machine is switched off while a job still needs that
+output, the JobMaster reruns those instances, as after a loss.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ class Drains:
         self.next_over_ns: int | None = None
 
     def sync(self, now_ns: int) -> None:
-        """The disabled machines have changed: start and end drains."""
+        """Start and end drains to match the current list of disabled machines."""
         before, self._open = self._open, {}
         for machine in self._context.machines:
             if machine.drained:
@@ -71,7 +71,7 @@ class Drains:
     # The operator
 
     def wait(self, ticket: int, message: AwaitDrain) -> None:
-        """Answer when a machine holds no work any more."""
+        """Reply to the operator's request once the machine has no work left."""
         index = self._context.index.get(message.machine, -1)
         if index in self._open:
             self._open[index].append(ticket)

@@ -1,4 +1,4 @@
-"""Effects: what the FuxiMaster's core returns, and its driver (:mod:`.leader_term`) executes."""
+"""The effects that the FuxiMaster's decision logic returns and its driver (:mod:`.leader_term`) executes."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ class Reject:
 
 @record
 class Send:
-    """Send a message; its answer comes back through ``Master.answered``, as None when there is none.
+    """Send a message; the reply is delivered to ``Master.answered``, or None if there is no reply.
 
-    ``machine``: number of the Tubo's machine; ``app``: the application that it is about, empty for allowances.
+    ``machine`` is the index of the Tubo's machine. ``app`` is the application concerned, empty for allowances.
     """
 
     stream: Stream

@@ -1,7 +1,7 @@
-"""The FuxiMaster's hard state, record by record: what a new one must know before any process reports to it.
+"""The records of the FuxiMaster's hard (durable) state, which a new FuxiMaster reads before any report.
 
-Descriptions of the applications that were submitted, outcomes of those that ended, and the disabled machines; nothing
-that changes while an application runs (VLDB 2014, sec. 4.3.1).
+They hold the descriptions of submitted applications, the outcomes of ended applications, and the disabled machines. They
+hold nothing that changes while an application runs (VLDB 2014, sec. 4.3.1).
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class EndRecord:
 
 @dataclass(frozen=True, slots=True)
 class DisabledRecord:
-    """All machines that are disabled, each with since when and why."""
+    """The list of all disabled machines, as (name, time disabled, reason)."""
 
     machines: tuple[tuple[str, int, str], ...]
 

@@ -30,7 +30,7 @@ _AT_ONCE = 64
 
 
 class DescriptionStore:
-    """The immutable application descriptions that the files in Nuwa represent."""
+    """Holds the immutable application descriptions as Python objects, in place of their bytes in Nuwa."""
 
     def __init__(self) -> None:
         self._descriptions: dict[str, Any] = {}
@@ -44,7 +44,7 @@ class DescriptionStore:
         return self._descriptions[app]
 
     def drop(self, app: str) -> None:
-        """The application's file is gone."""
+        """Remove the description of an application whose file has been deleted."""
         self._descriptions.pop(app, None)
 
 
@@ -68,7 +68,7 @@ class Writer:
         self._shelf = shelf
 
     def write(self, record: HardRecord, done: Callable[[str], object]) -> None:
-        """Write a record; ``done(error)``: empty when it is durable."""
+        """Write a record, then call ``done(error)``; ``error`` is empty if the record is durable."""
 
         def ended(answer: Answer) -> None:
             # A file that exists was written by an earlier attempt whose answer was lost.
@@ -95,9 +95,9 @@ class Writer:
 
 
 class StateRecovery:
-    """The takeover by an elected FuxiMaster: it raises the epoch, then reads the whole hard state.
+    """The takeover by a newly elected FuxiMaster: it increments the epoch, then reads all hard state.
 
-    Ends with ``done(recovery, recovered)``, or with ``failed(recovery)`` when another one is taking over.
+    Calls ``done(recovery, recovered)`` on success, or ``failed(recovery)`` if another FuxiMaster is taking over.
     """
 
     def __init__(
@@ -185,7 +185,7 @@ class StateRecovery:
         self._advance()
 
     def _clear(self, answer: Answer) -> None:
-        """Delete snapshots of jobs that have ended: the FuxiMaster before may have died before it did."""
+        """Delete the snapshots of ended jobs, which the previous FuxiMaster may have died before deleting."""
         if answer.ok:
             ended = {name: None for name, _, _ in self._ended}
             for name in answer.value:

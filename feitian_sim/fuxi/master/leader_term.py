@@ -80,11 +80,11 @@ class LeaderTerm:
 
     @property
     def epoch(self) -> int:
-        """Its number: larger than that of any term before."""
+        """The term's epoch number, which is larger than that of any earlier term."""
         return self.core.context.epoch
 
     def start(self) -> None:
-        """Serve from now on."""
+        """Start serving, and schedule the periodic timers."""
         self.core.context.emit_grants = self._sim.facts.wants(UnitsGranted)
         self.core.context.is_checked = self._sim.facts.wants(GroupCharged)
         self._arm_wake()
@@ -95,7 +95,7 @@ class LeaderTerm:
             self._owner.call_later(every_ns - self._sim.now % every_ns, self._reclaim)
 
     def end(self) -> None:
-        """Another FuxiMaster may have been elected: abort everything in flight."""
+        """End the term and abort all in-flight work, because another FuxiMaster may have been elected."""
         self.sample()
         self._process.forget_death(self._end_with)
         self._owner.kill()
@@ -118,7 +118,7 @@ class LeaderTerm:
         self._work()
 
     def _count_report(self, message: object, count: int) -> bool:
-        """Count a report of freed resources into or out of ``pending_updates``; False for any other message."""
+        """Add ``count`` to ``pending_updates`` if ``message`` reports freed resources; return whether it does."""
         if not isinstance(message, News) or not message.freed:
             return False
         key, context = (message.machine, message.seq), self.core.context
@@ -180,13 +180,13 @@ class LeaderTerm:
             self._sim.emit(Decided(request, latency_ns))
 
     def sample(self) -> None:
-        """Emit what was decided since the last time."""
+        """Emit the decision counts and latencies since the last sample, and reset them."""
         sums = (self._decided, self._decided_ns, self._longest_ns, self._expired, self._expired_ns)
         self._sim.emit(Decisions(*sums))
         self._forget_decisions()
 
     def report_waiting(self) -> None:
-        """The run is over: emit the requests that still waited."""
+        """Emit an ``Unfinished`` fact for each request that is still queued at the end of the run."""
         for ticket in self._queue:
             call, arrived_ns = self._calls[ticket]
             self._sim.emit(Unfinished(Decided.kind, type(call.message).__name__, "", arrived_ns, 1))

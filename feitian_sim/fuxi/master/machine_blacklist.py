@@ -1,9 +1,10 @@
-"""The cluster's blacklist: machines that are disabled, reviewed at fixed intervals. A role of the core.
+"""The FuxiMaster component that keeps the blacklist of disabled machines and reviews it periodically.
 
-A machine is bad when several applications have put it on their own blacklists within a while, or when the health score
-of its Tubo is low. The worst of the bad machines are disabled, up to a share of the cluster: if there are more, the
-fault is elsewhere. A machine that was disabled for its health is enabled when that recovers; one that was marked, after
-a while. One that the operator drains is disabled too, outside of that share, until the operator returns it.
+A machine is bad when several applications have recently put it on their own blacklists, or when its Tubo's health score
+is low. The worst bad machines are disabled, up to a share of the cluster; if more look bad, the cause is elsewhere. A
+machine disabled for its health is enabled when its health recovers. A machine disabled because of applications' reports
+is enabled after a delay. A drained machine is also disabled, without counting toward that share, until the operator
+returns it.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ class Disabling:
         self._ordered: dict[int, MachinesChanged] = {}
 
     def change(self, ticket: int, message: ChangeMachines, now_ns: int) -> None:
-        """The operator drains machines or returns them; the answer follows once that is durable."""
+        """Handle the operator's request to drain or return machines; reply once the change is durable."""
         rejected = []
         for name in message.machines:
             index = self._context.index.get(name)
@@ -43,7 +44,7 @@ class Disabling:
         self.check(now_ns)
 
     def marked(self, ticket: int, message: BadMachine, now_ns: int) -> None:
-        """An application reports a machine that it will not use any more."""
+        """Record an application's report that it has blacklisted a machine."""
         context = self._context
         index = context.index.get(message.machine)
         if index is not None:
@@ -84,7 +85,7 @@ class Disabling:
             self._context.do(Reply(ticket, answer))
 
     def _wanted(self, now_ns: int) -> dict[int, tuple[int, str]]:
-        """The machines that should be disabled, in their order: since when, and why."""
+        """Return the machines that should be disabled, as index -> (time disabled, reason), sorted by index."""
         machines = [machine for machine in self._context.machines if machine.index not in self._drained]
         stay = {
             machine.index: (machine.disabled_ns, machine.reason)
@@ -117,7 +118,7 @@ class Disabling:
         return now_ns - machine.disabled_ns < self._config.reenable_after
 
     def kept(self, record: DisabledRecord, now_ns: int) -> None:
-        """The new blacklist is durable: apply it."""
+        """Apply a new blacklist once it is durable."""
         self._writing = False
         context = self._context
         wanted = {context.index[name]: (since_ns, reason) for name, since_ns, reason in record.machines}

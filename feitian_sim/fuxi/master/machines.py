@@ -1,4 +1,4 @@
-"""The machines as the FuxiMaster knows them: registered, lost, back, and what their Tubos report. A role of the core.
+"""The FuxiMaster component that tracks machines: registration, Tubo reports, loss and return.
 
 A Tubo's Hello lists the full state of its machine. The scheduler's counts are reconciled with it, including allowances
 that were sent to the Tubo but not yet applied. A machine that was lost is used again once it is empty, since its
@@ -29,7 +29,7 @@ class Machines:
         self.undelivered: dict[int, None] = {machine.index: None for machine in context.machines}
 
     def adopt_all(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> None:
-        """Count all machines as registered: machine -> incarnation of its Tubo, number of boots of the machine."""
+        """Mark all machines as registered. ``incarnations`` maps a machine to (Tubo incarnation, boot count)."""
         context = self._context
         for index, (incarnation, boot) in incarnations.items():
             machine = context.machines[index]
@@ -47,7 +47,7 @@ class Machines:
     # Hello
 
     def hello(self, ticket: int, message: Hello, now_ns: int) -> None:
-        """A Tubo registers its machine with its full state."""
+        """Handle a Tubo's registration, which carries the full state of its machine."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
         if message.incarnation < machine.incarnation or self._is_stale(machine, message):
@@ -93,7 +93,7 @@ class Machines:
         return tuple(name for name in dict.fromkeys([*there, *message.others]) if name in apps)
 
     def _take_in(self, machine: MachineState, message: Hello, now_ns: int) -> None:
-        """Add a machine to the scheduler, with what runs there already."""
+        """Add a machine to the scheduler, together with the processes that already run there."""
         context = self._context
         was_lost = machine.standing == "lost"
         machine.standing = "up"
@@ -135,7 +135,7 @@ class Machines:
                 context.apply(context.scheduler.freed(*key, machine.index, -more, now_ns), now_ns)
 
     def _masters_of(self, machine: MachineState, message: Hello, now_ns: int) -> None:
-        """Compare the application masters that run on a machine with those that should."""
+        """Reconcile the application masters that a machine reports with those expected to run there."""
         there = {master.app: master.attempt for master in message.masters}
         for master in message.masters:
             self._applications.master_runs(master, machine, now_ns)
@@ -152,7 +152,7 @@ class Machines:
         return machine.standing == "up" and machine.incarnation == incarnation
 
     def beat(self, ticket: int, message: Beat, now_ns: int) -> None:
-        """A heartbeat of a Tubo."""
+        """Handle a Tubo's heartbeat."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
         known = self._is_known(machine, message.incarnation)
@@ -162,7 +162,7 @@ class Machines:
         context.do(Reply(ticket, Heard(context.epoch, resync=not known)))
 
     def updates(self, ticket: int, message: News, now_ns: int) -> None:
-        """A Tubo reports what has changed on its machine."""
+        """Handle a Tubo's report of freed resources and of application masters that started or ended."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
         known = self._is_known(machine, message.incarnation) and message.epoch == context.epoch
@@ -186,7 +186,7 @@ class Machines:
     # Losing machines
 
     def check(self, now_ns: int) -> None:
-        """Declare machines lost that were silent for too long."""
+        """Mark machines as lost if they have been silent for too long."""
         for index in self._detector.silent(now_ns):
             machine = self._context.machines[index]
             self.undelivered.pop(index, None)
@@ -194,7 +194,7 @@ class Machines:
                 self.lose(machine, now_ns)
 
     def lose(self, machine: MachineState, now_ns: int) -> None:
-        """A machine is lost, with all that ran there."""
+        """Declare a machine lost: release its resources, notify its applications, and restart its masters."""
         context = self._context
         was_up = machine.standing == "up"
         machine.standing = "lost"
@@ -219,7 +219,7 @@ class Machines:
             self._applications.master_ended(mastered_app.name, mastered_app.attempt, "machine-lost", now_ns)
 
     def elide(self, index: int, elided: bool) -> None:
-        """From now on the heartbeats of a machine are elided, or are simulated again."""
+        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
         self._detector.elide(index, elided)
 
     def next_check_ns(self, now_ns: int) -> int | None:

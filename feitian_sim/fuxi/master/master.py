@@ -46,7 +46,10 @@ from feitian_sim.runtime.failure_detector import FailureDetector
 
 
 class Master:
-    """One term of the FuxiMaster. ``recovered``: the hard state that it read; ``epoch`` grows with every term."""
+    """The FuxiMaster's decision logic for one leadership term.
+
+    ``recovered`` is the hard state read at takeover. ``epoch`` increases with every term.
+    """
 
     def __init__(
         self,
@@ -88,7 +91,7 @@ class Master:
         return self.context.take()
 
     def handle(self, ticket: int, message: Any, subject: str, now_ns: int) -> list[Effect]:
-        """Handle a request. Its answer is among the effects, or among those of a later input."""
+        """Handle a request and return the effects. The reply is among them, or is returned by a later call."""
         match message:
             case News():
                 self.machines.updates(ticket, message, now_ns)
@@ -132,7 +135,7 @@ class Master:
         return self.context.take()
 
     def answer_now(self, ticket: int, message: AskStatus | AwaitDrain) -> list[Effect]:
-        """Answer a request that waits for the end of an application or a drain: its call is about to time out."""
+        """Reply now to a request that waits for an application or drain to end, before its call times out."""
         if isinstance(message, AwaitDrain):
             self.drains.answer_now(ticket, message)
         else:
@@ -140,7 +143,7 @@ class Master:
         return self.context.take()
 
     def kept(self, record: HardRecord, now_ns: int) -> list[Effect]:
-        """A record of hard state has been written."""
+        """Handle the successful write of a hard-state record."""
         match record:
             case AppRecord():
                 self.applications.submitted(record, now_ns)
@@ -152,13 +155,13 @@ class Master:
         return self.context.take()
 
     def not_kept(self, record: HardRecord, reason: str) -> list[Effect]:
-        """A record of hard state can never be written."""
+        """Handle a hard-state record that can never be written, by rejecting the submission."""
         assert isinstance(record, AppRecord), f"{record} was refused: {reason}"
         self.applications.not_submitted(record, reason)
         return self.context.take()
 
     def answered(self, sent: Send, reply: Heard | None, now_ns: int) -> list[Effect]:
-        """A message of the FuxiMaster was answered; ``reply`` is None when it was not."""
+        """Handle the reply to a message that the FuxiMaster sent; ``reply`` is None if none arrived."""
         received = reply is not None
         if sent.stream == "grant":
             self._grant_answered(sent, reply)
@@ -205,7 +208,7 @@ class Master:
         return self.context.take()
 
     def adjust(self, now_ns: int) -> list[Effect]:
-        """The periodic work: quota is given back, priorities are enforced, bad machines are disabled."""
+        """Run the periodic adjustment: reclaim borrowed quota, enforce priorities, and disable bad machines."""
         if self.settled:
             self.applications.announce_term()
             self.context.apply(self.context.scheduler.wake(now_ns), now_ns)
@@ -219,14 +222,14 @@ class Master:
         return over_ns if wait_ns is None else wait_ns if over_ns is None else min(wait_ns, over_ns)
 
     def waited(self, now_ns: int) -> list[Effect]:
-        """Requests have waited long enough for machines with their data, or jobs had long enough to leave a machine."""
+        """Handle expired waits: requests stop waiting for machines with their data, and drains evict jobs."""
         self.context.apply(self.context.scheduler.waited(now_ns), now_ns)
         self.drains.check(now_ns)
         return self.context.take()
 
     @property
     def reclaims(self) -> bool:
-        """Whether :meth:`reclaim` is to be called."""
+        """Whether the driver should call :meth:`reclaim` periodically."""
         return self.context.scheduler.reclaims
 
     def reclaim(self, now_ns: int) -> list[Effect]:
@@ -243,15 +246,15 @@ class Master:
         return self._rebuilt_by_ns if check_ns is None else min(check_ns, self._rebuilt_by_ns)
 
     def messages(self) -> list[Effect]:
-        """The messages that can be sent now; called once after all that happens at an instant."""
+        """Return the messages that can be sent now; call once, after all events of the current instant."""
         return self.context.messages()
 
     def elide(self, index: int, elided: bool) -> None:
-        """From now on the heartbeats of a machine are elided, or are simulated again."""
+        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
         self.machines.elide(index, elided)
 
     def record_contact(self, index: int, at_ns: int) -> None:
-        """The last elided heartbeat of a machine arrived at ``at_ns``."""
+        """Record that the last elided (not simulated) heartbeat of machine ``index`` arrived at ``at_ns``."""
         self.machines.subscribe(index, at_ns)
 
     # Rebuilding

@@ -1,7 +1,7 @@
-"""Outboxes of the FuxiMaster: numbered messages to a Tubo or an application master, one at a time. Pure.
+"""The FuxiMaster's outboxes: numbered messages to a Tubo or application master, one at a time. Pure.
 
-What is added while a message is unanswered goes into the next. Additions and subtractions are kept apart: a grant that
-is taken back before it was sent must still be sent, since the process that holds it gives it back by name.
+Changes added while a message is unanswered go into the next message. Increases and decreases are not netted: a grant that
+is revoked before it was sent must still be sent, since the process that holds it returns it by name.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from feitian_sim.fuxi.resources import Vector
 
 
 class AllowBox:
-    """The outbox of one Tubo: numbered allowances."""
+    """The outbox for one Tubo: numbered changes to how many processes it may run (allowances)."""
 
     __slots__ = ("_less", "_more", "_seq", "in_flight")
 
@@ -30,7 +30,7 @@ class AllowBox:
         self.in_flight: Allow | None = None
 
     def add(self, app: str, unit: int, vector: Vector, delta: int) -> None:
-        """Add a change of what is allowed."""
+        """Queue a change of ``delta`` in the number of processes of ``unit`` that ``app`` may run."""
         box = self._more if delta > 0 else self._less
         key = (app, unit)
         before = box.get(key)
@@ -56,19 +56,19 @@ class AllowBox:
         return self._seq if self.in_flight is None else self._seq - 1
 
     def record_contact(self, message: Allow) -> bool:
-        """A message was answered; returns whether that was still awaited."""
+        """Mark ``message`` as acknowledged. Return whether it was the message in flight."""
         if message is not self.in_flight:
             return False
         self.in_flight = None
         return True
 
     def acknowledge_up_to(self, seq: int) -> None:
-        """The Tubo reports that it has applied everything up to this sequence number."""
+        """Clear the in-flight message if the Tubo has applied it, that is, if its number is at most ``seq``."""
         if self.in_flight is not None and self.in_flight.seq <= seq:
             self.in_flight = None
 
     def coming(self) -> dict[tuple[str, int], tuple[int, int]]:
-        """The changes that the Tubo has not applied yet: increases and decreases for each unit."""
+        """Return the changes that the Tubo has not applied yet, as (app, unit) -> (increase, decrease)."""
         found: dict[tuple[str, int], tuple[int, int]] = {}
         reported = self.in_flight.changes if self.in_flight is not None else ()
         changes = [((allowance.app, allowance.unit), allowance.delta) for allowance in reported]
@@ -99,17 +99,17 @@ class GrantBox:
         self.in_flight: Granted | None = None
 
     def add(self, unit: int, machine: str, count: int) -> None:
-        """Add units that were granted, or taken back."""
+        """Queue a grant of ``count`` units on ``machine``, or a revocation if ``count`` is negative."""
         box = self._more if count > 0 else self._less
         key = (unit, machine)
         box[key] = box.get(key, 0) + count
 
     def query(self, unit: int, machine: str, count: int) -> None:
-        """Add units that are to be given back between two instances."""
+        """Queue a request to return ``count`` units on ``machine`` as their current instances finish."""
         self._requested[unit, machine] = self._requested.get((unit, machine), 0) + count
 
     def lost(self, machine: str) -> dict[int, int]:
-        """A machine is lost: unsent changes on it are dropped. Returns the number of dropped grants by unit."""
+        """Queue a notice that ``machine`` is lost and drop its unsent changes. Return the dropped grants by unit."""
         dropped = {unit: count for (unit, there), count in self._more.items() if there == machine}
         for box in (self._more, self._less, self._requested):
             for key in [key for key in box if key[1] == machine]:
@@ -118,11 +118,11 @@ class GrantBox:
         return dropped
 
     def disabled(self, machine: str) -> None:
-        """A machine was disabled."""
+        """Queue a notice that ``machine`` was disabled."""
         self._may_use[machine] = False
 
     def enabled(self, machine: str) -> None:
-        """A machine was enabled again."""
+        """Queue a notice that ``machine`` was enabled again."""
         self._may_use[machine] = True
 
     def next(self, app: str, epoch: int) -> Granted | None:
@@ -144,23 +144,23 @@ class GrantBox:
 
     @property
     def settled(self) -> int:
-        """The last number that was received or is void: no message up to it may count any more."""
+        """The last sequence number that was received or is void; messages up to it must be ignored from now on."""
         return self._seq if self.in_flight is None else self._seq - 1
 
     def record_contact(self, message: Granted | None) -> bool:
-        """A message was answered; returns whether that was still awaited."""
+        """Mark ``message`` as acknowledged. Return whether it was the message in flight."""
         if message is None or message is not self.in_flight:
             return False
         self.in_flight = None
         return True
 
     def acknowledge_up_to(self, seq: int) -> None:
-        """The application master reports that it has received everything up to this number."""
+        """Clear the in-flight message if the receiver already has it, that is, if its number is at most ``seq``."""
         if self.in_flight is not None and self.in_flight.seq <= seq:
             self.in_flight = None
 
     def coming(self) -> dict[int, int]:
-        """By unit, how many were granted that the application master has not received."""
+        """Return, for each unit, the number of grants that the application master has not received yet."""
         found: dict[int, int] = {}
         reported = self.in_flight.grants if self.in_flight is not None else ()
         for grant in reported:

@@ -1,8 +1,8 @@
-"""Resource requests of application masters: registered as a whole, then changed by deltas. A role of the core.
+"""The FuxiMaster component that tracks resource requests: registered in full, then changed by deltas.
 
-Each unit has a balance: wanted less granted, which may be negative. The application's resource client keeps the same
-balance. While it is positive, the scheduler has something to grant. When an application master re-registers, grants that
-it has not received yet are subtracted from its reported demand.
+Each unit has a balance, the number requested minus the number granted, which may be negative. The application's resource
+client keeps the same balance. While it is positive, the scheduler has something to grant. When an application master
+re-registers, grants that it has not received yet are subtracted from its reported demand.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ class ResourceRequests:
         self._applications = applications
 
     def register(self, ticket: int, message: Register, now_ns: int) -> None:
-        """An application master registers, with all its requests."""
+        """Handle an application master's registration, which carries all its resource requests."""
         context = self._context
         app = self._applications.check_attempt(ticket, message.app, message.attempt)
         if app is None:
@@ -69,14 +69,14 @@ class ResourceRequests:
         context.notify_app(app.name)
 
     def _check_claims(self, app: AppState, message: Register, now_ns: int) -> None:
-        """Check what the application holds from the time of another FuxiMaster: some of it may be gone since."""
+        """Verify the holdings that an application got from an earlier FuxiMaster, since some may be gone."""
         for name in dict.fromkeys(holding.machine for holding in message.holdings):
             index = self._context.index.get(name)
             if index is not None:
                 self._context.claimed(app, self._context.machines[index], now_ns)
 
     def _define(self, app: AppState, demands: tuple[UnitDemand, ...]) -> str:
-        """Record new units; returns why one can never be granted, or an empty text."""
+        """Record newly defined units. Return an error message if one can never be granted, otherwise ""."""
         for demand in demands:
             unit = app.units.get(demand.unit)
             if unit is not None:
@@ -92,7 +92,7 @@ class ResourceRequests:
         return ""
 
     def demand(self, ticket: int, message: Demand, now_ns: int) -> None:
-        """An application master changes its requests."""
+        """Handle an application master's incremental change to its resource requests."""
         context = self._context
         app = self._applications.check_attempt(ticket, message.app, message.attempt)
         if app is None:

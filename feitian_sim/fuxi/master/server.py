@@ -80,7 +80,7 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
             self.serve(request, LeaderTerm.serve, need)
 
     def _held_bytes(self) -> int:
-        """10 kB for each machine and each application that has not ended. Source: own assumption."""
+        """Estimate memory use as 10 kB per machine and per unfinished application. Source: own assumption."""
         context = None if self.term is None else self.term.core.context
         return 0 if context is None else 10_000 * (len(context.machines) + len(context.apps))
 
@@ -118,7 +118,7 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         self.announce()
 
     def deposed(self) -> None:
-        """Stop the takeover: it is not the leader any more."""
+        """Abandon any state recovery in progress, because this process is no longer the leader."""
         self._recovery = None
 
     def ended(self, term: LeaderTerm) -> None:

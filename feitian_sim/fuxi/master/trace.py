@@ -1,4 +1,4 @@
-"""Trace facts of the FuxiMaster, for checkers: which units wait beside which free resources, and errors in the counts."""
+"""The FuxiMaster's trace facts for checkers: waiting requests, free resources and accounting errors."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from feitian_sim.kernel import Simulation
 
 
 def emit_waiting(sim: Simulation, context: MasterContext) -> None:
-    """Emit the present state; to be called when everything is decided."""
+    """Emit the scheduler's current state for checkers. Call this after all pending decisions are made."""
     scheduler = context.scheduler
     problem = ""
     try:

@@ -1,1 +1,1 @@
-"""Observers of the whole simulation: samples, and the FuxiMaster that serves. No server may import them."""
+"""Global observers that take samples and track the active FuxiMaster. No server may import them."""

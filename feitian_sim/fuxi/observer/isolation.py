@@ -11,7 +11,10 @@ from feitian_sim.replog import Group
 
 
 class WorkerIsolation:
-    """Emits :class:`WorkersIsolated` for machines that have served a partition. ``nuwa``: the servers of Nuwa."""
+    """Emits :class:`WorkersIsolated` when a machine that has served a partition is paused or cut off from Nuwa.
+
+    ``nuwa`` is the group of Nuwa servers.
+    """
 
     def __init__(self, datacenter: DataCenter, nuwa: Group, hosts: Sequence[MachineHost]) -> None:
         self._datacenter = datacenter

@@ -18,13 +18,13 @@ class ActiveMaster(ActiveLeader[LeaderTerm]):
         self._index = {machine.name: machine.index for machine in datacenter.machines}
 
     def elide(self, server: str, elided: bool) -> None:
-        """From now on the heartbeats of a machine are elided, or are simulated again."""
+        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
         term = self.term
         if term is not None:
             term.elide(self._index[server], elided)
 
     def record_contact(self, server: str, at_ns: int) -> None:
-        """The last elided heartbeat of a machine arrived at ``at_ns``."""
+        """Record that the last elided (not simulated) heartbeat of ``server`` arrived at ``at_ns``."""
         term = self.term
         if term is not None:
             term.core.record_contact(self._index[server], at_ns)

@@ -34,7 +34,7 @@ _Level = tuple[int, int, int, int, int]
 
 
 class _Sum:
-    """A sum of resources over parts (machines or applications), each of which can be replaced."""
+    """A running total of resources over machines or applications, whose contributions can be replaced."""
 
     def __init__(self, width: int) -> None:
         self.total = [0] * width
@@ -116,7 +116,7 @@ class Sampling:
             self._update_levels()
 
     def update(self) -> None:
-        """Account for a change in the state of a FuxiMaster, or of which one is active."""
+        """Update the usage counts after the FuxiMaster's state, or the active FuxiMaster, has changed."""
         if not self._sim.facts.wants(UsageSampled):
             return
         term = self._active_master.term
@@ -213,7 +213,7 @@ class Sampling:
     # Facts
 
     def sample(self) -> None:
-        """Emit the samples of this instant; only the usage while no FuxiMaster serves."""
+        """Emit the usage, decision and quota samples; only the usage sample if no FuxiMaster is active."""
         term = self._active_master.term
         if term is not None:
             term.sample()
@@ -237,7 +237,7 @@ class Sampling:
                 self._sim.emit(wanted)
 
     def show_books(self) -> None:
-        """At the end of the run: emit the counts of both sides, for checkers that compare them."""
+        """Emit the FuxiMaster's and the Tubos' unit counts at the end of the run, for checkers to compare."""
         term = self._active_master.term
         if term is None or not self._sim.facts.wants(MachineBooked):
             return
@@ -259,7 +259,7 @@ def _add(amounts: list[int], vector: Sequence[int], count: int) -> None:
 
 
 def _shares(group: Group, capacity: Vector) -> tuple[float, float]:
-    """The dominant share of the cell that a group has, and the share that it would have with all that it waits for."""
+    """Return a group's dominant share of the cell now, and its share if all pending requests were granted."""
     wanted = [used + more for used, more in zip(group.used, group.wanted, strict=True)]
     return _dominant(group.used, capacity), _dominant(wanted, capacity)
 

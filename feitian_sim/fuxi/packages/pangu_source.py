@@ -1,6 +1,7 @@
 """Pangu as the source of packages.
 
-A declared package is waited for, since the cell is still writing it. Any other name is the path of a file.
+If a package declared in the scenario is missing, the reader waits, since the cell is still writing it. Any other package
+name is treated as a file path.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ def package_path(name: str, copy: int) -> str:
 
 
 class PanguSource:
-    """Pangu as the source for one incarnation of a Tubo. ``client`` gives its client, which is made at the first use."""
+    """Reads packages from Pangu for one incarnation of a Tubo. ``client`` returns a lazily created client."""
 
     def __init__(
         self,

@@ -34,9 +34,9 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Move:
-    """``count`` units of an application on a machine: granted (positive) or taken back (negative), and why.
+    """A scheduler decision that grants (``count`` > 0) or revokes (``count`` < 0) units on a machine.
 
-    ``since_ns``: for a grant, since when the unit had been waiting.
+    For a grant, ``since_ns`` is when the unit started waiting.
     """
 
     app: str
@@ -65,7 +65,7 @@ class App:
 
 
 class Unit:
-    """A unit: one kind of process of an application, how many more of it are wanted, and how many are held where.
+    """One kind of process of an application, with its outstanding request and its grants per machine.
 
     Counts in all mappings are positive. :mod:`.inspection` checks this and the invariants below.
     """
@@ -131,7 +131,7 @@ class Unit:
         self.entries: dict[int, Entry] = {}
 
     def want(self, count: int) -> None:
-        """Set how many more are wanted."""
+        """Set the number of outstanding requests for this unit, and update its group's total."""
         add(self.group.wanted, self.shape, count - self.wanted)
         self.wanted = count
 
@@ -147,7 +147,7 @@ class Unit:
         self.preferred_mask = 0
 
     def waits_since(self, now_ns: int) -> None:
-        """The unit starts waiting."""
+        """Record that the unit started waiting at ``now_ns``, which sets its position in the queue."""
         self.since_ns = now_ns
         self.turn = (now_ns, self.app.submitted_ns, self.app.order, self.number)
 
@@ -193,7 +193,7 @@ class Machine:
         self.gpu_devices = GpuDevices() if gpu >= 0 else None
 
     def open_free(self) -> Vector:
-        """The grantable resources: free and not reserved; for GPUs, the maximum that one process can get."""
+        """Return the free, unreserved resources; for GPUs, the maximum that one process can get."""
         return self.free_after({}) if self.claims or self.gpu_devices is not None else tuple(self.free)
 
     def free_after(self, ending: Mapping[Unit, int]) -> Vector:
@@ -212,16 +212,19 @@ class Machine:
         return tuple(kept)
 
     def missing(self, shape: Shape, ending: Mapping[Unit, int]) -> list[int]:
-        """The shortage for one more of a shape when these processes have ended; zero or less: there is none."""
+        """Return the shortfall per dimension for one more ``shape`` after the ``ending`` processes exit.
+
+        A value of zero or less means that there is no shortfall.
+        """
         short = [-amount for amount in self.free_after(ending)]
         for dimension, amount in shape.needs:
             short[dimension] += amount
         return short
 
     def fit(self, shape: Shape, free: Sequence[int], *, claimed: bool = False) -> int:
-        """The number of units of a shape that fit into ``free``, and on the free GPUs.
+        """Return how many processes of ``shape`` fit into ``free`` and onto the free GPUs.
 
-        ``claimed``: for a unit with a reservation here; others get no reserved GPUs.
+        Set ``claimed`` for a unit with a reservation on this machine; other units cannot use reserved GPUs.
         """
         count = shape.fit(free)
         if not count or self.gpu_devices is None or not shape.vector[self._gpu]:
@@ -242,14 +245,14 @@ class Machine:
         return unit.shape.vector[self._gpu] if self._gpu >= 0 else 0
 
     def gpus_without(self, ending: Mapping[Unit, int]) -> GpuDevices:
-        """The state of the GPUs after these processes have ended and the reserved ones have started."""
+        """Return the GPU state after the ``ending`` processes exit and the reserved processes start."""
         assert self.gpu_devices is not None, "only machines of a cell with GPUs have cards"
         going = {unit: count for unit, count in ending.items() if count and self.gpu_of(unit)}
         coming = {unit: (self.gpu_of(unit), count) for unit, count in self.claims.items() if self.gpu_of(unit)}
         return self.gpu_devices.foreseen(going, coming)
 
     def ending(self) -> dict[Unit, int]:
-        """The processes here that are returning or being reclaimed."""
+        """Return, per unit, the number of processes on this machine that were revoked or asked to exit."""
         here = self.index
         found = {unit: unit.returning.get(here, 0) + unit.requested.get(here, 0) for unit in self.units}
         return {unit: count for unit, count in found.items() if count}
@@ -260,7 +263,7 @@ class Machine:
 
 
 def added(counts: dict[int, int], key: int, count: int) -> None:
-    """``counts[key] += count``, without zeros."""
+    """Add ``count`` to ``counts[key]``, and delete the key if the result is zero."""
     now = counts.get(key, 0) + count
     if now:
         counts[key] = now
@@ -274,7 +277,10 @@ def total(counts: Mapping[int, int]) -> int:
 
 
 class Moves:
-    """The moves that one call has decided: one for each unit, machine and reason, in order of their first mention."""
+    """Collects the grants and revocations of one scheduler call, merged by unit, machine and reason.
+
+    They are kept in the order of first occurrence.
+    """
 
     __slots__ = ("_lines",)
 
@@ -282,7 +288,7 @@ class Moves:
         self._lines: dict[tuple[Unit, int, Reason], Move] = {}
 
     def add(self, unit: Unit, machine: int, count: int, reason: Reason = "granted") -> None:
-        """Add ``count`` to a move (negative: taken back)."""
+        """Record a grant of ``count`` units on ``machine``, or a revocation if ``count`` is negative."""
         key = (unit, machine, reason)
         line = self._lines.get(key)
         if line is not None:
@@ -307,7 +313,7 @@ class Accounting:
         self.totals = [0] * dimensions
 
     def take(self, unit: Unit, machine: Machine, count: int) -> None:
-        """Record ``count`` more of a unit as held on a machine."""
+        """Record that ``unit`` holds ``count`` more grants on ``machine``."""
         group = unit.group
         free, used = machine.free, group.used
         for dimension, amount in unit.shape.needs:
@@ -323,14 +329,14 @@ class Accounting:
         group.holding[unit.priority] = group.holding.get(unit.priority, 0) + count
 
     def notify(self, unit: Unit, machine: Machine, count: int) -> None:
-        """Mark ``count`` of a unit as returning: they were revoked, and count as used until they have ended."""
+        """Mark ``count`` grants of ``unit`` as revoked; they count as used until their processes exit."""
         added(unit.held, machine.index, -count)
         added(unit.returning, machine.index, count)
         self._releases(unit, count)
         unit.group.holding[unit.priority] -= count
 
     def query(self, unit: Unit, machine: Machine, count: int) -> None:
-        """Record a request to an application to return ``count`` more (or fewer) of its units on a machine."""
+        """Adjust by ``count`` the number of this unit's grants on ``machine`` that the application must return."""
         added(unit.requested, machine.index, count)
         self._releases(unit, count)
         if unit.requested:
@@ -351,7 +357,7 @@ class Accounting:
         return expected
 
     def gone(self, unit: Unit, machine: Machine, count: int) -> int:
-        """Remove up to ``count`` of a unit that ended on a machine, returning ones first; returns how many there were."""
+        """Free up to ``count`` grants whose processes exited, revoked grants first. Return the number freed."""
         index = machine.index
         reported = 0
         if unit.returning and (reported := min(count, unit.returning.get(index, 0))):
@@ -380,7 +386,7 @@ class Accounting:
         return went
 
     def claim(self, unit: Unit, machine: Machine, count: int) -> None:
-        """Reserve room for ``count`` more (or fewer) of a unit on a machine."""
+        """Adjust by ``count`` the number of grants reserved for ``unit`` on ``machine``."""
         added(unit.claimed, machine.index, count)
         add(unit.group.claimed, unit.shape, count)
         add(unit.party.changing, unit.shape, count)
@@ -392,7 +398,7 @@ class Accounting:
 
     @staticmethod
     def _releases(unit: Unit, count: int) -> None:
-        """``count`` more (or fewer) of a unit are being given back."""
+        """Adjust by ``count`` the number of this unit's grants that are being released."""
         add(unit.group.returning, unit.shape, count)
         add(unit.party.changing, unit.shape, -count)
 

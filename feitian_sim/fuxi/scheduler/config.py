@@ -88,15 +88,15 @@ class ScheduleConfig(StrictModel):
 
 
 def fairness_from(value: str | Mapping[str, Any] | FairnessPolicy) -> FairnessPolicy:
-    """The policy named by an id, described by ``{kind: id, ...options}``, or given. Raises ValueError."""
+    """Build a preemption policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
     return policy_from(value, FAIRNESS, "fairness policy")
 
 
 def machine_choice_from(value: str | Mapping[str, Any] | MachineChoice) -> MachineChoice:
-    """The policy named by an id, described by ``{kind: id, ...options}``, or given. Raises ValueError."""
+    """Build a preemption policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
     return policy_from(value, MACHINE_CHOICES, "machine choice")
 
 
 def preemption_from(value: str | Mapping[str, Any] | PreemptionPolicy) -> PreemptionPolicy:
-    """The policy named by an id, described by ``{kind: id, ...options}``, or given. Raises ValueError."""
+    """Build a preemption policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
     return policy_from(value, PREEMPTION, "preemption policy")

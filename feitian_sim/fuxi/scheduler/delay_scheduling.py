@@ -35,7 +35,7 @@ class DelayScheduling:
         self._serial = 0
 
     def start(self, unit: Unit) -> None:
-        """Restart a unit's delay: it starts waiting, or was granted a preferred machine."""
+        """Restart a unit's locality delay, when it starts waiting or is granted a preferred machine."""
         if self.is_on:
             unit.deadline_ns = self.now_ns
             for wait_ns in dict.fromkeys(self._waits_ns):
@@ -44,7 +44,7 @@ class DelayScheduling:
         self.update(unit)
 
     def update(self, unit: Unit) -> None:
-        """The preferences of a unit, its blacklist or the time have changed: compute which machines it avoids."""
+        """Recompute the machines that ``unit`` avoids, after its preferences, its blacklist or the time changed."""
         unit.avoid = unit.blacklist | (self._all & ~self._accepted(unit) if self.is_on else 0)
 
     def _accepted(self, unit: Unit) -> int:
@@ -60,11 +60,11 @@ class DelayScheduling:
 
     @property
     def next_due_ns(self) -> int | None:
-        """The time at which a unit may accept more machines; None when none waits."""
+        """The next time at which a unit's locality delay expires; None if no unit is waiting."""
         return self._due[0][0] if self._due else None
 
     def due(self) -> list[Unit]:
-        """The units that accept more machines from now on."""
+        """Return the waiting units whose locality delay has expired, so that they now accept more machines."""
         found: dict[Unit, None] = {}
         while self._due and self._due[0][0] <= self.now_ns:
             unit = heappop(self._due)[2]

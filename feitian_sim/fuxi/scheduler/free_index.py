@@ -23,7 +23,7 @@ LEVELS = 16
 
 
 def machines_of(mask: int) -> Iterator[int]:
-    """The machines of a set, lowest first."""
+    """Yield the machine indices in the bitmask ``mask``, lowest first."""
     while mask:
         lowest = mask & -mask
         yield lowest.bit_length() - 1
@@ -31,7 +31,7 @@ def machines_of(mask: int) -> Iterator[int]:
 
 
 def next_machine(mask: int, start: int) -> int:
-    """The first machine of a set that is not empty, from ``start`` on, then from 0."""
+    """Return the first machine in the non-empty bitmask ``mask`` at or after ``start``, wrapping around."""
     above = mask >> start
     if above:
         return start + (above & -above).bit_length() - 1
@@ -52,7 +52,7 @@ class Shape:
             raise ValueError("a unit that needs nothing cannot be scheduled")
 
     def fit(self, free: Sequence[int]) -> int:
-        """The number that fits into ``free``; 0 when some amount of it is negative."""
+        """Return how many processes of this shape fit into ``free``; 0 if a needed amount is negative."""
         minimum = -1
         for dimension, amount in self.needs:
             count = free[dimension] // amount
@@ -64,7 +64,7 @@ class Shape:
 
 
 class _Ladder:
-    """Sets of machines by how much of one resource they have free."""
+    """An index for one resource: for each threshold (rung), the set of machines with at least that much free."""
 
     __slots__ = ("masks", "rungs", "users")
 
@@ -74,7 +74,7 @@ class _Ladder:
         self.users: dict[int, int] = {}
 
     def need(self, amount: int, free: Sequence[Sequence[int]], dimension: int) -> None:
-        """One more shape needs ``amount``: add a rung for it, if there is room for one."""
+        """Register a shape that needs ``amount``, and add a rung (threshold) for it if the rung limit allows."""
         self.users[amount] = self.users.get(amount, 0) + 1
         place = bisect_left(self.rungs, amount)
         if place < len(self.rungs) and self.rungs[place] == amount:
@@ -90,13 +90,13 @@ class _Ladder:
         self.masks.insert(place, int.from_bytes(digits, "little"))
 
     def done(self, amount: int) -> None:
-        """One shape less needs ``amount``; its rung stays until the place is needed."""
+        """Unregister a shape that needed ``amount``; its rung (threshold) stays until the slot is needed."""
         self.users[amount] -= 1
         if not self.users[amount]:
             del self.users[amount]
 
     def moved(self, bit: int, before: int, after: int) -> None:
-        """A machine's free amount has changed."""
+        """Update the bitmasks after the free amount of machine ``bit`` changed from ``before`` to ``after``."""
         rungs = self.rungs
         if before < after:
             low, high = bisect_right(rungs, before), bisect_right(rungs, after)
@@ -116,7 +116,7 @@ class _Ladder:
 
 
 class FreeIndex:
-    """Free resources of all machines; ``open``: the machines on which something may be granted."""
+    """An index of free resources on all machines. ``open`` is the bitmask of machines that accept grants."""
 
     __slots__ = ("_at", "_capacity", "_ladders", "_shapes", "_shown", "bits", "levels", "open")
 
@@ -133,7 +133,7 @@ class FreeIndex:
         self.open = 0
 
     def shape(self, vector: Vector) -> Shape:
-        """The shape of a unit that is being defined; :meth:`forget` releases it."""
+        """Return the shared shape for ``vector`` and take a reference to it; :meth:`forget` releases it."""
         shape = self._shapes.get(vector)
         if shape is None:
             shape = self._shapes[vector] = Shape(vector)
@@ -143,7 +143,7 @@ class FreeIndex:
         return shape
 
     def forget(self, shape: Shape) -> None:
-        """A unit of this shape is gone."""
+        """Release a reference to ``shape``, and remove the shape when no unit uses it."""
         shape.users -= 1
         if not shape.users:
             del self._shapes[shape.vector]
@@ -151,7 +151,7 @@ class FreeIndex:
                 self._ladders[dimension].done(amount)
 
     def set_capacity(self, machine: int, capacity: Vector) -> None:
-        """Set the capacity of a machine; levels are shares of it."""
+        """Set a machine's capacity, against which its free share (level) is measured."""
         self._capacity[machine] = capacity
 
     def capacity(self, machine: int) -> Vector:
@@ -163,7 +163,10 @@ class FreeIndex:
         return self._shown[machine]
 
     def show(self, machine: int, free: Vector, altogether: Sequence[int] | None = None) -> None:
-        """Set a machine's free resources for one more unit; ``altogether``: the total free, where that differs."""
+        """Set the resources that one more process could get on ``machine``.
+
+        ``altogether`` is the machine's total free resources, if that differs from ``free``.
+        """
         before = self._shown[machine]
         if before == free and altogether is None:
             return
@@ -179,11 +182,11 @@ class FreeIndex:
             self._at[machine] = level
 
     def level(self, machine: int) -> int:
-        """The level of a machine."""
+        """Return the machine's level: the bucket of its free share, from 0 (fullest) to ``LEVELS - 1``."""
         return self._at[machine]
 
     def with_room(self, shape: Shape) -> int:
-        """The open machines that have room for one unit of a shape."""
+        """Return the bitmask of schedulable machines that have room for one process of ``shape``."""
         found = self.open
         unsure = False
         for dimension, amount in shape.needs:
@@ -210,7 +213,7 @@ class FreeIndex:
 
     @staticmethod
     def _level(free: Sequence[int], capacity: Vector) -> int:
-        """The level of a machine, by the scarcest of its resources."""
+        """Compute a machine's level (bucket of free share) from its scarcest resource."""
         minimum = LEVELS - 1
         for has, whole in zip(free, capacity, strict=True):
             if whole > 0:

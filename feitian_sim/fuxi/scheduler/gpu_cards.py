@@ -1,13 +1,13 @@
 """Per-GPU allocation on a machine: a process has whole GPUs, or a share of one.
 
-A machine that has half of each of two GPUs free has no whole GPU free. So what one more process can get is not the sum of
-what is free (fragmentation; Weng et al., Beware of Fragmentation, USENIX ATC 2023). It is still a single number: all
-completely free GPUs, or else the largest free share. A process fits exactly when it needs no more.
+A machine with half of each of two GPUs free has no whole GPU free. So the amount available to one more process is not the
+sum of the free shares (fragmentation; Weng et al., Beware of Fragmentation, USENIX ATC 2023). It is still a single
+number: all completely free GPUs, or else the largest free share. A process fits exactly when it needs no more than that.
 
 Shares go to the fullest GPU with room (best fit), so that whole GPUs stay free. Amounts are in thousandths of a GPU. The
-processes of a unit on one machine are interchangeable: the newest is taken to end first. After a failover the FuxiMaster
-learns what runs on a machine, but not on which GPU. It repacks the processes, the largest first; where that fails, some
-share a GPU in its accounting until one of them has ended.
+processes of a unit on one machine are interchangeable: the newest is assumed to end first. After a failover the
+FuxiMaster learns which processes run on a machine, but not on which GPU. It repacks them, the largest first; if that
+fails, some share a GPU in its accounting until one of them has ended.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class GpuDevices:
         return whole * ONE_GPU if whole else max([0, *self.free])
 
     def fit(self, amount: int) -> int:
-        """The number of further processes that need ``amount`` and have room."""
+        """Return how many more processes that each need ``amount`` fit on these GPUs."""
         if amount >= ONE_GPU:
             return self.free.count(ONE_GPU) // (amount // ONE_GPU)
         return sum(free // amount for free in self.free if free > 0)
@@ -52,7 +52,7 @@ class GpuDevices:
             self._held.setdefault(unit, []).append((amount, places))
 
     def release(self, unit: Hashable, count: int) -> None:
-        """``count`` processes of a unit have ended."""
+        """Free the GPUs of the ``count`` newest processes of ``unit``."""
         processes = self._held[unit]
         for _ in range(count):
             amount, places = processes.pop()
@@ -72,9 +72,10 @@ class GpuDevices:
             self.take(unit, processes[0][0], len(processes))
 
     def foreseen(self, ending: Mapping[Any, int], reserved: Mapping[Any, tuple[int, int]]) -> GpuDevices:
-        """The GPUs after ``ending`` (unit -> processes) have ended and ``reserved`` (unit -> amount, count) have started.
+        """Return a copy of the GPU state after the ``ending`` processes exit and the ``reserved`` ones start.
 
-        Nothing is free while a reservation has no room: it waits for processes that are being ended.
+        ``ending`` maps a unit to a process count, and ``reserved`` maps a unit to (amount, count). If a reservation does
+        not fit, the copy has nothing free, since that reservation is waiting for processes to exit.
         """
         twin = GpuDevices()
         twin.free = list(self.free)

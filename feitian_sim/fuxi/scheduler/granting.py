@@ -1,12 +1,12 @@
-"""Granting: free resources go to waiting units, event by event.
+"""Grants free resources to waiting units, event by event.
 
-There are three occasions.
+Three events trigger grants:
 
-- A request arrives. It takes what is free, on the machines that it prefers, then in the racks, then anywhere. No
-  waiting unit could have used that, or it would not be free.
-- Something is freed on a machine. It is offered down the locality tree until no unit there can use it.
-- Nothing was granted for a while (the master rebuilt its state), or a group fell below its maximum. Waiting units are
-  served in order of precedence.
+- A request arrives. It takes free resources on its preferred machines, then in its preferred racks, then anywhere. No
+  waiting unit could have used them, or they would not be free.
+- Resources are freed on a machine. They are offered down the locality tree until no unit can use them.
+- Granting resumes after the master has rebuilt its state, or a group falls below its maximum. Waiting units are served in
+  order of precedence.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from feitian_sim.kernel import Stream
 
 
 class Granting:
-    """Grants what is free. Changes are recorded first; :meth:`run` then offers what they have freed."""
+    """Grants free resources to waiting units. Callers record changes first, then call :meth:`run`."""
 
     def __init__(
         self,
@@ -56,17 +56,17 @@ class Granting:
         return self._accounting.index
 
     def freed(self, machine: Machine) -> None:
-        """Something has become free on a machine, or something else about it has changed."""
+        """Mark ``machine`` as changed, so that the next :meth:`run` offers its free resources."""
         self._machines[machine] = None
 
     def usage_decreased(self, group: Group) -> None:
-        """A group uses less, or may use more."""
+        """Mark a group that was at its quota limit for another pass, after its usage fell or its limit rose."""
         if group.capped:
             group.capped = False
             self._groups[group] = None
 
     def run(self, moves: Moves) -> None:
-        """Offer everything that has become free."""
+        """Offer all newly freed resources to the waiting units, and record the grants in ``moves``."""
         while self._machines or (self._groups and not self.held):
             if self._machines:
                 machine = next(iter(self._machines))
@@ -78,7 +78,10 @@ class Granting:
                 self.serve_all(moves, only)
 
     def serve(self, unit: Unit, moves: Moves, limit: int | None = None) -> int:
-        """Grant a unit what is free, at most ``limit``; returns how many. :meth:`LocalityTree.settle` must follow."""
+        """Grant free resources to ``unit``, at most ``limit`` times, and return the number of grants.
+
+        The caller must then call :meth:`LocalityTree.settle`.
+        """
         maximum = unit.wanted if limit is None else min(unit.wanted, limit)
         room = unit.group.room(unit.shape)
         if room is not None and room < maximum:
@@ -131,7 +134,7 @@ class Granting:
             self.trim_claims(unit)
 
     def trim_claims(self, unit: Unit) -> None:
-        """Reserve no more for a unit than it wants."""
+        """Cancel the reservations of ``unit`` that exceed its outstanding request."""
         excess = total(unit.claimed) - unit.wanted
         for index in list(unit.claimed):
             if excess <= 0:
@@ -152,7 +155,7 @@ class Granting:
         return self._put(unit, machine, min(maximum, at_once), candidates, moves, left)
 
     def _put(self, unit: Unit, index: int, maximum: int, candidates: int, moves: Moves, left: int) -> tuple[int, int]:
-        """Grant up to ``maximum`` on a machine; returns the candidates and the count that are left."""
+        """Make up to ``maximum`` grants on machine ``index``; return the updated ``candidates`` and ``left``."""
         machine = self._accounting.machines[index]
         fit = machine.fit(unit.shape, self.index.free(index))
         count = min(maximum, fit)
@@ -173,7 +176,7 @@ class Granting:
         self._accounting.show(machine)
 
     def _portion(self, unit: Unit, machine: Machine, level: int) -> int:
-        """The number that a unit takes of a machine before other units are considered again."""
+        """Return how many grants ``unit`` gets on ``machine`` before other units are considered again."""
         count = unit.wanted
         if level == MACHINE:
             count = min(count, unit.preferred_machines[machine.index])
@@ -188,7 +191,7 @@ class Granting:
         return min(count, machine.fit(unit.shape, machine.open_free()))
 
     def _turn(self, unit: Unit) -> int | None:
-        """The number that may be granted to a unit before its place among the others is determined again; None: any."""
+        """Return how many grants ``unit`` may get before the queue is reordered; None means no limit."""
         if self._one_by_one:
             return 1
         if self._several_groups:
@@ -197,7 +200,7 @@ class Granting:
         return None
 
     def _grant_reserved(self, machine: Machine, moves: Moves) -> None:
-        """Grant what is reserved on the machine, as far as it has become free."""
+        """Turn the reservations on ``machine`` into grants, as far as the resources have become free."""
         for unit, count in list(machine.claims.items()):
             fit = machine.fit(unit.shape, machine.free, claimed=True)
             room = unit.group.room(unit.shape)

@@ -19,9 +19,10 @@ _MASTER = 0
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """A waiting unit. ``room``: how many its quota allows (-1: any number).
+    """A unit with an outstanding request.
 
-    ``unclaimed``: how many of the ``wanted`` have no reservation.
+    ``room`` is how many more grants its quota allows (-1 means unlimited). ``unclaimed`` is the part of ``wanted`` that
+    has no reservation.
     """
 
     app: str
@@ -36,9 +37,9 @@ class Waiting:
 
 
 class SchedulerView:
-    """A read-only view of one scheduler: what units hold, wait for and give back, as plain amounts.
+    """A read-only view of one scheduler's held, requested and returning resources, as plain amounts.
 
-    ``preempts``: whether units are preempted at all.
+    ``preempts`` says whether preemption is enabled.
     """
 
     __slots__ = ("_accounting", "_groups", "_tree", "preempts")
@@ -68,7 +69,7 @@ class SchedulerView:
             )
 
     def groups(self) -> Iterator[tuple[str, Vector, Vector, Vector]]:
-        """Each group: its name, what it uses without what is returning, what is reserved for it, its minimum."""
+        """Yield (name, usage excluding resources being released, reserved resources, minimum) for each group."""
         for group in self._groups:
             stays = tuple(used - back for used, back in zip(group.used, group.returning, strict=True))
             yield group.name, stays, vector_of(group.claimed), vector_of(group.minimum)

@@ -50,7 +50,7 @@ class LocalityTree:
         self.cluster = self._queues[self._top] = Queue(self._top, CLUSTER)
 
     def resized(self) -> None:
-        """The cluster's total has changed, and with it the share of every party."""
+        """Invalidate all cached fairness keys, because the cluster's total capacity has changed."""
         self._order.epoch += 1
 
     def settle(self, unit: Unit, preferences_changed: bool = True) -> None:
@@ -84,14 +84,14 @@ class LocalityTree:
             self._fulfil(unit, unit.preferred_racks, rack, self._machines + rack, count)
 
     def usage_decreased(self, unit: Unit) -> None:
-        """The unit's party uses less than before: its units may come nearer to the front."""
+        """Reposition the waiting units of ``unit``'s application after its resource usage has decreased."""
         if self._order.shifting:
             for other in unit.app.units.values():
                 if other.wanted and self._top in other.entries:
                     self.cluster.wait_queues[self._queue_key(other)].usage_decreased(other)
 
     def best_for(self, machine: Machine, bit: int) -> tuple[Unit, int] | None:
-        """The unit that gets a machine's free resources, and the level of its queue; None if none is eligible."""
+        """Return the next unit to get a machine's free resources and its queue level, or None if none is eligible."""
         free = machine.open_free()
         if self._several_groups:
             found = self._best_for(machine, bit, free, self._owed)
@@ -102,7 +102,10 @@ class LocalityTree:
     def best_anywhere(
         self, with_room: Callable[[Shape], int], maximum: Sequence[int], group: Group | None
     ) -> Unit | None:
-        """The first waiting unit (of one group) that fits somewhere; ``maximum``: the upper limit on its resources."""
+        """Return the first waiting unit that fits on some machine and needs at most ``maximum`` resources.
+
+        If ``group`` is given, only units of that quota group are considered.
+        """
         wait_queues = [
             wait_queue for wait_queue in self.cluster.wait_queues.values() if group is None or wait_queue.group is group
         ]
@@ -160,7 +163,7 @@ class LocalityTree:
 
     @staticmethod
     def _owed(group: Group, free: Sequence[int]) -> Sequence[int] | None:
-        """The part of ``free`` that is within the group's minimum."""
+        """Return the part of ``free`` that the group can use within its minimum quota, or None if there is none."""
         within = [
             there if there < sure - used else sure - used
             for there, sure, used in zip(free, group.minimum, group.used, strict=True)
@@ -169,7 +172,7 @@ class LocalityTree:
 
     @staticmethod
     def _allowed(group: Group, free: Sequence[int]) -> Sequence[int]:
-        """The part of ``free`` within the group's maximum. If that is less, the group is marked as ``capped``."""
+        """Limit ``free`` to the group's maximum quota, and mark the group as ``capped`` if the limit applies."""
         if group.maximum is None:
             return free
         binds = False

@@ -43,7 +43,7 @@ class _Plan:
 
     @property
     def cost(self) -> tuple[int, int, int, int]:
-        """The sort key, the smallest is best: no victims at all, then victims of low priority, then few of them."""
+        """The sort key of the plan, lower is better: prefers no victims, then low priority, then few victims."""
         if not self.victims:
             return (0, 0, 0, self.machine.index)
         priority = max(unit.priority for unit, _ in self.victims)
@@ -51,7 +51,7 @@ class _Plan:
 
 
 class Preemption:
-    """Finds the units to preempt, and marks them as returning. It keeps no state of its own between calls."""
+    """Selects the units to preempt and marks them as being released. Keeps no state between calls."""
 
     def __init__(
         self, accounting: Accounting, tree: LocalityTree, groups: Sequence[Group], policy: PreemptionPolicy
@@ -63,8 +63,7 @@ class Preemption:
         self._reported = 0
 
     def run(self, moves: Moves) -> list[Machine]:
-        """Preempt for all waiting units, as far as they have a right to it; returns the machines with new
-        reservations."""
+        """Preempt on behalf of all entitled waiting units; return the machines with new reservations."""
         touched: dict[Machine, None] = {}
         searches: dict[tuple[Reason, Group, Shape, int], _Search] = {}
         places: dict[tuple[Reason, Group, int], dict[int, int]] = {}
@@ -104,7 +103,7 @@ class Preemption:
     def _displace(
         self, unit: Unit, left: int, reason: Reason, search: _Search, moves: Moves, touched: dict[Machine, None]
     ) -> None:
-        """Preempt and reserve for up to ``left`` of a unit."""
+        """Preempt other units and reserve their resources for up to ``left`` more processes of ``unit``."""
         avoided: list[_Plan] = []
         while left and (before := search.cheapest(lambda machine: self._plan(unit, machine, reason))) is not None:
             if unit.avoid >> before.machine.index & 1:
@@ -140,7 +139,7 @@ class Preemption:
                 yield self._accounting.machines[index]
 
     def _victims_by_priority(self, unit: Unit, reason: Reason) -> dict[int, int]:
-        """Sets of machines by the lowest priority that may be displaced there."""
+        """Group the machines into bit sets, keyed by the lowest priority that can be preempted on each machine."""
         found: dict[int, int] = {}
         for machine in self._accounting.machines:
             if not machine.up or machine.closed:
@@ -165,7 +164,7 @@ class Preemption:
         return other.group is not unit.group and other.group.over_minimum()
 
     def _plan(self, unit: Unit, machine: Machine, reason: Reason) -> _Plan | None:
-        """The units that must end on a machine for one more of the unit; None when that is impossible."""
+        """Plan the preemptions that make room for one more process of ``unit`` on a machine; None if impossible."""
         if reason == "quota" and not _planned(unit.group, unit.group.minimum, unit.shape):
             return None
         ending = machine.ending()
@@ -194,7 +193,7 @@ class Preemption:
         return _Plan(machine, tuple(victims), self._reported) if max(*short, *over) <= 0 else None
 
     def _in_order(self, unit: Unit, machine: Machine, reason: Reason) -> list[Unit]:
-        """The possible victims on a machine, in the order in which they go."""
+        """Return the preemptible units on a machine, in preemption order."""
         ranked: list[tuple[int, tuple[float, ...], int, Unit]] = []
         for arrival, other in enumerate(machine.units):
             if machine.index in other.held and self._may_go(unit, other, reason):
@@ -204,7 +203,7 @@ class Preemption:
 
 
 class _Search:
-    """Plans for one kind of unit: machines are evaluated a few hundred at a time, the cheapest plan first."""
+    """Finds the cheapest preemption plan for one kind of unit, evaluating a few hundred machines at a time."""
 
     __slots__ = ("_machines", "_plans", "exhausted")
 
@@ -241,7 +240,10 @@ def _victim(unit: Unit, machine: Machine, arrival: int) -> Victim:
 
 
 def _planned(group: Group, maximum: list[int], shape: Shape) -> int:
-    """The room of a group for a shape within ``maximum``, with what is returning gone and what is reserved in use."""
+    """Return how many more units of ``shape`` fit within ``maximum`` for the group.
+
+    Resources that are being released count as free; reserved resources count as used.
+    """
     return shape.fit(
         [
             amount - used + back - claimed

@@ -1,9 +1,9 @@
-"""Quota groups: what each is guaranteed, what it may borrow, and its users.
+"""Quota groups: their guaranteed resources, borrowing limits and users.
 
-A group has a *minimum*: a share of the cluster that it gets on request. Others may borrow what it does not use, each up
-to its *maximum*. A waiting request that stays within its group's minimum is *owed*: it goes first when something is
-freed, and if nothing is, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the whole
-cluster, so that all can be met at once.
+A group has a *minimum*: a share of the cluster that it is guaranteed on request. Other groups may borrow the unused part,
+each up to its own *maximum*. A waiting request within its group's minimum is *owed*: it is served first when resources
+are freed, and if none are freed, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the
+whole cluster, so all can be met at once.
 """
 
 from __future__ import annotations
@@ -48,11 +48,11 @@ class QuotaGroupConfig(StrictModel):
 
 
 class Group:
-    """The state of one quota group. Amounts are in the order of the cell's dimensions.
+    """The state of one quota group. Amounts are listed in the order of the cell's resource dimensions.
 
-    ``used``: everything that its applications hold, with what is returning. ``returning``: the part of ``used`` that is
-    being given back. ``claimed``: what is reserved for it, in addition to ``used``. ``wanted``: what its
-    units wait for.
+    ``used``: the resources that its applications hold, including those being released. ``returning``: the part of
+    ``used`` that is being released. ``claimed``: resources reserved for the group, in addition to ``used``. ``wanted``:
+    resources that its units are waiting for.
     """
 
     __slots__ = (
@@ -89,7 +89,7 @@ class Group:
         self.overcommitted = [0] * dimensions
 
     def resize(self, totals: Sequence[int]) -> None:
-        """The resources of the cluster have changed: compute the minimum and the maximum."""
+        """Recompute the minimum and maximum quota from the cluster's new total resources."""
         # Updated in place: the fairness policy reads the same list.
         self.minimum[:] = [int(whole * self.config.minimum) for whole in totals]
         if self.config.maximum < 1:
@@ -97,33 +97,33 @@ class Group:
         self.allow_overcommit()
 
     def allow_overcommit(self) -> None:
-        """Accept the present use even above the maximum: no grant caused it."""
+        """Tolerate the current usage even if it exceeds the maximum quota, because no grant caused the excess."""
         self.overcommitted = list(self.used)
 
     def admits(self, user: str) -> bool:
-        """Whether a user may run applications in it."""
+        """Whether ``user`` may run applications in this group."""
         return not self.users or user in self.users
 
     def room(self, shape: Shape) -> int | None:
-        """The number of further units of a shape that quota allows; None: any number."""
+        """Return how many more units of ``shape`` the maximum quota allows, or None if there is no limit."""
         if self.maximum is None:
             return None
         return shape.fit([maximum - used for maximum, used in zip(self.maximum, self.used, strict=True)])
 
     def owed(self, shape: Shape) -> int:
-        """The number of further units of a shape that are within its minimum."""
+        """Return how many more units of ``shape`` fit within the group's minimum quota."""
         return shape.fit([sure - used for sure, used in zip(self.minimum, self.used, strict=True)])
 
     def over_minimum(self) -> bool:
-        """Whether it uses more than its minimum in any dimension, without what is returning."""
+        """Whether the group exceeds its minimum quota in any dimension, excluding resources being released."""
         return max(self.above_minimum()) > 0
 
     def above_minimum(self) -> list[int]:
-        """The excess over its minimum, without what is returning."""
+        """Return the usage above the minimum quota per dimension, excluding resources being released."""
         return [used - back - sure for used, back, sure in zip(self.used, self.returning, self.minimum, strict=True)]
 
     def over_maximum(self, shape: Shape) -> list[int]:
-        """The excess over its maximum with one more of a shape; zero or less: there is none."""
+        """Return by how much one more unit of ``shape`` would exceed the maximum quota; zero or less if it fits."""
         over = [0] * len(self.used)
         if self.maximum is not None:
             for dimension, amount in shape.needs:
@@ -132,7 +132,7 @@ class Group:
         return over
 
     def check(self) -> None:
-        """Raises AssertionError when its counts cannot be right."""
+        """Raise AssertionError if an amount is negative or the usage exceeds the group's limit."""
         for amounts in (self.used, self.returning, self.claimed):
             assert min(amounts) >= 0, f"group {self.name}: a negative amount: {amounts}"
         if self.maximum is not None:
@@ -143,18 +143,18 @@ class Group:
 
 
 def groups_of(configs: Sequence[QuotaGroupConfig], dimensions: int) -> dict[str, Group]:
-    """All groups by name. Without any in the scenario there is one, which admits every user and owns the cluster."""
+    """Build the quota groups by name; if none is configured, one group admits all users and owns the cluster."""
     if not configs:
         configs = (QuotaGroupConfig(name=DEFAULT, minimum=1.0),)
     return {config.name: Group(config, dimensions) for config in configs}
 
 
 def add(amounts: list[int], shape: Shape, count: int) -> None:
-    """``amounts += count`` of a shape; a negative count takes away."""
+    """Add the resources of ``count`` units of ``shape`` to ``amounts``; a negative count subtracts."""
     for dimension, amount in shape.needs:
         amounts[dimension] += amount * count
 
 
 def vector_of(amounts: Sequence[int]) -> Vector:
-    """Amounts as a vector, which will not change any more."""
+    """Return ``amounts`` as an immutable vector."""
     return tuple(amounts)

@@ -43,7 +43,7 @@ def reclaim(accounting: Accounting, policy: FairnessPolicy, waiting: Iterable[Un
 
 
 class _Reclaimable:
-    """The reclaimable units, ordered by their party's key after losing one; the largest first."""
+    """The reclaimable units, in descending order of the fairness key that their party has after losing one."""
 
     def __init__(self, accounting: Accounting, policy: FairnessPolicy, moves: Moves) -> None:
         self._machines = accounting.machines
@@ -64,7 +64,10 @@ class _Reclaimable:
         self._latest = 0
 
     def key(self, unit: Unit, count: int) -> float:
-        """The key of a unit's party with ``count`` more of it, once all reservations and reclaims have completed."""
+        """Return the fairness key that the unit's party would have with ``count`` more processes of ``unit``.
+
+        All pending reservations and reclaims are treated as completed.
+        """
         use = _planned_use(unit.party)
         add(use, unit.shape, count)
         return self._key(unit.party, use)
@@ -73,7 +76,10 @@ class _Reclaimable:
         return self._policy.key(Party(party.name, use, party.totals, party.minimum))
 
     def reclaim_one(self, unit: Unit) -> Machine | None:
-        """Reclaim and reserve room for one more of a unit; returns the machine, or None if no party is richer."""
+        """Reclaim and reserve room for one more process of ``unit``, and return the machine.
+
+        Returns None if no party with a larger share can give up resources.
+        """
         minimum = self.key(unit, 1)
         aside = []
         machine = None
@@ -102,7 +108,7 @@ class _Reclaimable:
         return has_right and other.party is not unit.party and other.priority <= unit.priority
 
     def _find(self, unit: Unit, other: Unit, minimum: float) -> Machine | None:
-        """Reserve one more of ``unit`` on a machine that runs ``other``; round-robin, so that no machine gets all."""
+        """Reserve room for one more process of ``unit`` on a machine that runs ``other``, chosen round-robin."""
         kind = (unit.party, unit.group, unit.shape, unit.priority)
         while among := self._places[other] & ~unit.avoid & ~self._vain.get(kind, 0):
             # The next machine in turn.
@@ -125,7 +131,10 @@ class _Reclaimable:
         return None
 
     def _needed(self, unit: Unit, first: Unit, machine: Machine, minimum: float) -> dict[Unit, int] | None:
-        """Units to reclaim on a machine for one more of a unit, starting with ``first``; None if not enough."""
+        """Return the units to reclaim on a machine so that one more process of ``unit`` fits, or None.
+
+        ``first`` is reclaimed before any other unit. None means that not enough can be reclaimed.
+        """
         ending = machine.ending()
         short = machine.missing(unit.shape, ending)
         over = unit.group.over_maximum(unit.shape)
@@ -173,5 +182,5 @@ def _staying(unit: Unit, machine: Machine) -> int:
 
 
 def _planned_use(party: Party) -> list[int]:
-    """The use of a party when all that is reserved or being given back has moved."""
+    """Return the resource usage of a party after all pending reservations and releases have completed."""
     return [used + change for used, change in zip(party.used, party.changing, strict=True)]

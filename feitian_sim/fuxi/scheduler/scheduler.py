@@ -35,14 +35,14 @@ __all__ = ["AccessDenied", "Move", "Place", "Scheduler", "UnitRejected"]
 
 
 class UnitRejected(SimulatedError):
-    """A unit that cannot be defined: it has no vector, or another one than before; the message says which."""
+    """A unit definition has no resource vector or conflicts with the earlier one; the message says which."""
 
 
 class Scheduler:
-    """All machines and applications, what each holds, and what follows from each event.
+    """Tracks machines, applications and their allocations, and makes the scheduling decisions for each event.
 
-    ``fairness``, ``machine_choice``, ``preemption``: objects of the user's own, in place of what ``config`` names.
-    ``stream``: draws for policies that draw.
+    ``fairness``, ``machine_choice``, ``preemption``: custom policy objects that override those named in ``config``.
+    ``stream``: the random stream for randomized policies.
     """
 
     def __init__(
@@ -83,14 +83,14 @@ class Scheduler:
     # Machines
 
     def machine_up(self, machine: int, capacity: Vector) -> list[Move]:
-        """A machine joins with this capacity, or its capacity changes; returns what follows."""
+        """Add a machine or change its capacity, and return the resulting allocation changes."""
         context = self._accounting.machines[machine]
         context.up = True
         self._resize(machine, capacity)
         return self._answer(Moves())
 
     def machine_gone(self, machine: int) -> list[Move]:
-        """A machine is lost, with all that it ran: negative counts, and what others are granted because of it."""
+        """Remove a lost machine; return its lost grants as negative counts, and any resulting new grants."""
         context = self._accounting.machines[machine]
         moves = Moves()
         self._drop_claims(machine)
@@ -142,7 +142,7 @@ class Scheduler:
         self._add(app, user, context, submitted_ns)
 
     def remove_app(self, app: str) -> list[Move]:
-        """Remove an application that has ended: its requests are dropped; what it holds counts until it is freed."""
+        """Remove an ended application and drop its requests; its resources count as used until they are freed."""
         context = self._apps.get(app)
         if context is None:
             return []
@@ -157,7 +157,7 @@ class Scheduler:
         return self._answer(Moves())
 
     def define(self, app: str, unit: int, vector: Vector, priority: int = 0) -> None:
-        """Define a unit: what one needs, and how urgent it is (larger is more). Raises UnitRejected."""
+        """Define a unit's resources per process and its priority (larger is more urgent). Raises UnitRejected."""
         known = self._apps[app].units.get(unit)
         if known is None:
             self._define(self._apps[app], unit, vector, priority)
@@ -185,7 +185,7 @@ class Scheduler:
         return self._changed(app, changes, now_ns, False)
 
     def register(self, app: str, demands: Sequence[UnitDemand], now_ns: int) -> list[Move]:
-        """Replace all requests of an application; units not named are not wanted. Raises UnitRejected, KeyError."""
+        """Replace all requests of an application, cancelling those not listed. Raises UnitRejected, KeyError."""
         self._forget_requested(self._apps[app])
         named = [demand.unit for demand in demands]
         others = [UnitDemand(unit, 0, priority=context.priority) for unit, context in self._apps[app].units.items()
@@ -193,7 +193,7 @@ class Scheduler:
         return self._changed(app, [*demands, *others], now_ns, True)
 
     def freed(self, app: str, unit: int, machine: int, count: int, now_ns: int) -> list[Move]:
-        """Processes of a unit have ended on a machine; what they used is offered at once."""
+        """Release the resources of ``count`` ended processes of a unit, and offer them to waiting units at once."""
         context = self._apps.get(app)
         of = None if context is None else context.units.get(unit)
         if of is None:
@@ -222,7 +222,7 @@ class Scheduler:
         self._accounting.show(place)
 
     def hold(self, on: bool) -> list[Move]:
-        """Suspend all grants, or resume them: then everything that waits is offered what is free."""
+        """Suspend granting (``on``), or resume it and offer the free resources to all waiting units."""
         released = self._granting.held and not on
         self._granting.held = on
         moves = Moves()
@@ -234,7 +234,7 @@ class Scheduler:
         return self._answer(moves)
 
     def wake(self, now_ns: int) -> list[Move]:
-        """The periodic work: units are preempted for those of higher priority and for groups' minimums."""
+        """Run the periodic preemption for higher-priority units and for groups below their minimum quota."""
         self._delay.now_ns = now_ns
         moves = Moves()
         if self._preempts and not self._granting.held:
@@ -244,11 +244,11 @@ class Scheduler:
 
     @property
     def next_wait_ns(self) -> int | None:
-        """The time at which to call :meth:`waited`: a unit has then waited long enough for a machine or a rack."""
+        """The time to call :meth:`waited`, when the next unit's wait for a preferred machine or rack expires."""
         return self._delay.next_due_ns
 
     def waited(self, now_ns: int) -> list[Move]:
-        """Units that have waited long enough for machines that they prefer are granted others."""
+        """Grant other machines to the units whose wait for their preferred machines has expired."""
         self._delay.now_ns = now_ns
         moves = Moves()
         for unit in sorted(self._delay.due(), key=self._tree.precedence):
@@ -269,13 +269,13 @@ class Scheduler:
     # Views
 
     def holdings(self, app: str) -> dict[tuple[int, int], int]:
-        """The units that an application holds: (unit, machine) -> count, without what is returning."""
+        """Return an application's grants as (unit, machine) -> count, excluding those being released."""
         context = self._apps.get(app)
         units = context.units.values() if context is not None else ()
         return {(unit.number, machine): count for unit in units for machine, count in unit.held.items()}
 
     def on_machine(self, machine: int) -> list[tuple[str, int, Vector, int, int]]:
-        """The units on a machine: application, unit, vector, how many are held, how many are returning."""
+        """List the units on a machine as (application, unit, vector, count held, count being released)."""
         return [
             (unit.app.name, unit.number, unit.shape.vector, unit.held.get(machine, 0), unit.returning.get(machine, 0))
             for unit in self._accounting.machines[machine].units
@@ -288,12 +288,12 @@ class Scheduler:
         return of.shape.vector if of is not None and of in self._accounting.machines[machine].units else ()
 
     def waiting(self) -> Iterator[tuple[str, int, int, int]]:
-        """Waiting units: application, unit, how many, since when."""
+        """Yield each waiting unit as (application, unit, count wanted, start of the wait in ns)."""
         for unit in self._tree.waiting():
             yield unit.app.name, unit.number, unit.wanted, unit.since_ns
 
     def standing_on(self, machine: int) -> list[tuple[str, int, str, int]]:
-        """Units that may stay on a machine: application, unit, quota group, priority."""
+        """List the units held on a machine as (application, unit, quota group, priority)."""
         return [
             (unit.app.name, unit.number, unit.group.name, unit.priority)
             for unit in self._accounting.machines[machine].units
@@ -313,7 +313,7 @@ class Scheduler:
         return tuple(self._accounting.totals)
 
     def used(self) -> Vector:
-        """Everything that is granted, with what is returning."""
+        """Return the total granted resources, including those being released."""
         return tuple(sum(column) for column in zip(*(group.used for group in self.groups.values()), strict=True))
 
     def check(self) -> None:

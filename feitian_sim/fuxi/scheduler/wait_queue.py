@@ -30,7 +30,7 @@ _TIMES_MORE = 8
 
 
 class Order:
-    """The order of units in wait queues: by a key that may change while they wait, or by none."""
+    """Computes the sort keys of waiting units, including fairness keys that may change during the wait."""
 
     __slots__ = ("_policy_key", "epoch", "serial", "shifting")
 
@@ -43,7 +43,7 @@ class Order:
         self.epoch = 0
 
     def key(self, party: Party) -> float:
-        """The key of a party; the policy computes it again when the party's use or the cluster has changed."""
+        """Return a party's cached fairness key, recomputed if its usage or the cluster's size has changed."""
         if party.known is None or party.epoch != self.epoch:
             party.known = self._policy_key(party)
             party.epoch = self.epoch
@@ -72,7 +72,7 @@ class ShapeQueue:
         self.standing: Rank | None = None
 
     def push(self, entry: Entry) -> None:
-        """Add an entry, which replaces the one that its unit had."""
+        """Add a heap entry, replacing any earlier entry of the same unit."""
         if len(self.heap) > 2 * self.live + 16:
             self.heap = [old for old in self.heap if old[4].entries.get(self.node) is old]
             heapify(self.heap)
@@ -100,7 +100,7 @@ class ShapeQueue:
         return None
 
     def first(self, order: Order, places: int) -> Entry | None:
-        """The entry of the first unit that does not avoid all of ``places`` (a set of machines)."""
+        """Return the entry of the first unit that accepts at least one machine in the bit set ``places``."""
         entry = self.head(order)
         if entry is None or not entry[4].avoid or places & ~entry[4].avoid:
             return entry
@@ -118,13 +118,13 @@ class ShapeQueue:
         return min(fresh, default=None)
 
     def units(self) -> Iterator[Unit]:
-        """All units in it, in no particular but always the same order."""
+        """Yield all queued units in an arbitrary but deterministic order."""
         for entry in self.heap:
             if entry[4].entries.get(self.node) is entry:
                 yield entry[4]
 
     def renew(self, order: Order) -> None:
-        """All keys have changed: compute them again."""
+        """Recompute all sort keys and rebuild the heap."""
         fresh = []
         for unit in list(self.units()):
             unit.entries[self.node] = entry = order.entry(unit)
@@ -134,7 +134,7 @@ class ShapeQueue:
 
 
 class _Needs:
-    """Shape queues by their need of one resource: each rung has those that need at most its amount."""
+    """An index of shape queues by demand for one resource: ``masks[i]`` holds those needing <= ``rungs[i]``."""
 
     __slots__ = ("masks", "rungs")
 
@@ -152,7 +152,10 @@ class _Needs:
 
 
 class WaitQueue:
-    """The units of one quota group that wait at one place; where users are compared, those of one user."""
+    """The units of one quota group that wait at one machine, one rack or the cluster.
+
+    If the fairness policy compares users, each user has a separate queue.
+    """
 
     __slots__ = (
         "_exact",
@@ -212,15 +215,16 @@ class WaitQueue:
             self._set_rank(queue, entry and entry[:3])
 
     def usage_decreased(self, unit: Unit) -> None:
-        """The unit's party uses less than before: the unit may come nearer to the front."""
+        """Move a unit forward in the queue if its party's fairness key has decreased."""
         queue = self._used[unit.shape]
         if self._order.key(unit.party) < unit.entries[self.node][1]:
             self._push(queue, unit)
 
     def best(self, limit: Sequence[int], place: int, room: Callable[[Shape], int] | None = None) -> Unit | None:
-        """The first unit whose shape is within ``limit`` and that does not avoid the machine of the bit ``place``.
+        """Return the first unit that fits within ``limit`` and accepts the machine whose bit is set in ``place``.
 
-        With ``room``: the first that does not avoid all the machines that ``room`` returns for its shape.
+        If ``room`` is given, the unit must instead accept at least one of the machines that ``room`` returns for its
+        shape.
         """
         if self.epoch != self._order.epoch:
             self._renew()
@@ -236,7 +240,7 @@ class WaitQueue:
         return self._in_order(limit, fitting, place, room)
 
     def units(self) -> Iterator[Unit]:
-        """All units in it."""
+        """Yield all units in this queue."""
         for queue in self._queues:
             yield from queue.units()
 
@@ -257,7 +261,10 @@ class WaitQueue:
     def _in_order(
         self, limit: Sequence[int], fitting: int | None, place: int, room: Callable[[Shape], int] | None
     ) -> Unit | None:
-        """Search in order of the heads; ``fitting``: the shape queues within the limit, where that is known."""
+        """Search the shape queues in rank order for the first eligible unit.
+
+        ``fitting``: the bit set of the shape queues that fit within ``limit``, or None if it was not computed.
+        """
         best: Entry | None = None
         outdated: list[tuple[ShapeQueue, Rank]] = []
         for rank, slot in self._sorted:
@@ -281,7 +288,7 @@ class WaitQueue:
         return best and best[4]
 
     def _fitting(self, limit: Sequence[int]) -> int:
-        """The shape queues within ``limit``; empty ones may be among them."""
+        """Return the bit set of the shape queues that fit within ``limit``; it may include empty queues."""
         if self._needs is None:
             self._needs = [_Needs() for _ in limit]
             for queue in self._queues:

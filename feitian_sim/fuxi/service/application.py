@@ -16,7 +16,7 @@ from feitian_sim.kernel import ScenarioError
 
 
 class ServiceApplication:
-    """The kind ``service``."""
+    """The application kind ``service``: validates service descriptions and starts ServiceMasters."""
 
     def __init__(self, cell: ServiceCell, machines: Sequence[Vector]) -> None:
         self.cell = cell

@@ -31,7 +31,7 @@ _DOUBLINGS = 62
 
 
 class _PendingRequest:
-    """Pending request: it has not ended."""
+    """A client request that has not completed yet."""
 
     __slots__ = ("advance", "again", "body", "done", "key", "size_bytes", "tries", "until_ns", "write")
 
@@ -58,14 +58,14 @@ class _PendingRequest:
         self.advance: Callable[[_PendingRequest], object]
 
     def answered(self, reply: Answered) -> None:
-        """The worker has answered."""
+        """Complete the request with the worker's reply, or retry it if the worker does not serve the key."""
         if reply.ok:
             self.done(reply, self.tries)
         else:
             self.again(self)
 
     def failed(self, error: CallError) -> None:
-        """The call has failed."""
+        """Handle a failed call: complete the request if it was permanently rejected, otherwise retry it."""
         if error.kind in _REJECTED:
             self.done(Answered(False, error), self.tries)
         else:
@@ -73,8 +73,10 @@ class _PendingRequest:
 
 
 class ServiceClient:
-    """The client of one process for the workers of a service. ``nuwa(number)``: makes the n-th client of Nuwa that it
-    needs."""
+    """Sends the requests of one process to the workers of a service.
+
+    ``nuwa(number)`` creates the Nuwa client for the session with that number.
+    """
 
     def __init__(
         self, endpoint: Endpoint, nuwa: Callable[[int], NuwaClient], app: str, config: ServiceClientConfig
@@ -114,8 +116,10 @@ class ServiceClient:
         self._request(_PendingRequest(key, write, body, size_bytes, until_ns, done, self._again))
 
     def partition_of(self, key: bytes) -> int:
-        """The partition of a key, as far as this client knows; 0 before its first request. Keys of one partition can go
-        into one request."""
+        """Return a key's partition number from the cached table, or 0 before the first request.
+
+        Keys of the same partition can be sent in one request.
+        """
         return self._routes.of(key).number if self._routes is not None else 0
 
     def _request(self, requested: _PendingRequest) -> None:
@@ -139,7 +143,7 @@ class ServiceClient:
         self._endpoint.call(workers_at(row.machine), message, deadline_ns, requested.answered, requested.failed)
 
     def _again(self, requested: _PendingRequest) -> None:
-        """The worker does not have the key, or did not answer: the table may have changed."""
+        """Reload the partition table and retry after a backoff, or fail the request if it would time out first."""
         pause_ns = min(self._config.backoff << min(requested.tries - 1, _DOUBLINGS), self._config.backoff_max)
         if self._sim.now + pause_ns >= requested.until_ns:
             requested.done(None, requested.tries)

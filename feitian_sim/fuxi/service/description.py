@@ -62,7 +62,7 @@ class RoleConfig(StrictModel):
 
 
 class HotspotConfig(StrictModel):
-    """The rule for hot spots: when a partition is hot, and the policy that acts then."""
+    """Thresholds for detecting hot partitions, and the policy that handles them."""
 
     kind: str = Field(
         default="split-or-move",
@@ -157,16 +157,16 @@ class PartitionsConfig(StrictModel):
         return self
 
     def first_keys(self) -> tuple[bytes, ...]:
-        """The first key of each initial partition.
+        """Return the first key of each initial partition.
 
-        The first partition also has the keys before the first integer, the last those after the last.
+        The first partition also covers all keys below the integer key range, and the last partition all keys above it.
         """
         if self.bounds:
             return self.bounds
         return b"", *[integer_key(self.keys * place // self.count) for place in range(1, self.count)]
 
     def limits(self) -> HotLimits:
-        """The limits for the policy."""
+        """Return the thresholds for the hot-spot policy."""
         hot = self.hot
         return HotLimits(
             float(hot.split_above),
@@ -180,7 +180,7 @@ class PartitionsConfig(StrictModel):
 
 
 class ServiceDescription(StrictModel):
-    """A service."""
+    """The description of a service: its name, user, quota group, roles and partitions."""
 
     name: str = Field(description="Its name, unique in the cell.")
     user: str = Field(default="user", description="The user that submits it; default user.")
@@ -205,7 +205,7 @@ class ServiceDescription(StrictModel):
 
     @property
     def serving_role(self) -> int:
-        """Position of the role that serves the partitions; -1 without any."""
+        """The index of the role that serves the partitions, or -1 if the service has no partitions."""
         if self.partitions is None:
             return -1
         return list(self.roles).index(self.partitions.role) if self.partitions.role else 0

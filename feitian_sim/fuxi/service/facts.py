@@ -56,7 +56,7 @@ class PartitionUnloaded(Fact):
 
 @fact("fuxi.workers_isolated", canonical=False)
 class WorkersIsolated(Fact):
-    """From now on the workers of a machine are paused or cut off from most of Nuwa's servers, or are no longer."""
+    """A machine's workers became, or ceased to be, isolated: paused or cut off from most Nuwa servers."""
 
     machine: str
     is_isolated: bool
@@ -115,7 +115,7 @@ class TableWritten(Fact):
 
 @fact("fuxi.service_lease", canonical=False, detail=True)
 class ServiceLease(Fact):
-    """A worker may serve until that simulated time, at which its clock will show the end of its lease."""
+    """A worker holds a lease until ``until_ns``, the simulated time at which it expires on the local clock."""
 
     app: str
     worker: int
@@ -138,7 +138,7 @@ class RequestServed(Fact):
 
 @fact("fuxi.key_written", canonical=False, detail=True)
 class KeyWritten(Fact):
-    """A partition without a program of its own has acknowledged the write number ``count`` to a key."""
+    """A partition that runs the default program has acknowledged the ``count``-th write to a key."""
 
     app: str
     partition: int
@@ -149,7 +149,10 @@ class KeyWritten(Fact):
 
 @fact("fuxi.keys_read", canonical=False, detail=True)
 class KeysRead(Fact):
-    """A worker has loaded a partition without a program of its own. ``counts``: key:writes, joined by commas."""
+    """A worker has loaded a partition that runs the default program.
+
+    ``counts``: key:writes pairs, joined by commas.
+    """
 
     app: str
     partition: int

@@ -1,7 +1,7 @@
-"""Ends a service whose workers do not find their package, if the service has never run.
+"""Fails a service that has never run if its workers cannot find their package.
 
-Once a worker of a role has run, its start is retried for ever, since others depend on the service. A later attempt of
-the ServiceMaster cannot know which roles have run: any sign that the service ever ran counts for all of them.
+Once any worker of a role has run, starts of that role are retried forever, since others depend on the service. A
+restarted ServiceMaster cannot know which roles have run, so any sign that the service has run counts for all roles.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ class Failures:
         self._without_package = dict.fromkeys(range(len(self._roles)), 0)
 
     def came_up(self, role: int) -> None:
-        """A worker of a role runs."""
+        """Record that a worker of ``role`` is running, so a missing package no longer fails the service."""
         self._without_package.pop(role, None)
 
     def ran_before(self) -> None:
-        """The service ran under an earlier attempt of the ServiceMaster."""
+        """Record that the service ran under an earlier attempt of the ServiceMaster."""
         self._without_package.clear()
 
     def of_worker(self, role: int, reason: str) -> None:
-        """A worker has ended or did not start."""
+        """Count a worker's ``no-package`` failure, and end the service if a role that never ran has too many."""
         if reason != "no-package" or role not in self._without_package:
             return
         self._without_package[role] += 1

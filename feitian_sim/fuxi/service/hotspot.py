@@ -21,9 +21,10 @@ _IDLE = 0.1
 
 @dataclass(frozen=True, slots=True)
 class PartitionSight:
-    """A partition that may be moved: its requests per second, its worker, the bytes of its data.
+    """The hot-spot policy's view of a movable partition: its worker, requests per second and size in bytes.
 
-    ``can_split``: whether it may be split. ``next``: the partition behind it, if the two may be merged; otherwise 0.
+    ``can_split``: whether it may be split. ``next``: the next partition in key order if the two may be merged, otherwise
+    0.
     """
 
     number: int
@@ -36,7 +37,7 @@ class PartitionSight:
 
 @dataclass(frozen=True, slots=True)
 class WorkerSight:
-    """A worker that serves: its requests per second over all its partitions, and their number."""
+    """The hot-spot policy's view of a worker: its total requests per second and its number of partitions."""
 
     number: int
     per_s: float
@@ -95,7 +96,7 @@ class HotspotPolicy(Protocol):
     def relieve(
         self, partitions: Sequence[PartitionSight], workers: Sequence[WorkerSight], limits: HotLimits
     ) -> list[Step]:
-        """The steps to take now, each partition at most once."""
+        """Return the splits, moves and merges to perform now, at most one per partition."""
         ...
 
 
@@ -113,7 +114,7 @@ class SplitOrMove:
     def relieve(
         self, partitions: Sequence[PartitionSight], workers: Sequence[WorkerSight], limits: HotLimits
     ) -> list[Step]:
-        """The steps to take now."""
+        """Return the splits, moves and merges to perform now."""
         steps: list[Step] = []
         room = limits.maximum - sum(worker.partitions for worker in workers)
         hot = sorted(partitions, key=lambda hot_partition: (-hot_partition.per_s, hot_partition.number))
@@ -158,7 +159,7 @@ class SplitOrMove:
     def _move(
         movable: Sequence[PartitionSight], load: Mapping[int, float], counts: Mapping[int, int], limits: HotLimits
     ) -> tuple[PartitionSight, int] | None:
-        """The next move from the most loaded worker to the least loaded, if the first is overloaded."""
+        """Choose a partition to move from the most to the least loaded worker; None if no move is needed or helps."""
         if len(load) < 2:
             return None
         maximum = max(load, key=lambda number: (load[number], -number))
@@ -180,7 +181,7 @@ class LeaveAlone:
     def relieve(
         self, partitions: Sequence[PartitionSight], workers: Sequence[WorkerSight], limits: HotLimits
     ) -> list[Step]:
-        """No steps."""
+        """Return an empty list of steps."""
         return []
 
 

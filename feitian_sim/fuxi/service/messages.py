@@ -87,10 +87,10 @@ class Renew:
 
 @dataclass(frozen=True, slots=True)
 class Renewed:
-    """ServiceMaster to worker: the lease, counted from the moment of the worker's request; 0: the worker must stop
-    serving.
+    """ServiceMaster to worker: grants a lease of ``lease_ns``, counted from the worker's request.
 
-    ``attempt``, ``number``: of the last :class:`Hold` for this worker; it ignores earlier ones that arrive late.
+    A lease of 0 means that the worker must stop serving. ``attempt`` and ``number`` identify the last :class:`Hold` sent
+    to this worker, which ignores earlier ones that arrive late.
     """
 
     attempt: int
@@ -110,7 +110,7 @@ class AskMiddle:
 
 @dataclass(frozen=True, slots=True)
 class Middle:
-    """Worker to ServiceMaster: the key; empty: nowhere, or the worker does not serve the partition."""
+    """Worker to ServiceMaster: the split key; empty if there is none or the partition is not served here."""
 
     key: bytes
 
@@ -155,14 +155,16 @@ class ReadRequest:
 
     @property
     def write(self) -> bool:
-        """Whether it may write."""
+        """Always False: a read request cannot write."""
         return False
 
 
 @record
 class Answered:
-    """Worker to client: the request is done, and ``body`` is the program's answer; not ``ok``: this worker does not have
-    the key, not yet or no longer."""
+    """Worker to client: the result of a request, with the program's response in ``body``.
+
+    If ``ok`` is false, this worker does not currently serve the key.
+    """
 
     ok: bool
     body: Any = None

@@ -27,7 +27,10 @@ def _failed(tables: Tables) -> Measured:
 
 
 def wanted_services(tables: Tables) -> dict[str, float]:
-    """Submission times of services, by name, without those that were stopped; also if no FuxiMaster has answered."""
+    """Return the submission time by name of each service that was not stopped.
+
+    Submissions that no FuxiMaster has answered are included.
+    """
     stopped = dict.fromkeys(app for (app,) in _tuples(tables, "fuxi.app_ended", "app", reason="stopped"))
     requested = _tuples(tables, "run.unfinished", "what", "start_s", ends_as="fuxi.app_submitted")
     submitted = _tuples(tables, "fuxi.app_submitted", "app", "time_s", app_kind="service")
@@ -35,21 +38,21 @@ def wanted_services(tables: Tables) -> dict[str, float]:
 
 
 def _tuples(tables: Tables, kind: str, *names: str, **values: object) -> list[tuple[Any, ...]]:
-    """Some columns of the facts of a kind, row by row; with ``values``, only of the rows that have them."""
+    """Return the columns ``names`` of the facts of one kind as row tuples, filtered by ``values``."""
     columns = rows(tables.columns(kind), **values)
     return list(zip(*(columns[name].tolist() for name in names), strict=True)) if columns else []
 
 
 def _loads(tables: Tables, **values: object) -> list[tuple[float, str, int, int, tuple[str, str]]]:
-    """When a worker started serving a partition: time, service, partition, token, keys."""
+    """List the partition load events as (time, service, partition, token, key range)."""
     found = _tuples(tables, _LOADED, "time_s", "app", "partition", "token", "low", "high", **values)
     return [(time_s, app, partition, token, (low, high or _END)) for time_s, app, partition, token, low, high in found]
 
 
 def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
-    """When each ownership (service, partition, token) was cut short by a pause or a network fault of its worker.
+    """Return the time at which each (service, partition, token) lost its worker to a pause or network fault.
 
-    Only isolation counts that lasted until the worker lost the partition, or until the end of the run.
+    Isolation counts only if it lasted until the worker lost the partition, or until the end of the run.
     """
     spells: dict[str, list[list[float]]] = {}
     for time_s, machine, is_isolated in _tuples(tables, "fuxi.workers_isolated", "time_s", "machine", "is_isolated"):
@@ -72,9 +75,9 @@ def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
 
 
 def unserved(tables: Tables, app: str) -> list[float]:
-    """The ranges of keys of a service that no worker serves at the end: since when, for each.
+    """Return, for each key range of a service that is unserved at the end of the run, when the outage began.
 
-    A partition that no worker ever had counts from the start of the service's master.
+    For a partition that was never loaded, the outage begins at the start of the service's master.
     """
     loaded = _loads(tables, app=app)
     spans = {(partition, token): span for _, _, partition, token, span in loaded}
@@ -105,7 +108,7 @@ def unserved(tables: Tables, app: str) -> list[float]:
 
 
 def _without(gaps: list[_Gap], low: str, high: str) -> list[_Gap]:
-    """Ranges of keys less the range from ``low`` to ``high``."""
+    """Subtract the key range from ``low`` to ``high`` from the ranges in ``gaps``."""
     parts = [part for since_s, first, last in gaps
              for part in ((since_s, first, min(last, low)), (since_s, max(first, high), last))]  # fmt: skip
     return [part for part in parts if part[1] < part[2]]
@@ -123,7 +126,7 @@ def _unowned(tables: Tables) -> Measured:
 
 
 def _pauses(tables: Tables) -> Measured:
-    """For how long keys were served by no worker: until one loaded them again, or until the end of the run."""
+    """Measure how long key ranges went unserved, until a worker reloaded them or the run ended."""
     ended = _ended_pauses(tables)
     started = dict.fromkeys(tables.column(_STARTED, "app").tolist())
     since = [unserved(tables, app) if app in started else [since_s] for app, since_s in wanted_services(tables).items()]

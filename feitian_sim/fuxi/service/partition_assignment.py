@@ -89,7 +89,7 @@ class PartitionAssignment:
         return row
 
     def release(self, number: int) -> None:
-        """The former owner has released a partition."""
+        """Mark a partition as unowned after its former owner has released it."""
         self.leaving.pop(number, None)
         self._put(replace(self.rows[number], worker=NOBODY, machine=""))
         self.free[number] = None
@@ -103,7 +103,7 @@ class PartitionAssignment:
         return self._child(row, row.low, middle, (number,)), self._child(row, middle, row.high, (number,))
 
     def merge(self, first: int, second: int) -> Partition:
-        """Merge two neighbours of one owner, which keeps them under a new token."""
+        """Merge two adjacent partitions of the same owner, which keeps the result under a new token."""
         low, high = self._parent(first), self._parent(second)
         assert low.high == high.low, f"{low} and {high} are no neighbours"
         assert low.worker == high.worker, f"{low} and {high} have two owners"
@@ -124,7 +124,7 @@ class PartitionAssignment:
         return child
 
     def grown_up(self, number: int) -> None:
-        """A partition does not need the files of its parents any more."""
+        """Clear a partition's parents, because it no longer needs their files."""
         self._put(replace(self.rows[number], parents=()))
         self.dirty = True
 
@@ -148,14 +148,14 @@ class PartitionAssignment:
         )
 
     def _is_still_of(self, row: Partition) -> bool:
-        """Whether a durable row still says who the owner is."""
+        """Whether the owner in a row of the durable table is still the current owner."""
         now = self.rows.get(row.number)
         if now is not None:
             return (now.worker, now.token) == (row.worker, row.token)
         return all(child.worker == row.worker for child in self.rows.values() if row.number in child.parents)
 
     def start_save(self) -> Table:
-        """The table to write now."""
+        """Begin a save and return the snapshot of the table to write."""
         assert self._saving is None, "one write at a time"
         self.dirty = False
         self._saving = dict(self.rows)
@@ -166,8 +166,10 @@ class PartitionAssignment:
         return table
 
     def saved(self) -> tuple[dict[int, None], list[int]]:
-        """The table is durable. Returns the workers whose partitions have changed, and the partitions whose files are not
-        needed any more."""
+        """Record that the table write has completed.
+
+        Returns the workers whose partitions have changed, and the partitions whose files are no longer needed.
+        """
         assert self._saving is not None, "nothing was being written"
         before, self.durable, self._saving = self.durable, self._saving, None
         changed: dict[int, None] = {}

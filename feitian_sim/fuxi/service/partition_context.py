@@ -52,5 +52,5 @@ class WorkerPartition:
         self._context.compute(duration_ns, partial(self.owner.run, then), *args)
 
     def compute_for_request(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
-        """Compute on a thread of the requests."""
+        """Compute for ``duration_ns`` on one of the worker's request threads, then call ``then(*args)``."""
         self._compute(duration_ns, partial(self.owner.run, then, *args))

@@ -1,7 +1,7 @@
-"""Garbage collection of partitions: deletes their folders in Pangu when no row of the partition table names them.
+"""Garbage collection: deletes the Pangu folders of partitions that the partition table no longer lists.
 
-The ServiceMaster names them once the table is durable. A later attempt does not know which deletions an earlier one had
-pending. It lists the service's folder once, and deletes what the table does not name.
+The ServiceMaster requests a deletion once the table is durable. A restarted master does not know which deletions were
+pending, so it lists the service's folder once and deletes every folder that the table does not reference.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 
 class PartitionFolders:
-    """The folders of one service, for one attempt of its master."""
+    """Deletes the obsolete partition folders of one service, during one attempt of its master."""
 
     def __init__(self, sim: Simulation, owner: Owner, pangu: Callable[[], PanguClient], app: str, retry_ns: int) -> None:
         self._sim = sim

@@ -94,9 +94,10 @@ class PartitionLog:
         return values
 
     def read_parent(self, folder: str) -> Generator[Any, Any, tuple[bytes, list[bytes]]]:
-        """The last state of a partition that this one is made of, and the values that were appended since.
+        """Return the last committed state of a parent partition and the values appended since that commit.
 
-        Its logs are sealed first, so that its last owner can add nothing to them. Several partitions may do this at once.
+        The parent's logs are sealed first, so that its last owner cannot append to them. Several partitions may read the
+        same parent at once.
         """
         manifest = folder + _MANIFEST
         yield from self._seal(manifest)
@@ -161,7 +162,10 @@ class PartitionLog:
     # Appends
 
     def append(self, value: bytes, size_bytes: int, done: Appended) -> None:
-        """Append a value of ``size_bytes``; ``done`` is called when it is acknowledged, or may be lost."""
+        """Append a value of ``size_bytes``; call ``done`` when the append is acknowledged or has failed.
+
+        After a failure the value may be lost.
+        """
         self._waiting.append((value, size_bytes, done))
         self._send_next()
 
@@ -189,7 +193,7 @@ class PartitionLog:
         self._sent_number = self._writer.append_for(self._owner, batch_bytes, record, self._ended)
 
     def _ended(self, error: PanguError | None) -> None:
-        """The record in flight is acknowledged, or may be lost."""
+        """Report the outcome of the in-flight record to its callers, then send the next batch."""
         for _, _, done in self._sent:
             done(error)
         self._sent = []
@@ -251,13 +255,13 @@ class PartitionLog:
     # Other files
 
     def remove(self, name: str) -> Steps:
-        """Delete a file of the partition that no state names any more; harmless when it is gone."""
+        """Delete a partition file that is no longer referenced; does nothing if the file is already gone."""
         # What is left after a failure is swept by the next owner.
         with suppress(SimulatedError):
             yield from self._pangu.delete(self._folder + name)
 
     def sweep(self, keep: Collection[str]) -> Steps:
-        """Delete the files of the partition that neither it nor ``keep`` names: an earlier owner did not finish them."""
+        """Delete files left unfinished by earlier owners: those listed in neither the manifest nor ``keep``."""
         names = yield from self._pangu.list(self._folder)
         needed = {_MANIFEST, *self._logs, *keep}
         for name in names:

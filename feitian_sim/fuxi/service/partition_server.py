@@ -59,8 +59,11 @@ class ServePlan:
 
 @dataclass(frozen=True, slots=True)
 class ServeWork:
-    """The work of a worker: to serve until it is stopped. ``plan``: how it serves partitions, or the program of a role
-    without any; None if it has none."""
+    """The work item of a service worker: serve until stopped.
+
+    ``plan``: the settings for serving partitions, the program of a role without partitions, or None if the role has no
+    program.
+    """
 
     piece: tuple[str, int]
     plan: ServePlan | WorkerProgram | None
@@ -75,7 +78,7 @@ class ServeWork:
 
 
 class _Pending:
-    """Pending request: it is not answered yet."""
+    """A request that the worker has received but not answered yet."""
 
     __slots__ = ("call", "came_ns", "held")
 
@@ -293,7 +296,7 @@ class PartitionServer:
             self._drop(held, reason, lost=True)
 
     def _drop(self, held: ServedPartition, reason: str, *, lost: bool = False) -> None:
-        """Stop everything about a partition at once."""
+        """Drop a partition immediately: stop its activity and reject its in-flight requests."""
         was_served = self.partitions.remove(held, lost=lost)
         if held.owner is not None:
             held.owner.kill()
@@ -311,7 +314,7 @@ class PartitionServer:
     # Requests
 
     def request(self, call: IncomingCall) -> None:
-        """A client's request."""
+        """Queue a client's request, or reject it if the key is not served here or the lease has expired."""
         message: Request = call.message
         held = self.partitions.of(message.key)
         if held is None or not self._in_lease():
@@ -348,7 +351,7 @@ class PartitionServer:
             self._context.compute(held.loaded.compute_ns(pending.call.message), self._computed, pending)
 
     def compute(self, duration_ns: int, then: Callable[[], object]) -> None:
-        """Compute for a request that was served already, on one of the threads, then call."""
+        """Compute for ``duration_ns`` on a request thread for a request in progress, then call ``then``."""
         self._started.append((duration_ns, then))
         self._next()
 

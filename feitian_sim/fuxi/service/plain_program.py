@@ -27,7 +27,7 @@ _ENTRY_BYTES = 16
 
 
 class PlainProgram:
-    """Plain program. Users' own programs may extend it, and say in :meth:`compute_ns` how long a request computes."""
+    """The default partition program; subclasses can override :meth:`compute_ns` to set the time per request."""
 
     #: Checkpoint interval: writes after which a partition's log is rolled.
     commit_every = 1000
@@ -36,7 +36,7 @@ class PlainProgram:
 
     @classmethod
     def of(cls, service: DurationDistribution, commit_every: int) -> PlainProgram:
-        """The program of a role that has none."""
+        """Create the default program for a role that does not configure one."""
         program = cls()
         program.service, program.commit_every = service, commit_every
         return program
@@ -71,7 +71,7 @@ class PlainPartition:
         self._requested = 0
 
     def open(self) -> Steps:
-        """Read what earlier owners have written."""
+        """Restore the write counts from the partition's log, or from its parents' logs."""
         context, log = self._context, self._log
         values = yield from log.open()
         if values is None:
@@ -103,7 +103,7 @@ class PlainPartition:
         return self._program.compute_ns(request, self._draws)
 
     def serve(self, request: Request, answer: Callable[[Answered], object]) -> None:
-        """Answer with the number of writes to the key, after a write when it is acknowledged."""
+        """Reply with the key's write count; for a write, reply only after the log has acknowledged it."""
         key = request.key
         if self._requested < _KEYS:
             self._keys.append(key)
@@ -144,7 +144,7 @@ class PlainPartition:
     # For the service
 
     def unload(self) -> Steps:
-        """Nothing is left to do: the next owner reads the log."""
+        """Do nothing, because the next owner recovers all state from the log."""
         yield from ()
 
     @property
@@ -153,6 +153,9 @@ class PlainPartition:
         return _ENTRY_BYTES * len(self._counts)
 
     def middle(self) -> bytes:
-        """The split key: the median of recently requested keys, or the next if that is the partition's first key."""
+        """Return the split key: the median of the recently requested keys.
+
+        If the median is the partition's first key, the next larger key is used.
+        """
         keys = sorted(self._keys or self._counts)
         return next((key for key in keys[len(keys) // 2 :] if key > self._context.low), b"")

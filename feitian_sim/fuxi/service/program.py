@@ -27,8 +27,11 @@ class PartitionContext(Protocol):
 
     @property
     def owner(self) -> Owner:
-        """Everything that the program starts for this partition belongs to it. It ends with the worker's process, and
-        when the worker drops the partition for any reason; it is paused with the worker's process."""
+        """The owner of all activity that the program starts for this partition.
+
+        It is paused and killed together with the worker's process, and is also killed when the worker drops the partition
+        for any reason.
+        """
         ...
 
     @property
@@ -53,12 +56,12 @@ class PartitionContext(Protocol):
 
     @property
     def low(self) -> bytes:
-        """Its first key."""
+        """The partition's first key (inclusive)."""
         ...
 
     @property
     def high(self) -> bytes:
-        """The first key behind it; empty if it has no upper end."""
+        """The partition's end key (exclusive); empty if the range has no upper bound."""
         ...
 
     @property
@@ -73,9 +76,11 @@ class PartitionContext(Protocol):
 
     @property
     def parents(self) -> tuple[str, ...]:
-        """The folders of the partitions that it was made of, in the order of their keys: one that was split, or two
-        that were merged. Empty as soon as the partition does not need them any more. Another half may read a split
-        partition at the same time. Their logs are read by :meth:`.PartitionLog.read_parent`."""
+        """The folders of the parent partitions in key order: one after a split, two after a merge.
+
+        Empty once the partition no longer needs them. After a split, the sibling partition may read the parent at the
+        same time. Read the parents' logs with :meth:`.PartitionLog.read_parent`.
+        """
         ...
 
     def pangu(self, traffic_class: TrafficClass = "normal") -> PanguClient:
@@ -83,12 +88,11 @@ class PartitionContext(Protocol):
         ...
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
-        """Compute beside the requests for ``duration_ns`` on a healthy machine, then call ``then(*args)``."""
+        """Compute in the background for ``duration_ns`` (on a healthy machine), then call ``then(*args)``."""
         ...
 
     def compute_for_request(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
-        """Compute more for a request that is served, as :meth:`compute`, but on one of the threads that all requests of
-        the worker share."""
+        """Like :meth:`compute`, but for a request in progress, on one of the worker's shared request threads."""
         ...
 
     def give_up(self, reason: str) -> None:
@@ -115,17 +119,19 @@ class LoadedPartition(Protocol):
         ...
 
     def unload(self) -> Steps:
-        """Prepare for the next owner. Called when all requests are answered and no more come; after it, ``owner``
-        ends."""
+        """Prepare the partition for its next owner.
+
+        Called once all requests are answered and no new ones are accepted. Afterwards ``owner`` is killed.
+        """
         ...
 
     @property
     def size_bytes(self) -> int:
-        """Bytes of its data."""
+        """The size of the partition's data in bytes."""
         ...
 
     def middle(self) -> bytes:
-        """A key that cuts it into two halves of about the same size or load; empty if there is none."""
+        """Return a key that splits the partition into halves of similar size or load; empty if there is none."""
         ...
 
 
@@ -134,7 +140,7 @@ class WorkerProgram(Protocol):
     """Program of a role without partitions. One object serves all workers, so it must keep no per-worker state."""
 
     def run(self, context: WorkContext) -> None:
-        """Start in a worker that is ready. What it starts belongs to ``context.owner``, and ends with the worker."""
+        """Start the program in a ready worker; its activity belongs to ``context.owner`` and ends with the worker."""
         ...
 
 
@@ -143,8 +149,8 @@ class PartitionProgram(Protocol):
     """Program of a role. One object serves all partitions of all workers, so it must keep no state about them."""
 
     def load(self, context: PartitionContext) -> Generator[Any, Any, LoadedPartition]:
-        """Load a partition. An error of Pangu means that it could not be loaded; it is tried again.
+        """Load a partition. If this raises a Pangu error, the load has failed and is retried.
 
-        When it has ended, the partition does not need its parents' files any more, also after a crash.
+        Once the load completes, the partition must no longer need its parents' files, even after a crash.
         """
         ...

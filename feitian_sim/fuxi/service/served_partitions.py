@@ -15,7 +15,7 @@ LOADING, SERVING, UNLOADING, GONE = range(4)
 
 
 class ServedPartition:
-    """One partition under one token."""
+    """A worker's state for one partition, held under one fencing token."""
 
     __slots__ = ("closed_ns", "in_flight", "loaded", "owner", "reason", "requested", "row", "since_ns", "state")
 
@@ -54,7 +54,7 @@ class ServedPartitions:
         self.number = 0
 
     def accepts(self, attempt: int, number: int) -> bool:
-        """Whether a Hold is newer than all before; if so, it becomes the last one."""
+        """Record a Hold message as the latest if it is newer than all earlier ones; return whether it was."""
         if (attempt, number) <= (self.attempt, self.number):
             return False
         if attempt != self.attempt:
@@ -87,7 +87,7 @@ class ServedPartitions:
         self._updates[held] = None
 
     def missing(self, rows: Iterable[Row]) -> list[Row]:
-        """Those of the wanted partitions that it does not have, and may load."""
+        """Return the ``rows`` that this worker does not hold yet, except those it had to drop under that token."""
         wanted = {(row.partition, row.token): row for row in rows}
         self._lost = {key: None for key in self._lost if key in wanted}
         self._report = None
@@ -119,7 +119,10 @@ class ServedPartitions:
         self._report = None
 
     def remove(self, held: ServedPartition, *, lost: bool) -> bool:
-        """Remove a partition. ``lost``: the master did not request it. Returns whether it was served."""
+        """Remove a partition and return whether it was being served.
+
+        ``lost``: the partition was dropped without the master's request.
+        """
         had = held.state in (SERVING, UNLOADING)
         self._take_out(held)
         held.state = GONE

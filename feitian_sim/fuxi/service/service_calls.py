@@ -1,5 +1,7 @@
-"""A ServiceMaster's calls to Tubos, worker runtimes and workers: those of every application master, and the assignment
-of partitions."""
+"""A ServiceMaster's RPCs to Tubos, worker runtimes and workers.
+
+They are the RPCs common to all application masters, plus partition assignment.
+"""
 
 from __future__ import annotations
 

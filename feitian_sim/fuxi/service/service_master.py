@@ -75,7 +75,7 @@ class ServiceMaster:
         return self.pool.is_over
 
     def take_effects(self) -> Effects:
-        """Return the decisions, and start a new list."""
+        """Return the accumulated decisions and reset them."""
         effects, self.pool.effects = self.pool.effects, Effects()
         return effects
 
@@ -86,10 +86,10 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def restore(self, holdings: Mapping[tuple[int, str], int], now_ns: int) -> None:
-        """Start a later attempt, with the units held by (role, machine). Every owner in the table may serve until a
-        lease has passed.
+        """Start a restarted master from ``holdings``, the number of units held per (role, machine).
 
-        Only this master renews leases now, so no lease is younger than its lock.
+        Every owner in the table may keep serving for one lease period. Only this master renews leases now, so all
+        existing leases began before it acquired the lock.
         """
         self._holdings = dict(holdings)
         self.is_held = True
@@ -114,7 +114,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def finish_recovery(self, now_ns: int) -> None:
-        """All machines have reported or are given up. Granted units without a worker get one."""
+        """End recovery once every machine has reported or been given up; start workers on unused granted units."""
         self.is_held = False
         for (role, machine), count in self._holdings.items():
             self.pool.start(role, machine, max(0, count - len(self.pool.on(machine, role))))
@@ -125,18 +125,18 @@ class ServiceMaster:
     # From the FuxiMaster
 
     def granted(self, role: int, machine: str, count: int, now_ns: int) -> None:
-        """Units of a role are granted on a machine."""
+        """Handle a grant of ``count`` units for a role on a machine."""
         self.pool.granted(role, machine, count)
         self._settle(now_ns)
 
     def taken_back(self, role: int, machine: str, count: int, now_ns: int) -> None:
-        """Units are taken back. The workers with the fewest partitions give them away, and end."""
+        """Handle ``count`` revoked units by draining and stopping the workers with the fewest partitions."""
         for worker in self._least_busy(role, machine, count):
             worker.draining = worker.revoked = True
         self._settle(now_ns)
 
     def reclaim_requested(self, role: int, machine: str, count: int, now_ns: int) -> None:
-        """Units are reclaimed: as :meth:`taken_back`, but without a deadline. A started drain is never cancelled."""
+        """Drain workers as :meth:`taken_back` does, but without a deadline. A started drain is never cancelled."""
         for worker in self._least_busy(role, machine, max(0, count)):
             worker.draining = True
         self._settle(now_ns)
@@ -147,7 +147,7 @@ class ServiceMaster:
         return there[:count]
 
     def lost(self, machine: str, now_ns: int) -> None:
-        """A machine is lost. It may only be cut off, so the leases of its workers must run out."""
+        """Remove the workers of a lost machine, but let their leases expire, since it may only be unreachable."""
         for worker in [candidate for candidate in self.pool.workers.values() if candidate.machine == machine]:
             self._depart(worker, worker.until_ns)
         for key in [key for key in self._holdings if key[1] == machine]:
@@ -155,7 +155,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def disabled(self, machine: str, now_ns: int) -> None:
-        """No units are granted on a machine any more: its workers give their partitions away."""
+        """Drain the workers of a machine on which units are no longer granted."""
         for worker in self.pool.workers.values():
             if worker.machine == machine:
                 worker.draining = True
@@ -164,7 +164,7 @@ class ServiceMaster:
     # From Tubos and workers
 
     def workers_ready(self, machine: str, role: int, workers: Iterable[int], now_ns: int) -> None:
-        """Workers are ready and idle."""
+        """Mark idle workers as ready, and tell them to start serving."""
         for number in workers:
             worker = self.pool.workers.get(number)
             if worker is None and not self.pool.started_here(number) and number not in self.departed:
@@ -176,7 +176,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def workers_gone(self, machine: str, workers: Iterable[int], reason: str, now_ns: int) -> None:
-        """Processes have certainly ended, or did not start: their partitions are free at once."""
+        """Remove workers that are known to have ended or failed to start, and free their partitions at once."""
         for number in workers:
             worker = self.pool.workers.get(number)
             if worker is not None:
@@ -221,7 +221,7 @@ class ServiceMaster:
             self._sizes[load.partition] = load.size_bytes
 
     def record_contact(self, number: int, holds: Holds, now_ns: int) -> None:
-        """A worker reports its partitions. Those that it has released get their new owner."""
+        """Process a worker's partition report, and reassign the partitions that it has released."""
         worker = self.pool.workers.get(number)
         if worker is None:
             return
@@ -230,7 +230,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def _compare(self, worker: Worker, holds: Holds, now_ns: int) -> None:
-        """Compare the partitions that a worker has with those that it is to have."""
+        """Reconcile the partitions that a worker reports with the partitions assigned to it."""
         assignment, has = self.assignment, dict(holds.has)
         worker.holds, worker.has = holds, has
         mine = {number: assignment.rows[number] for number in (*has, *dict(holds.lost)) if number in assignment.rows}
@@ -255,7 +255,7 @@ class ServiceMaster:
         worker.is_behind = any(has.get(row.partition) != row.token for row in assignment.for_worker(worker.number))
 
     def hold_again(self, number: int, sent: int, now_ns: int) -> None:
-        """A worker did not answer: send its partitions again."""
+        """Resend the partition assignment to a worker that did not answer."""
         worker = self.pool.workers.get(number)
         if worker is not None and worker.sent == sent:
             worker.dirty = True
@@ -271,7 +271,7 @@ class ServiceMaster:
         ]
 
     def _hand_over(self, partition: int, now_ns: int, reason: str) -> None:
-        """The owner has released a partition: assign it to the intended worker, if that still serves."""
+        """Assign a released partition to its intended worker, or mark it as unowned if no such worker serves."""
         row = self.assignment.rows[partition]
         target = self.pool.workers.get(self.assignment.leaving.get(partition, NOBODY))
         if target is not None and target in self._candidates(now_ns):
@@ -317,13 +317,13 @@ class ServiceMaster:
         return load
 
     def _leave(self, partition: int, target: Worker) -> None:
-        """Have the owner release a partition that is meant for another worker."""
+        """Ask the current owner to release a partition so that it can move to ``target``."""
         row = self.assignment.rows[partition]
         self.assignment.leaving[partition] = target.number
         self.pool.workers[row.worker].dirty = True
 
     def _drain(self, now_ns: int) -> None:
-        """Workers that are to end give their partitions away, and end when they have none."""
+        """Move partitions off the draining workers, and stop each of these workers once it has none left."""
         for worker in [pool_worker for pool_worker in self.pool.workers.values() if pool_worker.draining]:
             rows = self.assignment.of(worker.number)
             if not rows and not any(row.worker == worker.number for row in self.assignment.durable.values()):
@@ -410,7 +410,7 @@ class ServiceMaster:
                         self._leave(step.partition, candidates[step.worker])
 
     def _is_quiet(self, partition: int) -> bool:
-        """Whether a partition may be changed: it was not for a while, and the table is up to date."""
+        """Whether a partition may be changed: its cooldown is over and its row in the durable table is current."""
         return partition not in self._settling and self.assignment.is_settled(partition)
 
     def split(self, row: Partition, middle: bytes, now_ns: int) -> None:
@@ -433,7 +433,7 @@ class ServiceMaster:
             self.pool.effects.merges.append(WasMerged(first, second, merged))
 
     def _follow(self, parents: tuple[int, ...], children: tuple[int, ...], now_ns: int) -> None:
-        """Children replace their parents: divide the rates and sizes among them, and start their cooldown."""
+        """Divide the parents' request rates and sizes evenly among the children, and start the children's cooldown."""
         rate = plain_sum([self.rates.pop(parent, 0.0) for parent in parents])
         size_bytes = sum([self._sizes.pop(parent, 0) for parent in parents])
         for child in children:

@@ -62,7 +62,7 @@ class ServiceServer(AppMasterServer):
         return self._host.pangu(f"fuxi.service.{self._app}.{self._attempt}")
 
     def _plan(self, role: int) -> ServePlan | WorkerProgram | None:
-        """The plan by which the workers of a role serve partitions; the program of another role, None without any."""
+        """Return the serving plan for the role that serves partitions; for other roles, their program or None."""
         of, config, fuxi = self._service.partitions, self._roles[role], self._host.config
         if of is None or role != self._service.serving_role:
             return self._cell.worker_program(config.program) if config.program else None
@@ -124,7 +124,7 @@ class ServiceServer(AppMasterServer):
         self._sim.emit(ServiceStarted(self._app, self._attempt, len(core.assignment.rows), workers))
 
     def enabled(self, machine: str) -> None:
-        """A machine that was disabled may be used again. Workers that were moved away from it stay where they are."""
+        """Ignore a re-enabled machine: workers that were moved off it are not moved back."""
 
     def _reconcile_workers(self) -> None:
         core = self.core
@@ -202,7 +202,7 @@ class ServiceServer(AppMasterServer):
         self._wake_at(core.next_check_ns())
 
     def _emptiest_racks(self, role: int, count: int) -> list[Preference]:
-        """The racks that new workers of a role prefer, so that all racks have about as many."""
+        """Return rack preferences for ``count`` new workers that spread a role evenly over the racks."""
         assert self.core is not None, "only a core decides"
         datacenter = self._host.datacenter
         there = {machine.rack_name: 0 for machine in datacenter.machines if machine not in datacenter.client_machines}

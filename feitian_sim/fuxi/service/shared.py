@@ -111,14 +111,14 @@ class ServiceCell:
         return own
 
     def worker_program(self, reference: str) -> WorkerProgram:
-        """The code of a role without partitions. Raises ScenarioError if it is not there."""
+        """Return the program of a role without partitions. Raises ScenarioError if it is not loaded."""
         program = self.programs.get(reference) or self._own.get(reference)
         if not isinstance(program, WorkerProgram):
             raise ScenarioError(f"{reference} is not loaded, or has no run(context)")
         return program
 
     def program(self, reference: str) -> PartitionProgram:
-        """The code of the role that serves partitions. Raises ScenarioError if it is not there."""
+        """Return the program of the role that serves partitions. Raises ScenarioError if it is not loaded."""
         program = self.programs.get(reference) or self._own.get(reference)
         if not isinstance(program, PartitionProgram):
             raise ScenarioError(f"{reference} is not loaded, or has no load(context)")

@@ -19,16 +19,16 @@ _ROW_BYTES = 100
 
 
 def integer_key(number: int) -> bytes:
-    """The key of an integer. Keys sort as the integers do."""
+    """Encode an integer as a key, preserving sort order."""
     return number.to_bytes(_KEY_BYTES)
 
 
 @dataclass(frozen=True, slots=True)
 class Partition:
-    """One row: ``worker`` on ``machine`` owns the keys from ``low`` below ``high``, under the fencing token ``token``.
+    """A table row: ``worker`` on ``machine`` owns the keys [``low``, ``high``) under the fencing ``token``.
 
-    ``parents``: the partitions that it was made of, in the order of their keys, until its owner does not need their files
-    any more.
+    ``parents``: the partitions from which it was split or merged, in key order, until the owner no longer needs their
+    files.
     """
 
     number: int
@@ -42,8 +42,11 @@ class Partition:
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """All partitions, in the order of their keys. ``attempt``: of the ServiceMaster that wrote it; ``number``: of its
-    writes; ``last``: the largest partition number that was ever used; ``token``: the last one issued."""
+    """The partition table: all partitions in key order.
+
+    ``attempt``: the ServiceMaster attempt that wrote it. ``number``: the sequence number of the write. ``last``: the
+    largest partition number ever used. ``token``: the last fencing token issued.
+    """
 
     attempt: int
     number: int
@@ -70,11 +73,11 @@ class Table:
 
     @property
     def size_bytes(self) -> int:
-        """Upper bound of its size."""
+        """An upper bound on the size of the encoded table, in bytes."""
         return sum([_ROW_BYTES + 2 * (len(partition.low) + len(partition.high)) for partition in self.partitions])
 
     def problems(self) -> list[str]:
-        """Keys that are in no partition or in two, as text."""
+        """Return a message for each gap, overlap or empty range among the partitions."""
         found = []
         at = b""
         for place, partition in enumerate(self.partitions):
@@ -91,7 +94,7 @@ class Table:
 
 
 def decoded(data: bytes) -> Table:
-    """The table of these bytes."""
+    """Decode a partition table from bytes."""
     (attempt, number, last, token), rows = json.loads(data)
     partitions = tuple(
         Partition(number, bytes.fromhex(low), bytes.fromhex(high), worker, machine, token, tuple(parents))

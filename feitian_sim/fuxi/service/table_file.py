@@ -24,9 +24,10 @@ def table_path(app: str) -> str:
 
 
 class TableFile:
-    """The lock and the table of one service, for one incarnation of its master. ``replaced()``: this incarnation is over.
+    """Accesses a service's lock and partition table in Nuwa, for one incarnation of its master.
 
-    A read that fails is repeated after ``retry_ns``.
+    ``replaced()`` is called when this incarnation must stop acting as master. A failed read is retried after
+    ``retry_ns``.
     """
 
     def __init__(
@@ -82,5 +83,5 @@ class TableFile:
         self._file.read(answered)
 
     def write(self, table: Table, then: Callable[[], object]) -> None:
-        """Make a table durable, then call ``then``. If another master has written it, this master is replaced."""
+        """Write the table to Nuwa, then call ``then``; call ``replaced`` instead if another master has written it."""
         self._file.write(table.encoded(), lambda answer: then() if answer.ok else self._replaced())

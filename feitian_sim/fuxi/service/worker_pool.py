@@ -123,7 +123,7 @@ class WorkerPool:
             self.effects.ended = reason
 
     def started_here(self, number: int) -> bool:
-        """Whether this attempt of the master started a worker."""
+        """Whether the worker with this number was started by the current attempt of the master."""
         return number > self._first
 
     def add(self, role: int, machine: str, number: int) -> Worker:
@@ -132,7 +132,7 @@ class WorkerPool:
         return worker
 
     def on(self, machine: str, role: int) -> list[Worker]:
-        """The workers of a role on a machine, without those that are to end."""
+        """Return the workers of a role on a machine, excluding draining workers."""
         return [
             worker
             for worker in self.workers.values()
@@ -140,7 +140,7 @@ class WorkerPool:
         ]
 
     def staying(self, role: int) -> int:
-        """The number of workers of a role, without those that are to end."""
+        """Return the number of workers of a role, excluding draining workers."""
         return sum(worker.role == role and not worker.draining for worker in self.workers.values())
 
     def start(self, role: int, machine: str, count: int) -> None:
@@ -151,7 +151,7 @@ class WorkerPool:
             self.effects.starts.setdefault((machine, role), []).append(self._last)
 
     def granted(self, role: int, machine: str, count: int) -> None:
-        """Units of a role are granted: start missing workers, and give back the other units."""
+        """Start missing workers on newly granted units, and return the surplus units."""
         self._requested[role] = max(0, self._requested[role] - count)
         used = min(count, max(0, self._instances[role] - self.staying(role)))
         self.start(role, machine, used)

@@ -28,14 +28,14 @@ class Deadlines:
             self.time_ns = time_ns
 
     def watch(self, worker: WorkerProcess, now_ns: int) -> None:
-        """Note the next check, if a worker uses more memory than it may."""
+        """Schedule a worker for detection at the next memory check, if it exceeds its memory limit."""
         if self.overuses(worker):
             due_ns = self.next_check_ns(now_ns)
             self._over.append((due_ns, worker))
             self.at(due_ns)
 
     def overuses(self, worker: WorkerProcess) -> bool:
-        """Whether a worker uses more memory than it may."""
+        """Whether a worker exceeds its memory limit."""
         return worker.spec.memory_bytes > worker.unit.vector[_MEMORY] * self._config.memory_slack
 
     def next_check_ns(self, now_ns: int) -> int:
@@ -44,13 +44,13 @@ class Deadlines:
         return (now_ns // every_ns + 1) * every_ns
 
     def found(self, now_ns: int) -> list[WorkerProcess]:
-        """The workers that a check finds now."""
+        """Remove and return the workers whose excess memory use is due to be detected by ``now_ns``."""
         found = [worker for due_ns, worker in self._over if due_ns <= now_ns]
         self._over = [entry for entry in self._over if entry[0] > now_ns]
         return found
 
     def of_unit(self, unit: UnitHere) -> None:
-        """Note the deadlines of a unit, unless they were handled."""
+        """Register a unit's pending deadlines for revocations, waiting requests and unused allowances."""
         timeout_ns = self._config.allocation_timeout
         for due_ns, _ in unit.revoked:
             if due_ns > self._checked_ns:
@@ -62,7 +62,7 @@ class Deadlines:
             self.at(unit.unused_ns + timeout_ns)
 
     def checked(self, table: ProcessTable, now_ns: int) -> None:
-        """Everything that was due by now has been done: find the next deadline."""
+        """Mark all deadlines up to ``now_ns`` as handled, and compute the next deadline."""
         self._checked_ns = now_ns
         self.time_ns = None
         for due_ns, _ in self._over:

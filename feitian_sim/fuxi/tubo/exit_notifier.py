@@ -1,4 +1,4 @@
-"""The exit notifier of a Tubo: it reports ended workers to their application masters, in groups, until it is answered."""
+"""Reports worker exits from a Tubo to application masters, in batches that are retried until acknowledged."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class ExitNotifier:
             app.gone += ends
 
     def notify(self, app: AppHere) -> None:
-        """Report to the application master, at its latest address, all ends that were not reported."""
+        """Report all unreported worker exits to the application master, at its latest address."""
         if app.ended or not app.gone:
             return
         gone, app.gone = app.gone, []

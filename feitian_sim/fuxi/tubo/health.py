@@ -1,7 +1,7 @@
-"""The health score of a machine, as its Tubo sees it: from 0 (of no use) to 100.
+"""The health score that a Tubo computes for its machine, from 0 (unusable) to 100.
 
-It is the lower of two shares: disks that work, and launches that succeeded among the last ones. Fewer than three
-launches do not count. A disabled machine launches nothing, so its Tubo forgets the launches after a while.
+The score is the lower of two percentages: working disks, and successful recent launches. Launches count only if there are
+at least three. A disabled machine launches nothing, so its Tubo clears the launch history after a while.
 """
 
 from __future__ import annotations
@@ -38,5 +38,5 @@ class Launches:
 
 
 def health(launches: int, working_disks: int, disks: int) -> int:
-    """The score of a machine."""
+    """Return a machine's health score: the lower of its launch score and its percentage of working disks."""
     return min(launches, BEST * working_disks // disks if disks else BEST)

@@ -105,7 +105,7 @@ class Launcher:
         self._gone(process)
 
     def _drawn(self, distribution: Distribution, what: str, process: Process) -> int:
-        """One draw that is keyed by this process, whatever else is started."""
+        """Draw a duration keyed by this process, so that it does not depend on which other processes start."""
         if isinstance(distribution, Constant):
             return int(distribution.value)
         uniform = self._sim.stream(what, process.app.name).at(process.number)
@@ -137,7 +137,7 @@ class MasterLauncher:
         self._ports = 0
 
     def start(self, process: MasterHere) -> None:
-        """Start the code of the application's kind."""
+        """Create an application master's endpoint and host, and start the code for its kind of application."""
         parts, machine, owner = self._parts, self._machine, process.owner
         assert owner is not None, process
         self._ports += 1

@@ -36,7 +36,7 @@ _FREED = {
 
 
 class Processes:
-    """The processes of one incarnation of a Tubo. ``table`` is what it found on its machine."""
+    """Manages the processes of one Tubo incarnation. ``table`` is the process table found on the machine."""
 
     def __init__(self, machine: str, incarnation: int, table: ProcessTable, config: TuboConfig) -> None:
         self.table = table
@@ -48,7 +48,7 @@ class Processes:
         self.due = Deadlines(config)
 
     def _take(self) -> list[Effect]:
-        """The effects of an event. Each event that changes the table ends here."""
+        """Return and clear the pending effects. Every event that changes the process table ends with this call."""
         self.table.on_change()
         effects, self._effects = self._effects, []
         return effects
@@ -56,7 +56,7 @@ class Processes:
     # Starting and ending
 
     def _serve(self, unit: UnitHere, now_ns: int) -> None:
-        """Start waiting processes, as far as they are allowed."""
+        """Start as many waiting processes of a unit as its allowance permits."""
         while unit.waiting and unit.held < unit.allowed + unit.returning:
             process = unit.waiting.popleft()
             unit.add_held(1)
@@ -71,7 +71,7 @@ class Processes:
         self.due.of_unit(unit)
 
     def up(self, process: Process, now_ns: int) -> list[Effect]:
-        """A process runs."""
+        """Mark a starting process as running, and return the resulting effects."""
         if process.state != STARTING:
             return []
         process.state = RUNNING
@@ -85,7 +85,7 @@ class Processes:
         return self._take()
 
     def failed(self, process: Process, reason: str = "launch-failed") -> list[Effect]:
-        """A process could not be launched. A missing package is not the machine's fault."""
+        """Handle a failed launch. A missing package does not lower the machine's health score."""
         if process.state == STARTING:
             if reason == "launch-failed":
                 self._launches.ended(False)
@@ -93,12 +93,12 @@ class Processes:
         return self._take()
 
     def died(self, process: Process) -> list[Effect]:
-        """A process has ended by itself."""
+        """Release the resources of a process that has crashed."""
         self._release(process, "crashed")
         return self._take()
 
     def gone(self, process: Process) -> list[Effect]:
-        """A process that was being killed is gone."""
+        """Release the resources of a killed process that has now exited."""
         if process.state == ENDING:
             self._release(process, process.reason)
         return self._take()
@@ -118,7 +118,7 @@ class Processes:
             process.reason = reason
 
     def _not_allowed(self, process: Process) -> None:
-        """The allowance for a process does not come: report that to the master that requested it."""
+        """Drop a process whose allowance never arrived, and notify the master that requested it."""
         self._drop(process)
         if process.unit.number == 0:
             self.updates.master_ended(process, "not-allowed")
@@ -138,7 +138,7 @@ class Processes:
             app.past[process.number] = None
 
     def _release(self, process: Process, reason: str) -> None:
-        """The resources of a process are free."""
+        """Remove an ended process, free its resources, and queue the reports of its exit."""
         unit = process.unit
         self._drop(process)
         unit.release()

@@ -155,7 +155,10 @@ class TuboServer:
     # Commands
 
     def _when_known(self, order: Callable[[IncomingCall], None]) -> Callable[[IncomingCall], None]:
-        """Reject a command during registration: the Hello in flight omits it, so the answer would undo it."""
+        """Wrap a command handler so that it rejects commands while the Tubo is registering.
+
+        The Hello in flight does not include the command, so the reply to that Hello would undo it.
+        """
 
         def ordered(call: IncomingCall) -> None:
             if self._registration.known_to:
@@ -283,18 +286,18 @@ class TuboServer:
         return sum(disk.works and not disk.failed for disk in disks), len(disks)
 
     def hello(self) -> Hello:
-        """The registration of the machine: what it has, and what runs on it."""
+        """Build the registration message, which lists the machine's resources and running processes."""
         return self.core.hello(*self._disks())
 
     def registered(self, reply: Welcome) -> int:
-        """A FuxiMaster has registered the machine."""
+        """Apply a FuxiMaster's registration reply; return its epoch, or 0 if the reply is stale."""
         if reply.epoch < self.table.epoch:
             return 0
         self._run(self.core.welcome(reply, self._sim.now))
         return reply.epoch
 
     def heartbeat(self) -> Beat:
-        """A heartbeat carries the score of the machine's health."""
+        """Build a heartbeat with the machine's health score."""
         return Beat(self.machine.name, self._incarnation, self.core.health(*self._disks()))
 
     def epoch_in(self, reply: Heard) -> int:
@@ -344,10 +347,10 @@ class TuboServer:
 
     @property
     def updates(self) -> Outgoing | None:
-        """The updates that it still has to report to the FuxiMaster; None while it is dead."""
+        """The Tubo's pending reports to the FuxiMaster; None while the Tubo is down."""
         return self.core.updates if self.process.alive else None
 
     @property
     def incarnation_and_boot(self) -> tuple[int, int]:
-        """The numbers of this start of the Tubo and of the machine."""
+        """The Tubo's incarnation number and the machine's boot number."""
         return self._incarnation, self.table.boot

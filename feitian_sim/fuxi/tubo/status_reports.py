@@ -29,7 +29,7 @@ class Outgoing:
         self.in_flight = None
 
     def included(self) -> None:
-        """A Hello includes everything that was to be reported."""
+        """Discard all pending reports, because a Hello message includes them."""
         self._freed.clear()
         self._ended.clear()
         self._started.clear()
@@ -54,7 +54,7 @@ class Outgoing:
 
     @property
     def pending(self) -> bool:
-        """Whether there is something to report that is in no message yet."""
+        """Whether any updates have not been put into a message yet."""
         return bool(self._freed or self._ended or self._started)
 
     def next(self) -> News | None:
@@ -78,7 +78,7 @@ class Outgoing:
         return self.in_flight
 
     def record_contact(self, message: News) -> None:
-        """A message was answered."""
+        """Clear the in-flight message once it has been acknowledged."""
         if message is self.in_flight:
             self.in_flight = None
 

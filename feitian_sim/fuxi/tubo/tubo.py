@@ -18,7 +18,7 @@ from feitian_sim.fuxi.worker_messages import StartWorkers, StopWorkers
 
 
 class Tubo(Processes):
-    """One incarnation of the core. ``table`` is what it found on its machine."""
+    """The command handling of one Tubo incarnation. ``table`` is the process table found on the machine."""
 
     def __init__(self, machine: str, incarnation: int, capacity: Vector, table: ProcessTable, config: TuboConfig) -> None:
         super().__init__(machine, incarnation, table, config)
@@ -30,7 +30,7 @@ class Tubo(Processes):
     # The FuxiMaster
 
     def hello(self, working_disks: int, disks: int) -> Hello:
-        """The Hello of this machine: everything about it, including what was not reported yet."""
+        """Build the Hello message with the machine's full state, including changes not reported yet."""
         table = self.table
         self.updates.included()
         self._reported = tuple(table.apps)
@@ -59,7 +59,7 @@ class Tubo(Processes):
         return health(self._launches.score, working_disks, disks)
 
     def welcome(self, message: Welcome, now_ns: int) -> list[Effect]:
-        """The FuxiMaster has registered the machine: end the applications that it does not know."""
+        """Handle the reply to a registration, ending the applications that the FuxiMaster does not know."""
         table = self.table
         if message.epoch < table.epoch:
             return []
@@ -81,7 +81,7 @@ class Tubo(Processes):
         return self._take()
 
     def allow(self, message: Allow, now_ns: int) -> tuple[Heard, list[Effect]]:
-        """Apply changed allowances. ``resync`` in the answer: the FuxiMaster is unknown here, or a message is missing."""
+        """Apply allowance changes. The reply sets ``resync`` if the FuxiMaster is unknown or a message is missing."""
         table = self.table
         if message.epoch < table.epoch or (message.epoch == table.epoch and message.seq <= table.received):
             return Heard(table.epoch), []
@@ -138,7 +138,7 @@ class Tubo(Processes):
         return Heard(self.table.epoch), self._take()
 
     def end_app(self, message: EndApp, now_ns: int) -> tuple[Heard, list[Effect]]:
-        """End everything of an application that has ended."""
+        """Stop all processes of an ended application, and return its unused allowances."""
         app = self.table.apps.get(message.app)
         if message.epoch >= self.table.epoch and app is not None:
             self._end(app, now_ns)
@@ -178,7 +178,7 @@ class Tubo(Processes):
         return Heard(self.table.epoch), self._take()
 
     def stop_workers(self, message: StopWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
-        """End workers, and return what is allowed and not used."""
+        """Stop workers, and return their unused allowances to the FuxiMaster."""
         app = self.table.app(message.app)
         rejected = self._rejected(app, message.attempt)
         if rejected:
@@ -210,7 +210,7 @@ class Tubo(Processes):
         return ""
 
     def _forgo(self, unit: UnitHere, count: int, now_ns: int) -> None:
-        """Return an allowance as soon as it arrives."""
+        """Mark ``count`` allowances that have not arrived yet to be returned on arrival."""
         if count:
             unit.forgone += count
             unit.forgone_until_ns = now_ns + self._config.allocation_timeout

@@ -54,7 +54,7 @@ class WorkerCores:
         self._in_flight: dict[_Computation, None] = {}
 
     def start(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
-        """Compute for ``duration_ns`` on a healthy machine, then call."""
+        """Compute for ``duration_ns`` (on a healthy machine), then call ``then(*args)``."""
         if not self._work:
             computing = self._computing
             self._work = computing.energy.start(self._app, computing.power, self._millicores)
@@ -78,7 +78,7 @@ class WorkerCores:
             self.rest()
 
     def rest(self) -> None:
-        """The worker is idle, or has died."""
+        """Stop charging CPU time and energy, because the worker is idle or has died."""
         if self._work:
             self._computing.energy.end(self._work)
             if self._account is not None:
@@ -112,11 +112,11 @@ class Computing:
         self._workers: dict[WorkerCores, None] = {}
 
     def restart(self) -> None:
-        """The runtime has restarted, possibly with another slowdown factor. All earlier workers are dead."""
+        """Reread the slowdown factor after the runtime has restarted, which killed all earlier workers."""
         self.pace = self._pace_now()
 
     def cores_of(self, worker: WorkerProcess, owner: Owner) -> WorkerCores:
-        """The cores of a worker that is alive and computes for the first time."""
+        """Create and register the cores of a live worker before its first computation."""
         cores = WorkerCores(self, worker, owner)
         self._workers[cores] = None
         owner.on_death(partial(self._died, cores))
@@ -127,7 +127,7 @@ class Computing:
         cores.rest()
 
     def pace_changed(self) -> None:
-        """The machine or the runtime has become slower or faster."""
+        """Apply a changed slowdown factor of the machine or the runtime to all workers."""
         pace = self._pace_now()
         if pace != self.pace:
             self.pace = pace

@@ -18,7 +18,7 @@ from feitian_sim.kuafu import CallError, Endpoint
 
 
 class Reporter:
-    """Reports to an application master. ``take``: gives workers the work that is in an answer."""
+    """Sends worker reports to an application master. ``take`` dispatches the new work contained in a reply."""
 
     __slots__ = (
         "_config",
@@ -54,13 +54,13 @@ class Reporter:
         self._is_stopped = True
 
     def ready(self, worker: WorkerProcess) -> None:
-        """A worker is ready and idle."""
+        """Report that a worker is ready and idle."""
         self._ready.append(worker)
         if self._in_flight is None:
             self._report()
 
     def ended(self, results: Iterable[Result], unbegun: Iterable[tuple[int, Any]] = ()) -> None:
-        """A worker's work has ended; ``unbegun``: (worker, piece) of unstarted work that it hands back."""
+        """Report the results of finished work. ``unbegun``: (worker, piece) pairs of work handed back unstarted."""
         self._results += results
         self._unbegun += unbegun
         if self._in_flight is None:

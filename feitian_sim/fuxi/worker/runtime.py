@@ -122,7 +122,10 @@ class WorkerRuntime:
     # From applications' masters
 
     def _app_of(self, call: IncomingCall) -> AppHere | None:
-        """The application, unless a later attempt of its master has called here."""
+        """Return the application that a call addresses, or fail the call and return None.
+
+        The call fails if the application is unknown or has ended, or if a later attempt of its master has already called.
+        """
         message: Assign | Forget | Recall | AskWorkers = call.message
         app = self._table.apps.get(message.app)
         if app is None or app.ended:
@@ -142,7 +145,7 @@ class WorkerRuntime:
         self._take(app, call.message)
 
     def _take(self, app: AppHere, message: Assign) -> None:
-        """Give workers the work that their application master has for them."""
+        """Deliver the work in an Assign message to the workers."""
         app.address = message.address
         if message.forget:
             self._drop_results(app, message.forget)

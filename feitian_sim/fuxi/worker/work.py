@@ -30,7 +30,7 @@ class WorkContext(Protocol):
 
     @property
     def owner(self) -> Owner:
-        """The worker's process; what it owns ends with it."""
+        """The owner that represents the worker's process; activity that it owns ends with the process."""
         ...
 
     @property
@@ -83,9 +83,9 @@ class Work(Protocol):
 
     @property
     def piece(self) -> Any:
-        """The application's name for it, returned as ``Result.piece``."""
+        """The application's identifier for this piece of work, returned as ``Result.piece``."""
         ...
 
     def start(self, context: WorkContext, done: Done) -> None:
-        """Start the work, and call ``done`` once, now or later. All that it starts belongs to ``context.owner``."""
+        """Start the work and call ``done`` exactly once, now or later. Its activity belongs to ``context.owner``."""
         ...

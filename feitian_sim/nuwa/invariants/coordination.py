@@ -21,7 +21,7 @@ _READS = ("get", "stat", "names", "values")
 
 
 class _ResourceTouched(Protocol):
-    """``nuwa.resource_touched``."""
+    """The fields of the fact ``nuwa.resource_touched``."""
 
     lock: str
     owner: str
@@ -30,7 +30,10 @@ class _ResourceTouched(Protocol):
 
 
 class TreeIsAsCommanded(Invariant):
-    """NW8: the tree (with NW9 and NW12: ephemeral files, repeated commands)."""
+    """NW8: every answer matches the reference model of the tree.
+
+    Also covers ephemeral files (NW9) and repeated commands (NW12).
+    """
 
     id = "NW8"
     name = "nuwa.tree-matches-model"
@@ -69,7 +72,7 @@ class TreeIsAsCommanded(Invariant):
 
 
 class CommandsAreAsSent(Invariant):
-    """NW19: validity of consensus. The other invariants of the log take its commands as given."""
+    """NW19: each logged command is what its client sent. Other log invariants assume this validity."""
 
     id = "NW19"
     name = "nuwa.log-matches-requests"
@@ -103,7 +106,7 @@ def _change_of(fact: facts.CommandSent | facts.CommandApplied) -> tuple[Any, ...
 
 
 class StateIsTheLog(Invariant):
-    """NW13: recovery."""
+    """NW13: a server that recovers from a snapshot has the same state as a replay of the whole log."""
 
     id = "NW13"
     name = "nuwa.snapshot-matches-log"
@@ -171,7 +174,7 @@ class ReadsNeverGoBack(Invariant):
 
 
 class NoticesInOrder(Invariant):
-    """NW10: order of notifications."""
+    """NW10: a one-shot watch fires at most once, and notifications arrive in log order."""
 
     id = "NW10"
     name = "nuwa.watch-order"
@@ -365,8 +368,8 @@ _OF_NO_EFFECT = ("bad-request", "session-expired")
 class CommandsOnce(Invariant):
     """NW12: a client's command, identified by session and number, takes effect at most once.
 
-    Checked on its answers: a second effect shows as another version, another name or "exists". NW8 and NW13 check that it
-    has no other effects.
+    The check compares answers: a second execution would return a different version, a different name or "exists". NW8 and
+    NW13 check that the command has no other effects.
     """
 
     id = "NW12"

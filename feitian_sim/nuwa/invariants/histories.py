@@ -22,7 +22,7 @@ class TreeNode(Deterministic):
     reads = frozenset({"get", "stat", "exists"})
 
     def initial(self) -> State:
-        """There is no node."""
+        """Return the initial state, None: the node does not exist."""
         return None
 
     def apply(self, state: tuple[Hashable, int] | None, op: str, argument: Any) -> tuple[object, State]:
@@ -67,11 +67,11 @@ class LinearizableNodes(Linearizable):
     }
 
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
-        """The object of the operation, and its argument."""
+        """Return the key that the operation targets, and its parsed argument."""
         return f"{fact.load}/{fact.key}", _argument(op, fact.argument)
 
     def answered(self, op: str, text: str) -> Any:
-        """The operation's result."""
+        """Parse the operation's result from ``text``."""
         return _result(op, text)
 
 

@@ -21,7 +21,7 @@ _ELECTIONS = 2
 
 
 class NodesAreServedAgain(AnsweredAgain):
-    """NW15, checked on the histories of clients."""
+    """NW15: once a healthy core of machines is available, every client operation ends with a known effect."""
 
     id = "NW15"
     name = "nuwa.available"
@@ -31,7 +31,7 @@ class NodesAreServedAgain(AnsweredAgain):
 
 
 class OneLeaderStays(Invariant):
-    """NW15a: a member that can send but not receive must not depose one leader after the other."""
+    """NW15a: leaders are stable; a member that can send but not receive must not keep deposing them."""
 
     id = "NW15a"
     name = "replog.stable-leader"
@@ -59,12 +59,12 @@ class OneLeaderStays(Invariant):
         return now_ns - self._last_ns >= self._quiet_ns
 
     def at_end(self, now_ns: int) -> None:
-        """A stable leader counts as one evaluation."""
+        """Count one evaluation if the leaders are stable at the end of the run."""
         self.evaluated += self.settled(now_ns)
 
     @on("dayu.process_stopped")
     def _upgraded(self, now_ns: int, fact: Fact) -> None:
-        """A rollout restarts leaders on purpose."""
+        """Reset the election counts, because a rollout restarts leaders on purpose."""
         self._elections.clear()
 
     @on("replog.leader_elected")
@@ -108,11 +108,11 @@ class SilentSessionsEnd(Invariant):
         self._lost[fact.session] = now_ns
 
     def settled(self, now_ns: int) -> bool:
-        """All lost sessions have ended."""
+        """Return whether all sessions that clients have lost have also ended on the servers."""
         return not any(session in self._tree.model.sessions for session in self._lost)
 
     def at_end(self, now_ns: int) -> None:
-        """Check the lost sessions."""
+        """Check that every session that a client has lost ended in time."""
         model = self._tree.model
         for session, lost_ns in self._lost.items():
             if session not in self._timeouts:
@@ -187,7 +187,7 @@ class NoticesArrive(Invariant):
 
     @on("nuwa.session_opened")
     def _opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
-        """A restarted client has the same name and restarts its watch numbering."""
+        """Drop a client's old watches: a restarted client keeps its name and reuses watch numbers."""
         self._forget(fact.owner, fact.session)
 
     @on("hardware.process_ended")
@@ -208,11 +208,11 @@ class NoticesArrive(Invariant):
         self._times.setdefault(fact.slot, now_ns)
 
     def settled(self, now_ns: int) -> bool:
-        """No notification is due."""
+        """Return whether no watch notification is outstanding."""
         return next(self._owed(), None) is None
 
     def _owed(self) -> Iterator[tuple[Any, int, int]]:
-        """Watches whose change has happened: each with the slot that its client has seen, and that of the change."""
+        """Yield (watch, last slot seen, slot of the change) for each unfired watch whose path has changed."""
         for (owner, number), watch in self._waiting.items():
             since = self._since.get((owner, number))
             if owner in self._over or since is None or self._is_over(watch.session):
@@ -223,11 +223,11 @@ class NoticesArrive(Invariant):
                 yield watch, since, first
 
     def _is_over(self, session: int) -> bool:
-        """Whether a session of the tree has ended. Sessions that only one server knows are not in the tree."""
+        """Return whether a replicated session has ended. Sessions local to one server never count as ended."""
         return session > 0 and session not in self._tree.model.sessions
 
     def at_end(self, now_ns: int) -> None:
-        """Check the notifications that are due."""
+        """Check that no watch notification is overdue."""
         for watch, since, changed in self._owed():
             due_ns = max(self._times.get(changed, 0), self._healed_ns) + self._bound_ns
             if due_ns <= now_ns and not self._recoverable.rejection_reason():

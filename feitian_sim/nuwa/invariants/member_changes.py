@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class ChangesOfMembersEnd(Invariant):
-    """NW14L: a requested membership change ends, unless the new server is outside the core or lost its disk."""
+    """NW14L: a membership change finishes, unless the new server's machine stays faulty or lost its disk."""
 
     id = "NW14L"
     name = "replog.membership-changes-finish"
@@ -46,11 +46,11 @@ class ChangesOfMembersEnd(Invariant):
         self._open = None
 
     def settled(self, now_ns: int) -> bool:
-        """No change is in progress."""
+        """Return whether no membership change is in progress."""
         return self._open is None
 
     def at_end(self, now_ns: int) -> None:
-        """Check the change that is in progress."""
+        """Check that the membership change in progress, if any, is not overdue."""
         if self._open is None or self._recoverable.rejection_reason():
             return
         started_ns, change = self._open

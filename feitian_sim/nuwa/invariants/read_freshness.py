@@ -1,7 +1,7 @@
-"""Invariants of fresh reads, checked on the slots of the answers and on the leaders that allow the reads.
+"""Invariants of fresh reads, checked on the log slots of answers and on the leaders that allow the reads.
 
-A history of values shows a stale read only if that file had changed. The slot of the answer shows it after any write. The
-ballot of the leader shows it even if nothing was written: another leader was elected by then.
+A history of values reveals a stale read only if the file that was read had changed. The slot of the answer reveals it
+after a write to any file. The leader's ballot reveals it even without writes, if another leader had already been elected.
 """
 
 from __future__ import annotations

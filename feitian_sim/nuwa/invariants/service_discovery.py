@@ -1,7 +1,7 @@
-"""Invariants of service discovery: the name of a service soon resolves to its live servers and no others.
+"""Invariants of service discovery: a service name soon resolves to exactly its live servers.
 
-The load that runs the servers reports each from its registration to its end. A machine's view of a name is what its
-resolver has read.
+The workload that runs the servers reports when each server registers and ends. A machine's view of a name is the address
+list that its resolver last read.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _TOLERANCE = 3
 
 
 class _ServerBegan(Protocol):
-    """``kuafu.server_began``."""
+    """The fields of the fact ``kuafu.server_began``."""
 
     service: str
     address: str
@@ -32,14 +32,14 @@ class _ServerBegan(Protocol):
 
 
 class _ServerOver(Protocol):
-    """``kuafu.server_over``."""
+    """The fields of the fact ``kuafu.server_over``."""
 
     service: str
     address: str
 
 
 class _Called(Protocol):
-    """``kuafu.call``."""
+    """The fields of the fact ``kuafu.call``."""
 
     server: str
     start_ns: int
@@ -48,14 +48,14 @@ class _Called(Protocol):
 
 @dataclass(slots=True)
 class Server:
-    """When a server registered and when it ended; -1 while it is alive."""
+    """The times at which a server registered and ended. ``over_ns`` is -1 while it is alive."""
 
     since_ns: int
     over_ns: int = -1
 
 
 class _Names(Invariant):
-    """The servers, and what machines know of them: the common part of both invariants."""
+    """Base class of both discovery invariants: tracks the servers and the addresses each machine resolved."""
 
     when: ClassVar[When] = "liveness"
     needs = ("rpc",)
@@ -91,7 +91,7 @@ class _Names(Invariant):
 
 
 class NobodyDeadIsListed(_Names):
-    """NW16: dead servers disappear."""
+    """NW16: dead servers are soon removed from their service's address list."""
 
     id = "NW16"
     name = "nuwa.dead-servers-unlisted"
@@ -99,7 +99,7 @@ class NobodyDeadIsListed(_Names):
     remedy = "give the rpc load servers that are found by a nuwa:// name"
 
     def at_end(self, now_ns: int) -> None:
-        """Check the server lists of each machine of the core."""
+        """Check that no healthy machine still lists a dead server after the liveness bound."""
         for (machine, service), addresses in self._known.items():
             if machine not in self._core:
                 continue
@@ -193,7 +193,7 @@ class FoundAgain(_Names):
     # All servers are found
 
     def _evaluate_listed(self, now_ns: int, service: str, address: str) -> None:
-        """Check that each machine that knows the name lists the server, if it has been up for the bound."""
+        """Check that a server that has been up for the liveness bound is listed wherever its name is resolved."""
         server = self._servers[service, address]
         due_ns = max(server.since_ns, self._healed_ns) + self._bound_ns
         if server.over_ns >= 0 or due_ns > now_ns or not self._in_core(address):
@@ -209,7 +209,7 @@ class FoundAgain(_Names):
                 )
 
     def at_end(self, now_ns: int) -> None:
-        """Check the live servers."""
+        """Check that all live servers are discovered and share the load."""
         self._evaluate_spread(now_ns)
         for service, address in self._servers:
             self._evaluate_listed(now_ns, service, address)

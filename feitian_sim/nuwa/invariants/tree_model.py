@@ -1,7 +1,8 @@
 """Reference model of Nuwa's tree: applies a list of commands one by one.
 
 Written from the rules of the catalogue (N2 to N4, NW8, NW9, NW12) and not from the servers' code. It predicts the answer
-of each command where the rules define it. After each slot it keeps a hash of the tree, to compare servers with.
+of each command where the rules define it. After each log slot it stores a hash of the tree, for comparison with the
+servers.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ class Node(NamedTuple):
 
 
 class TreeModel:
-    """The tree after each slot."""
+    """Reference model of the tree. Records the expected answer and the tree's hash for each log slot."""
 
     def __init__(self) -> None:
         self.nodes: dict[str, Node] = {}
@@ -47,7 +48,7 @@ class TreeModel:
         self._set(path, Node(value, version, session))
 
     def predict(self, fact: facts.CommandApplied) -> tuple[str, str]:
-        """Apply the command of the next slot. Returns its right answer."""
+        """Apply the command of the next slot and return the expected answer."""
         self.slot = fact.slot
         answer = self._answer(fact)
         self.answers[fact.slot] = answer

@@ -1,27 +1,27 @@
-"""The batched model of Pangu: years of failures on petabytes, with every repair accounted for piece by piece.
+"""The batched model of Pangu: simulates years of failures on petabytes, accounting for every repair.
 
-It is the cheaper representation of a cell (DESIGN rule 5), chosen by ``pangu.model: batched``. The hardware, its faults,
-the clock, the random streams, the placement policies, the order of repairs and their limits are those of the explicit
-model. There are no messages and no clients.
+It is the cheaper representation of a cell (DESIGN rule 5), chosen by ``pangu.model: batched``. It shares the hardware,
+faults, clock, random streams, placement policies, repair order and repair limits with the explicit model. There are no
+messages and no clients.
 
-A *group* is the replicas of a chunk, or a stripe of a code; each of its *pieces* lies on one disk. :mod:`.layout` places
-the dataset into a :mod:`.group_table`. :mod:`.cell` follows the hardware: which servers are silent or dead, which disks
-have failed, which pieces are damaged. :mod:`.scheduler` keeps the queues of repairs and moves and dispatches them in
-batches, for which :mod:`.targets` chooses servers in one step. :mod:`.loops` starts and ends each single copy in compiled
-code, from one event of the simulation to the next. :mod:`.moves` drains servers and runs the rebalancer.
+A *group* is the replicas of a chunk, or an erasure-coded stripe; each of its *pieces* is stored on one disk.
+:mod:`.layout` places the dataset into a :mod:`.group_table`. :mod:`.cell` tracks the hardware: which servers are silent
+or dead, which disks have failed, which pieces are damaged. :mod:`.scheduler` queues repairs and moves and dispatches them
+in batches, for which :mod:`.targets` chooses servers in one step. :mod:`.loops` starts and ends each copy in compiled
+code, between simulation events. :mod:`.moves` drains servers and runs the rebalancer.
 
 A test compares it with the explicit model at 100 machines: counts are equal, and repair times differ by less than 3 %.
-The differences are these:
+The models differ as follows:
 
 - A master is always available. Faults of masters and of Nuwa have no effect.
-- A copy from or to a server that falls silent ends at once and is queued again, without a timeout.
-- A copy keeps the share of links and disks that it has at its start, and no link exceeds its capacity. Where these limit
-  repair and not the slots, times differ by up to 5 %; by 12 % where equal chunks all share one full link. The core of a
-  fat tree limits nothing.
-- A repair finds all damage of its group, also in pieces that it does not read.
+- A copy from or to a server that stops responding ends at once and is queued again, without a timeout.
+- A copy keeps its initial share of links and disks, and no link exceeds its capacity. If bandwidth rather than copy slots
+  limits repair, times differ by up to 5 %, or by 12 % if equal-sized chunks all share one saturated link. The core of a
+  fat tree is never a bottleneck.
+- A repair finds all damage in its group, even in pieces that it does not read.
 - A piece on a dead server is dropped when its replacement is complete, not when the server returns.
-- A few targets of a copy are chosen before its turn. If none has a free slot then, it waits and others go ahead. Where
-  all slots of all servers are taken, repairs take 5 % longer for that, and drains 17 %.
-- A ``pangu.repair`` fact aggregates copies whose recovery times differ by 1 % at most, and has the longest of them.
+- A few candidate targets are chosen for each copy in advance. If none has a free slot when the copy is due, it waits and
+  other copies go ahead. When all slots of all servers are taken, this makes repairs 5 % slower and drains 17 % slower.
+- A ``pangu.repair`` fact aggregates copies whose recovery times differ by at most 1 %, and reports the longest time.
 - Energy is not counted.
 """

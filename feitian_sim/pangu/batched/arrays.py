@@ -1,4 +1,4 @@
-"""The arrays of the batched model, in the form in which compiled loops take them, and the meaning of their numbers."""
+"""The arrays that the batched model's compiled loops use, with constants for their columns and values."""
 
 from __future__ import annotations
 
@@ -68,7 +68,10 @@ REACHED, NO_ROOM = -1, -2
 
 
 class Table(NamedTuple):
-    """The group table and its index. The first four are columns of one array of records, a cache line or two each."""
+    """The group table and its per-disk index.
+
+    The first four fields are columns of one record array; each record takes one or two cache lines.
+    """
 
     #: The disk of each piece, [groups, width]; the number of disks for a piece that is gone.
     disks: Column

@@ -1,7 +1,7 @@
 """The batched cell: tracks the hardware, and notifies the scheduler of failures when the master would see them.
 
-A server is *serving* while its process runs and the network reaches it. Otherwise it is *silent*, and *dead* from the
-scan at which the explicit master would declare it so. All changes of one instant are settled together.
+A server is *serving* while its process runs and the network reaches it. Otherwise it is *silent*, and it becomes *dead*
+at the scan in which the explicit model's master would declare it dead. All changes at one instant are processed together.
 """
 
 from __future__ import annotations
@@ -36,9 +36,9 @@ CHUNK_SERVER_ROLE = "pangu.chunkserver"
 
 
 class BatchedCell:
-    """Cell of Pangu in the batched model. It changes ``table``, which is that of ``layout`` or a copy of it.
+    """A Pangu cell in the batched model. It modifies ``table``, which is ``layout.table`` or a copy.
 
-    ``masters``: the machines from which servers must be reachable. ``on_log`` and ``merges`` as for the scheduler.
+    ``masters``: the machines from which servers must be reachable. ``on_log`` and ``merges`` are passed to the scheduler.
     """
 
     def __init__(
@@ -125,14 +125,14 @@ class BatchedCell:
     # Disk usage as reported to the hardware
 
     def _emit_filled(self) -> None:
-        """Faults that damage data need to know which disks have some."""
+        """Update the used space of disks that are no longer empty, so that data faults can target them."""
         copied = sum(self.scheduler.copies.lanes[:, a.PIECES].tolist())
         if copied != self._copied:
             self._copied, empty = copied, np.flatnonzero(self._empty)
             self.set_disk_use(empty[self.table.arrays.used_bytes[empty] > 0])
 
     def set_disk_use(self, disks: Ints) -> None:
-        """Set the space that is used on these disks of the hardware."""
+        """Copy the used space of ``disks`` from the group table to the hardware model."""
         for number, used_bytes in zip(disks.tolist(), self.table.arrays.used_bytes[disks].tolist(), strict=True):
             disk = self.disks[number]
             disk.machine.use(used_bytes - disk.used_bytes)
@@ -146,7 +146,7 @@ class BatchedCell:
         self._note_machine(machine)
 
     def _note_machine(self, machine: Machine | None) -> None:
-        """A machine or its process has changed; with None, the network."""
+        """Schedule a recheck of a machine whose state changed. None means a network change: recheck all servers."""
         if machine is None:
             self._changed = dict.fromkeys(range(self.view.count))
         elif machine.index < self.view.count:
@@ -250,7 +250,7 @@ class BatchedCell:
             self._report(server, "not on its disks any more", groups)
 
     def _report(self, server: int, cause: str, groups: Numbers) -> None:
-        """The master learns that the pieces of these groups on a server are missing."""
+        """Report that the pieces of ``groups`` on ``server`` are missing, and queue their repair."""
         if len(groups):
             self._sim.emit(ReplicasLost(self.view.names[server], cause, len(groups)))
             self._reported_missing += len(groups)
@@ -319,6 +319,6 @@ class BatchedCell:
         return gone - unknown + int(table.held[table.disk_states == a.DEAD].sum())
 
     def dissolve(self) -> None:
-        """Free the large tables of a run that is over: cycles of references would keep them for long."""
+        """Free the large tables after the run, since reference cycles would delay their collection."""
         for part in (self.table, self.scheduler):
             vars(part).clear()

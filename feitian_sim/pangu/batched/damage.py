@@ -1,7 +1,7 @@
 """Damage to stored pieces: latent sector errors and silent corruption, and the scrubbing that finds them (P11).
 
-A damaged piece is gone at once, for every count of what is lost. The master learns of it later: when the scrubber of
-its server reaches it, when its disk fails, or when its group is repaired for another reason.
+Loss statistics count a damaged piece as destroyed immediately. The master learns of the damage later: when the server's
+scrubber reaches the piece, when its disk fails, or when its group is repaired for another reason.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from feitian_sim.pangu.config import ScrubConfig
 
 
 class ContentsOfDisk:
-    """The contents of one disk, as its faults see them (the interface ``DiskContents``).
+    """Applies disk faults to the pieces stored on one disk; implements ``DiskContents``.
 
-    ``destroy(disk, group)`` is called for each damaged piece, and with None for the loss of the whole disk.
+    ``destroy(disk, group)`` is called for each damaged piece, and with ``group=None`` if the whole disk is lost.
     """
 
     __slots__ = ("_destroy", "_disk", "_table")
@@ -32,7 +32,7 @@ class ContentsOfDisk:
         self._destroy = destroy
 
     def rot(self, uniform: float) -> str | None:
-        """Damage the piece at quantile ``uniform``, by the numbers of the groups."""
+        """Damage the piece at quantile ``uniform`` of the disk's pieces, ordered by group number."""
         groups = self._table.on_disk(self._disk)
         if not len(groups):
             return None
@@ -44,22 +44,22 @@ class ContentsOfDisk:
     sector_error = lose_write = rot
 
     def misdirect(self, meant: float, hit: float) -> str | None:
-        """Damage two pieces."""
+        """Simulate a misdirected write by damaging the pieces at quantiles ``meant`` and ``hit``."""
         self.rot(meant)
         return self.rot(hit)
 
     def go_stale(self, uniform: float, depth: float) -> tuple[str | None, Callable[[], None]]:
-        """No effect: there are no reads of clients."""
+        """Do nothing: the batched model has no client reads that could return stale data."""
         return None, lambda: None
 
     def lost(self) -> int:
-        """The disk has failed or was emptied; returns how many pieces were on it."""
+        """Destroy all pieces on a disk that failed or was wiped, and return their number."""
         self._destroy(self._disk, None)
         return int(self._table.arrays.held[self._disk])
 
 
 class LatentDamage:
-    """The damaged pieces that the master does not know of. ``on_scrubbed(disk, group)``: a scrubber has reached one."""
+    """Tracks damaged pieces unknown to the master. Calls ``on_scrubbed(disk, group)`` when a scrub finds one."""
 
     def __init__(
         self, sim: Simulation, scrub: ScrubConfig | None, table: GroupTable, on_scrubbed: Callable[[int, int], object]
@@ -75,7 +75,7 @@ class LatentDamage:
         return len(self._pieces)
 
     def add(self, disk: int, group: int, server: str) -> None:
-        """A piece has been damaged. Its place in the scrubber's round is that of the explicit model."""
+        """Record a damaged piece, and schedule its scrub for the same time as in the explicit model."""
         self._pieces = np.concatenate([self._pieces, np.array([[disk, group]], dtype=np.int32)])
         if self._scrub is not None:
             every_ns = self._scrub.every
@@ -93,11 +93,11 @@ class LatentDamage:
             self._sim.call_later(self._scrub.every, self._pass, disk, group)
 
     def take_on(self, disks: range) -> Numbers:
-        """The groups of the damaged pieces on these disks, which are no longer latent."""
+        """Remove the latent damage on these disks and return the affected groups."""
         return self._take((self._pieces[:, 0] >= disks.start) & (self._pieces[:, 0] < disks.stop))[:, 1].copy()
 
     def take_queued(self) -> Numbers:
-        """Disk and group of the damaged pieces whose groups are to be repaired, which are no longer latent."""
+        """Remove the latent damage of groups that are queued for repair, and return its (disk, group) rows."""
         return self._take(self._table.arrays.states[self._pieces[:, 1]] & a.PLACE_BITS != a.IDLE)
 
     def _take(self, chosen: a.Mask) -> Numbers:

@@ -1,4 +1,4 @@
-"""Facts that only the batched model has. A group is a chunk under replication, and a stripe under a code."""
+"""Facts specific to the batched model. A group is a replicated chunk or an erasure-coded stripe."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ class DataLost(Fact):
 
 @fact("pangu.move_batch")
 class MovedInBatch(Fact):
-    """A batch of pieces moved to other servers; ``reason`` is balance or drain. ``started_ns``: the first start."""
+    """A batch of pieces was moved to other servers.
+
+    ``reason`` is balance or drain. ``started_ns``: when the first move started.
+    """
 
     reason: str
     moves: int
@@ -44,10 +47,11 @@ class Health(Fact):
 
 @fact("pangu.audit", canonical=False)
 class Audit(Fact):
-    """At the end: the bytes of pieces that were destroyed, rebuilt and are still gone.
+    """Final totals of the bytes that were destroyed, were rebuilt, and are still missing.
 
-    ``rebuilt_bytes`` took the place of destroyed pieces, ``replaced_bytes`` that of pieces on dead servers.
-    ``gone_bytes`` is recounted over the whole table; ``miscounted``: groups by which that differs from running counts.
+    ``rebuilt_bytes`` replaced destroyed pieces; ``replaced_bytes`` replaced pieces on dead servers. ``gone_bytes`` is
+    recounted from the whole table. ``miscounted``: the number of groups by which the recount differs from the running
+    counts.
     """
 
     destroyed_bytes: int
@@ -59,6 +63,6 @@ class Audit(Fact):
 
 @fact("pangu.unavailable", canonical=False)
 class Unavailable(Fact):
-    """Number of groups whose data cannot be read from now on, and is not lost."""
+    """The number of groups that are temporarily unreadable, but not lost, has changed to ``groups``."""
 
     groups: int

@@ -1,8 +1,8 @@
-"""The group table: the disk of every piece, an index of the groups on every disk, and counts of what is missing.
+"""The group table: the disk of every piece, a per-disk index of groups, and counts of missing pieces.
 
-A group of three replicas takes 29 bytes: 13 in the index, and a record of 16 with its disks, its length, its state and
-the time since which it waits. One record is one read from memory, and such reads are most of a large run's time. The
-index keeps the entries of pieces that have left a disk until that disk is next read.
+A group of three replicas takes 29 bytes: 13 in the index, and a 16-byte record with its disks, length, state and queueing
+time. Reading a record takes one memory access, and these accesses dominate a large run's time. Index entries of pieces
+that have left a disk are removed only when that disk's index is next read.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _SPARE_HITS = 1 << 16
 
 @dataclass(frozen=True, slots=True)
 class Recount:
-    """A count over the whole table: groups by what is gone for good, and the pieces that are gone."""
+    """Result of a full table scan: whole, degraded and lost groups, and the destroyed pieces and their bytes."""
 
     whole: int
     degraded: int
@@ -52,7 +52,7 @@ class GroupTable:
 
     @classmethod
     def empty(cls, scheme: Redundancy, first_disk: Numbers, lengths: Column) -> GroupTable:
-        """A table for groups with chunks of these lengths, [groups, k], whose pieces are still to be put on disks."""
+        """Create a table with no pieces placed yet. ``lengths``: the chunk lengths, shape [groups, k]."""
         groups, disks = len(lengths), int(first_disk[-1])
         # A sixteenth more than needed, for the entries of pieces that have left.
         pages = groups * scheme.width // a.PAGE * 17 // 16 + disks + 2
@@ -104,7 +104,7 @@ class GroupTable:
         return len(self.arrays.disks)
 
     def count(self, what: int) -> int:
-        """A count of ``Table.counts``."""
+        """Return the counter at index ``what`` of ``Table.counts``."""
         return int(self.arrays.counts[what])
 
     def disks_of(self, server: int) -> range:
@@ -112,13 +112,13 @@ class GroupTable:
         return range(self.first_disk[server], self.first_disk[server + 1])
 
     def by_server(self, by_disk: Ints) -> Ints:
-        """Sums of a column over the disks of each server; the column has the row for no disk too."""
+        """Sum a per-disk column by server. ``by_disk`` must include the final sentinel row that means no disk."""
         # The sum for a server without disks is that of the next disk.
         sums: Ints = np.add.reduceat(by_disk, self.first_disk[:-1]) * self._has_disks
         return sums
 
     def on_disk(self, disk: int) -> Numbers:
-        """The groups with a piece on a disk, ascending: the order does not depend on when the index was last tidied."""
+        """Return the groups with a piece on ``disk``, sorted so that index compaction cannot affect the order."""
         table = self.arrays
         groups = np.empty(table.entries[disk], dtype=np.int32)
         if len(groups):
@@ -135,7 +135,7 @@ class GroupTable:
         return np.concatenate([np.zeros(0, dtype=np.int32), *(self.on_disk(disk) for disk in self.disks_of(server))])
 
     def tidy(self) -> None:
-        """Free the entries of all pieces that have left their disks."""
+        """Compact the index by removing the entries of pieces that have left their disks."""
         for disk in np.flatnonzero(self.arrays.entries != self.arrays.held).tolist():
             self.on_disk(disk)
 
@@ -152,12 +152,12 @@ class GroupTable:
         return sum(self.arrays.held[self.first_disk[server] : self.first_disk[server + 1]].tolist())
 
     def _holding_down(self) -> list[int]:
-        """The silent and dead servers that hold pieces. One that has none gets none before it returns."""
+        """Return the silent and dead servers that hold pieces. Empty ones are dropped, since they cannot gain any."""
         self._down = {server: None for server in self._down if self.held_by(server)}
         return list(self._down)
 
     def destroy(self, disk: int, groups: Numbers) -> None:
-        """The pieces of these groups on a disk are gone for good."""
+        """Mark the pieces of ``groups`` on ``disk`` as permanently destroyed."""
         if self._hit_count > _SPARE_HITS + 2 * (len(self) - self.arrays.by_gone[0]):
             self._degraded()
         loops.destroy(self.arrays, disk, groups)
@@ -165,7 +165,7 @@ class GroupTable:
         self._hit_count += len(groups)
 
     def _degraded(self) -> Numbers:
-        """The groups of which a piece is gone."""
+        """Return the groups that have a destroyed piece."""
         groups = np.concatenate([np.zeros(0, dtype=np.int32), *self._hit])
         groups = groups[: loops.keep_degraded(self.arrays, groups)]
         if len(groups) > len(self) - self.arrays.by_gone[0]:
@@ -174,7 +174,7 @@ class GroupTable:
         return groups
 
     def review(self, silent: Sequence[int], returned: Sequence[int]) -> None:
-        """Servers have fallen silent or have returned: note which groups are unavailable now."""
+        """Update which groups are unavailable after servers have become silent or have returned."""
         if self.count(a.UNAVAILABLE_GROUPS):
             servers = [*silent, *returned]
         elif not silent:
@@ -190,7 +190,7 @@ class GroupTable:
             loops.review(self.arrays, self.on_server(server))
 
     def by_missing(self) -> Ints:
-        """Groups by the number of their pieces that cannot be read now; lost and unavailable ones in the last place."""
+        """Return a histogram of groups by unreadable pieces. The last bin counts lost and unavailable groups."""
         found = self.arrays.by_gone.copy()
         for server in self._holding_down():
             for disk in self.disks_of(server):
@@ -204,7 +204,7 @@ class GroupTable:
         return bool(self.arrays.by_gone[0] < len(self) or self._holding_down())
 
     def under_replicated_chunks(self) -> int:
-        """Data chunks in groups that have a piece that is gone or cannot be read now."""
+        """Count the data chunks in groups that have a destroyed or currently unreadable piece."""
         groups = np.unique(np.concatenate([self._degraded(), *map(self.on_server, self._holding_down())]))
         return int(np.count_nonzero(self.arrays.lengths[groups])) if self.scheme.is_code else len(groups)
 

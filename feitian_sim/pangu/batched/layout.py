@@ -1,7 +1,7 @@
-"""The initial layout of a batched run: the dataset, placed by the policy block by block.
+"""The initial layout of a batched run: the dataset, placed by the policy in large blocks.
 
-Files are drawn and placed from the streams of the explicit model. A dataset of one block therefore lies on the same disks
-in both. Of the namespace only the number of files is kept.
+Files are drawn and placed with the same random streams as in the explicit model, so a dataset that fits in one block gets
+the same disks in both models. The namespace is not stored, only the number of files.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _MAX_GROUPS = (1 << 31) - 1
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """A placed dataset. ``view``: the servers, without what the dataset puts on them."""
+    """A placed dataset. ``view``: the servers' state before the dataset was placed."""
 
     table: GroupTable
     view: ClusterView
@@ -47,7 +47,7 @@ class Layout:
 
     @property
     def disks(self) -> Column:
-        """The disk of each piece, by its number in the order of the hardware: [groups, width]."""
+        """The disk number of each piece, in the hardware's disk order: [groups, width]."""
         return self.table.arrays.disks
 
     @property
@@ -57,7 +57,7 @@ class Layout:
 
     @property
     def lengths(self) -> Column:
-        """Bytes of the chunks of data, [groups, k]; 0 where the last stripe has none. Parities are as the longest."""
+        """Data chunk sizes in bytes, [groups, k]; 0 pads the last stripe. Parities match the longest chunk."""
         return self.table.arrays.lengths
 
     @property
@@ -99,7 +99,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
 
 
 def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
-    """The numbers of files and chunks, and the lengths of the chunks by group."""
+    """Draw the dataset's files; return the file count, the chunk count and the chunk lengths by group."""
     kind = np.uint32 if config.chunk_size < 1 << 32 else np.int64
     files, parts = 0, [np.zeros(0, dtype=kind)]
     for sizes in _file_sizes(stream, config.dataset) if config.dataset else ():
@@ -124,7 +124,7 @@ def _file_sizes(stream: Stream, config: DatasetConfig) -> Iterator[Ints]:
 
 
 def _place(table: GroupTable, datacenter: DataCenter, view: ClusterView, policy: PlacementPolicy, stream: Stream) -> None:
-    """Raises SimulatedError where there is no room."""
+    """Place all groups of ``table`` on disks. Raises SimulatedError if there is no room."""
     sizes = [[disk.capacity_bytes for disk in machine.disks] for machine in datacenter.machines]
     room_bytes = np.array([size for of_server in sizes for size in of_server], dtype=np.int64)
     ends, dealt = np.concatenate([boundaries(of_server) for of_server in sizes]), np.zeros(view.count, dtype=np.int64)

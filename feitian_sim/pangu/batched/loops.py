@@ -39,7 +39,7 @@ def _compiled(function: F) -> F:
 
 
 def _inlined(function: F) -> F:
-    """For functions that only compiled ones call: a wrapper for Python would take longer to compile than they do."""
+    """Compile a function for inlining into other compiled functions, skipping the slow-to-build Python wrapper."""
     options: dict[str, Any] = {**_OPTIONS, "no_cpython_wrapper": True}
     return cast(F, njit(forceinline=True, **options)(function))
 
@@ -78,7 +78,7 @@ def _compiled_prefetch(column: Any, row: int) -> Any:
 
 @_inlined
 def _ahead(groups: Numbers, row: int) -> int:
-    """The group whose rows are to be prefetched at this place of a loop."""
+    """Return the group to prefetch while a loop processes ``groups[row]``."""
     return int(groups[min(row + _AHEAD, len(groups) - 1)])
 
 
@@ -113,7 +113,7 @@ def _bits(mask: int) -> int:
 
 @_inlined
 def _margin(t: Table, missing: int) -> int:
-    """Further losses that a group certainly survives; negative if it has lost data."""
+    """Return how many more piece losses a group is sure to survive; negative if it has already lost data."""
     spare: int = t.spare[0] - _bits(missing)
     if not _has_local_groups(t):
         return spare
@@ -128,7 +128,7 @@ def _margin(t: Table, missing: int) -> int:
 
 @_inlined
 def _is_local(t: Table, piece: int, missing: int) -> bool:
-    """Whether the rest of the piece's local group is there."""
+    """Return whether all other pieces of the piece's local parity group are present."""
     return not len(t.replicas) and bool(t.local[piece] & (missing | 1 << piece) == 1 << piece)
 
 
@@ -153,13 +153,13 @@ def _size(t: Table, group: int, piece: int) -> int:
 
 @_inlined
 def _is_unrecoverable(t: Table, group: int, chunk: int, missing: int) -> bool:
-    """Whether a chunk of data cannot be read or decoded, in a group whose ``missing`` pieces are a fatal set."""
+    """Return whether a data chunk can be neither read nor decoded, given that ``missing`` causes data loss."""
     return bool(missing >> chunk & 1 and t.lengths[group, chunk] > 0 and not _is_local(t, chunk, missing))
 
 
 @_inlined
 def _tally(t: Table, group: int, gone: int, by: int) -> None:
-    """Count a group of which these pieces are gone, or take it out of the counts."""
+    """Add (``by=1``) or remove (``by=-1``) a group with the destroyed pieces ``gone`` in the loss counters."""
     if _margin(t, gone) >= 0:
         t.by_gone[_bits(gone)] += by
         return
@@ -224,7 +224,7 @@ def _take(t: Table, disk: int, size_bytes: int) -> None:
 
 @_compiled
 def read_index(t: Table, disk: int, found: Numbers) -> None:
-    """Fill ``found`` with the entries of a disk."""
+    """Fill ``found`` with the group numbers in a disk's index."""
     page = t.first_page[disk]
     for first in range(0, len(found), a.PAGE):
         following = t.next_page[page]
@@ -239,7 +239,7 @@ def read_index(t: Table, disk: int, found: Numbers) -> None:
 
 @_compiled
 def write_index(t: Table, disk: int, groups: Numbers) -> None:
-    """Replace the entries of a disk."""
+    """Replace a disk's index entries with ``groups``."""
     _clear(t, disk)
     for group in groups:
         _enter(t, disk, group)
@@ -256,10 +256,10 @@ def deal(
     room_bytes: Ints,
     dealt: Ints,
 ) -> int:
-    """Put the groups from ``first`` on onto the disks of their servers, by the rule of :mod:`..placement.disks`.
+    """Assign disks to the pieces of the groups starting at ``first``, by the rule of :mod:`..placement.disks`.
 
-    ``ranks``: those of the placement groups, or no rows. ``ends``: the boundaries of all disks. ``dealt``: the pieces
-    that each server has got so far. Returns a server without room, or -1.
+    ``ranks``: the placement group ranks, or an empty array. ``ends``: the boundaries of all disks. ``dealt``: the number
+    of pieces assigned to each server so far. Returns a server that ran out of space, or -1 on success.
     """
     for row in range(len(servers)):
         for piece in range(servers.shape[1]):
@@ -292,7 +292,7 @@ def deal(
 
 @_compiled
 def destroy(t: Table, disk: int, groups: Numbers) -> None:
-    """The pieces of these groups on a disk are gone for good."""
+    """Mark the pieces of ``groups`` on ``disk`` as permanently destroyed, and update the counters."""
     nowhere = len(t.held) - 1
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
@@ -311,7 +311,7 @@ def destroy(t: Table, disk: int, groups: Numbers) -> None:
 
 @_compiled
 def review(t: Table, groups: Numbers) -> None:
-    """Note which of these groups are unavailable now."""
+    """Update the ``UNAVAILABLE`` flag of ``groups`` and the count of unavailable groups."""
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
         is_out = _margin(t, _missing(t, group, a.SILENT)) < 0 and _margin(t, _missing(t, group, a.GONE)) >= 0
@@ -322,7 +322,7 @@ def review(t: Table, groups: Numbers) -> None:
 
 @_compiled
 def keep_degraded(t: Table, groups: Numbers) -> int:
-    """Move those groups of which a piece is gone to the front of ``groups``; returns how many."""
+    """Move the groups that have a destroyed piece to the front of ``groups``, and return their number."""
     count = 0
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
@@ -334,9 +334,9 @@ def keep_degraded(t: Table, groups: Numbers) -> int:
 
 @_compiled
 def count_unreadable(t: Table, disk: int, groups: Numbers, by_missing: Ints) -> None:
-    """Move the groups of a disk that is not readable from their number of gone pieces to that of unreadable ones.
+    """Re-bin an unreadable disk's groups in the histogram ``by_missing`` by their unreadable piece count.
 
-    A group counts at the first of its disks that is not readable.
+    On entry they are binned by their destroyed piece count. Each group is moved only once, for its first unreadable disk.
     """
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
@@ -351,7 +351,7 @@ def count_unreadable(t: Table, disk: int, groups: Numbers, by_missing: Ints) -> 
 
 @_compiled
 def count_unavailable_chunks(t: Table, groups: Numbers) -> int:
-    """The chunks of data in these groups that cannot be read or decoded now, and are not lost."""
+    """Count the data chunks in ``groups`` that can currently be neither read nor decoded, but are not lost."""
     count = 0
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
@@ -366,7 +366,7 @@ def count_unavailable_chunks(t: Table, groups: Numbers) -> int:
 
 @_compiled
 def recount(t: Table) -> tuple[int, int, int, int, int]:
-    """Whole, degraded and lost groups, and the pieces and bytes that are gone, counted in the table itself."""
+    """Scan the table and count whole, degraded and lost groups, and destroyed pieces and bytes."""
     nowhere = len(t.held) - 1
     whole = degraded = lost = pieces = size_bytes = 0
     for group in range(len(t.disks)):
@@ -390,11 +390,11 @@ def recount(t: Table) -> tuple[int, int, int, int, int]:
 
 @_compiled
 def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, rules: tuple[bool, int, int]) -> None:
-    """Give each group its place in ``places``; IDLE where it needs no new entry.
+    """Choose a repair queue for each group and write it to ``places``; IDLE means no new queue entry.
 
-    ``ticket``: for groups that do not wait yet; or BACK, or RIPE, which concerns delayed groups only. ``rules``: whether
-    the fewest pieces left go first, ``lazy_below`` of the configuration or 0, and the time after which a wait must have
-    started to be still delayed.
+    ``ticket``: the ticket for groups that are not waiting yet, BACK to requeue groups, or RIPE to requeue only those
+    whose delay is over. ``rules``: whether groups with the fewest pieces left go first, the configured ``lazy_below`` or
+    0, and a cutoff time: groups queued after it are still delayed.
     """
     by_priority, lazy_below, due_ns = rules
     for row in range(len(groups)):
@@ -427,7 +427,7 @@ def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, ru
 
 @_compiled
 def shift(t: Table, groups: Numbers, was: int, place: int) -> int:
-    """Move those groups that are at one place to another, and to the front of ``groups``; returns how many."""
+    """Change groups from queue state ``was`` to ``place``, move them to the front, and return their number."""
     count = 0
     for row, group in enumerate(groups):
         _prefetch(t.states, _ahead(groups, row))
@@ -440,9 +440,10 @@ def shift(t: Table, groups: Numbers, was: int, place: int) -> int:
 
 @_compiled
 def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Ints) -> None:
-    """For each group the servers with pieces that count, without the one that is ``leaving``.
+    """Fill ``holders`` with the servers of each group's surviving pieces, excluding the server ``leaving``.
 
-    ``found``, [n, 4]: how many they are, the longest piece, the piece that leaves or -1, and the group's margin.
+    ``found``, [n, 4], receives the number of holders, the size of the longest piece, the piece on the leaving server or
+    -1, and the number of further losses that the group survives.
     """
     for row in range(len(groups)):
         _prefetch(t.disks, _ahead(groups, row))
@@ -465,7 +466,7 @@ def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Int
 
 @_inlined
 def _is_busy(c: Copies, lane: int, server: int) -> bool:
-    """Whether a server has no slot to be read from, or for a move. A server that repairs takes part in no move."""
+    """Return whether a server has no free slot as a copy source or for a move. Repairs block all its moves."""
     is_repairing = lane != a.REPAIR and c.taken[a.REPAIR, server] + c.clones_in[server] > 0
     return bool(is_repairing or c.taken[lane, server] >= c.maximum[lane, server])
 
@@ -487,7 +488,7 @@ def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
 
 @_inlined
 def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free: int, wanted: int) -> int:
-    """Choose ``wanted`` of the ``free`` pieces by the source rule. Equally loaded servers rotate by group."""
+    """Choose ``wanted`` of the ``free`` pieces as sources, by the source rule. Load ties rotate by group."""
     servers, rule, sources = len(c.rack), c.counts[a.SOURCE_RULE], 0
     first_turn = int(group) % servers
     for _ in range(wanted):
@@ -523,7 +524,7 @@ def _next_piece(t: Table, group: int, missing: int, unreadable: int) -> int:
 
 @_inlined
 def _emptiest_disk(t: Table, c: Copies, server: int, size_bytes: int) -> int:
-    """The working disk with room whose free share is largest, the first of equals; -1 if there is none."""
+    """Return the server's working disk with room and the highest free ratio, or -1. Ties go to the first."""
     for may_hang in range(2):
         emptiest, maximum = -1, 0.0
         for disk in range(c.first_disk[server], c.first_disk[server + 1]):
@@ -544,12 +545,12 @@ def _works(c: Copies, disk: int) -> bool:
 
 @_inlined
 def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: np.int64) -> int:
-    """Reserve a link for a copy that takes ``alone_ns`` at its own rate; returns its duration on the link.
+    """Reserve a link for a copy and return the copy's duration on that link.
 
-    It gets an equal share with the other copies on the link, as far as they move bytes and are not being dispatched. It
-    does not finish before the link has carried the bytes of all earlier copies, so no link exceeds its capacity. The head
-    of a disk also positions once for each piece, as for a bulk transfer of the explicit model. ``limit``: the limit that
-    is recorded if this link is the copy's slowest or busiest.
+    ``alone_ns``: the duration at the copy's own rate limit. The copy shares the link equally with the other copies, while
+    they transfer data rather than wait for dispatch. It cannot finish before the link has carried the bytes of all
+    earlier copies, so no link exceeds its capacity. A disk head also seeks once per piece, as for a bulk transfer in the
+    explicit model. ``limit``: the bottleneck to record if this link is the copy's slowest or busiest.
     """
     if link < 0 or c.capacity[link] <= 0:
         return 0
@@ -588,7 +589,7 @@ def _uplink(c: Copies, rack: int, turn: int, direction: int) -> np.int32:
 
 @_inlined
 def _transfer(t: Table, c: Copies, row: int) -> int:
-    """Take the links of a copy that starts, and note which limit binds it; returns how long its bytes take."""
+    """Reserve the links of a starting copy, record its bottleneck, and return its transfer time."""
     group, disk, size_bytes = c.running[row, a.GROUP], c.running[row, a.TARGET], c.running[row, a.SIZE]
     target, read_bytes, crossing = t.server_of[disk], 0, 0
     for piece in range(_width(t)):
@@ -669,7 +670,7 @@ def _release(t: Table, c: Copies, group: int) -> None:
 
 @_inlined
 def _sources(t: Table, c: Copies, lane: int, group: int, target: int, piece: int) -> int:
-    """The mask of the pieces that a copy reads; 0 while they are busy, -1 if they cannot be read."""
+    """Return the bit mask of the source pieces for a copy; 0 if they are busy, -1 if they are unreadable."""
     unreadable = free = 0
     for source in range(_width(t)):
         disk = t.disks[group, source]
@@ -730,7 +731,7 @@ def _prefetch_link(c: Copies, link: int) -> None:
 
 @_inlined
 def _prefetch_ends(t: Table, c: Copies) -> None:
-    """Prefetch for the copy that ends next, and for the two of which one is likely to follow it."""
+    """Prefetch data for the copy that ends next, and for the two candidates to end after it."""
     for position in range(min(c.counts[a.HEAP], 3)):
         row = c.heap_rows[position]
         disk = c.running[row, a.TARGET]
@@ -750,7 +751,7 @@ def _prefetch_ends(t: Table, c: Copies) -> None:
 
 @_inlined
 def _start(t: Table, c: Copies, lane: int, place: int) -> int:
-    """Start the planned copy at a place of the lane's batch, if its servers have slots."""
+    """Start the planned copy at index ``place`` of the lane's batch, if its servers have free slots."""
     group, piece, missing = c.planned[lane, place, a.GROUP], c.planned[lane, place, a.PIECE], 0
     target = _free_target(c, lane, place)
     if target < 0:
@@ -833,7 +834,7 @@ def _log(c: Copies, row: int, queued_ns: int) -> None:
 
 @_inlined
 def _finish(t: Table, c: Copies, row: int) -> None:
-    """A copy has arrived: it takes the place of its piece."""
+    """Complete a copy: replace the old piece with the new one and update the counters."""
     group, piece, lane = c.running[row, a.GROUP], c.running[row, a.PIECE], c.running[row, a.LANE]
     size_bytes, now_ns = c.running[row, a.SIZE], c.counts[a.CLOCK_NS]
     _use_slots(t, c, row, -1)
@@ -871,7 +872,7 @@ def _finish(t: Table, c: Copies, row: int) -> None:
 
 @_inlined
 def _dispatch(t: Table, c: Copies, lane: int) -> None:
-    """Start copies of a lane in their order, as far as slots are free; busy ones keep their place."""
+    """Start a lane's planned copies in order while slots are free. Blocked copies keep their queue position."""
     first = place = c.lanes[lane, a.NEXT]
     while c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT] and place < min(c.lanes[lane, a.END], first + _MAX_CHECKS):
         if _start(t, c, lane, place) != _BUSY:
@@ -885,7 +886,7 @@ def _dispatch(t: Table, c: Copies, lane: int) -> None:
 
 @_compiled
 def account(counts: Ints, bound: Ints, limit_ns: Floats, active: int) -> None:
-    """Add the time up to the clock to the limits that were binding, while ``active`` repairs ran."""
+    """Attribute the time since the last call to the limits that constrained the ``active`` running repairs."""
     span_ns, waits_for = counts[a.CLOCK_NS] - counts[a.ACCOUNTED_NS], counts[a.WAITS_FOR]
     counts[a.ACCOUNTED_NS] = counts[a.CLOCK_NS]
     is_queued = waits_for != limits.NONE
@@ -904,7 +905,7 @@ def account(counts: Ints, bound: Ints, limit_ns: Floats, active: int) -> None:
 
 @_inlined
 def _waits_for(c: Copies) -> int:
-    """What groups wait for, after all repairs that can start have started."""
+    """Return the limit that holds back queued groups, once all repairs that can start have started."""
     active = c.lanes[a.REPAIR, a.ACTIVE]
     if not active:
         return int(c.counts[a.IDLE_WAITS_FOR])
@@ -916,7 +917,7 @@ def _waits_for(c: Copies) -> int:
 
 @_compiled
 def advance(t: Table, c: Copies, until_ns: int) -> int:
-    """Start and end copies from the clock on, up to just before ``until_ns``. Returns why it has stopped."""
+    """Advance the clock to just before ``until_ns``, starting and ending copies. Return the stop reason."""
     account(c.counts, c.bound, c.limit_ns, c.lanes[a.REPAIR, a.ACTIVE])
     while True:
         for lane in range(len(c.lanes)):
@@ -942,7 +943,7 @@ def advance(t: Table, c: Copies, until_ns: int) -> int:
 
 @_compiled
 def abort(t: Table, c: Copies) -> None:
-    """End the running copies that have lost a source or their target, or whose piece is back, without a result."""
+    """Abort the running copies that have lost a source or their target, or whose missing piece is back."""
     account(c.counts, c.bound, c.limit_ns, c.lanes[a.REPAIR, a.ACTIVE])
     count, c.counts[a.HEAP] = c.counts[a.HEAP], 0
     for position in range(count):

@@ -11,7 +11,7 @@ _PLACED, _AUDIT, _LOST = "pangu.placed", "pangu.audit", "pangu.data_lost"
 
 
 def groups_unaccounted(tables: Tables) -> float | None:
-    """The largest gap between all groups and healthy + degraded + lost, plus the groups that the audit finds wrong."""
+    """Return the largest gap between all groups and healthy + degraded + lost, plus the audit's miscount."""
     groups, health = tables.last(_PLACED, "groups"), tables.columns("pangu.health")
     if groups is None or not health:
         return None
@@ -20,7 +20,7 @@ def groups_unaccounted(tables: Tables) -> float | None:
 
 
 def bytes_unaccounted(tables: Tables) -> float | None:
-    """Destroyed bytes that were neither rebuilt nor are gone at the end."""
+    """Return the destroyed bytes that are counted neither as rebuilt nor as still missing at the end."""
     audit = tables.columns(_AUDIT)
     if not audit:
         return None

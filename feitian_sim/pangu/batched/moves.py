@@ -30,7 +30,7 @@ from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 
 
 class _Lane:
-    """Moves that wait for a batch: int64[n, 3] of group, server that it leaves, and target or -1."""
+    """A queue of moves that wait to be batched: int64[n, 3] of group, source server, and target or -1."""
 
     def __init__(self, lane: int, table: GroupTable, scheduler: Scheduler) -> None:
         self._lane = lane
@@ -49,7 +49,10 @@ class _Lane:
         self._scheduler.copies.lanes[self._lane, a.WANTS_MORE] = len(moves) > 0
 
     def _next(self) -> tuple[Ints, Ints, Ints]:
-        """The next moves whose groups are whole, idle and still on that server; their holders and findings."""
+        """Dequeue a batch of moves and return the valid ones, with their holders and ``loops.describe`` rows.
+
+        A move is valid if its group is whole, idle and still on the source server.
+        """
         moves = self._waiting[:BATCH]
         self._wait(self._waiting[BATCH:])
         moves = moves[np.sort(np.unique(moves[:, 0], return_index=True)[1])]
@@ -67,7 +70,7 @@ class _Lane:
 
 
 class Drains(_Lane):
-    """The membership of a cell's servers, and the drains that empty those that leave."""
+    """Tracks which servers belong to a cell, and drains the servers that leave."""
 
     def __init__(
         self,
@@ -100,7 +103,7 @@ class Drains(_Lane):
         scheduler.after_run.append(self._check)
 
     def order(self, machines: Sequence[Machine], action: Action) -> None:
-        """Execute a command of the operator, while the scheduler is interrupted."""
+        """Execute an operator command. The scheduler must have been interrupted first."""
         sim, roster = self._sim, self.roster
         for machine in machines:
             server = machine.index

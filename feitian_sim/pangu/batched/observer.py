@@ -1,4 +1,4 @@
-"""The observer of a batched cell: publishes its copies, its samples and its last state as the explicit cell's facts."""
+"""Publishes a batched cell's copies, samples and final state as the same facts that the explicit model emits."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _REASONS = {a.DRAIN: "drain", a.BALANCE: "balance"}
 
 
 def publish_copies(sim: Simulation, log: Ints) -> None:
-    """Publish rows of the scheduler's log, each at the end of its last copy. A row has many sources and targets."""
+    """Emit a fact for each row of the scheduler's log when its last copy ends. A row may cover many servers."""
     for lane, group, left, queued_ns, started_ns, _, last_ns, pieces, size_bytes in log.tolist():
         reported: Fact = (
             Repair(group, pieces, left, "*", "*", size_bytes, queued_ns, started_ns)

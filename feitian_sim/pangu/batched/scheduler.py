@@ -1,9 +1,9 @@
-"""The scheduler of copies: the queues of repairs, the batches that are taken from them, and the lookahead.
+"""The copy scheduler: queues repairs, plans them in batches, and runs them ahead of the simulation clock.
 
-Groups wait in queues by the number of further losses that they survive, the fewest first (or in one FIFO queue). A batch
-gets its targets in one step. The compiled loop then starts and ends its copies one by one. Nothing can change before the
-next event of the simulation, so the loop runs ahead up to that event, and the facts of its copies are published later,
-each at its time. Before any change of the cluster the copies that have not started go back to their queues.
+Groups are queued by the number of further losses that they can survive, fewest first (or in one FIFO queue). The targets
+of a batch are chosen in one step. The compiled loop then starts and ends its copies one by one. Nothing can change before
+the next simulation event, so the loop runs ahead up to that event, and the facts about its copies are published later,
+each at its own time. Before any change of the cluster, copies that have not started are requeued.
 """
 
 from __future__ import annotations
@@ -35,7 +35,8 @@ _SOURCE_RULES = {"least-busy": a.LEAST_BUSY, "random": a.ANY_SOURCE, "same-rack"
 class Scheduler:
     """Schedules the repairs and moves of one cell. ``moves``: the limits of drains and of balancing.
 
-    ``on_log(rows)`` gets the ended copies (``LOG_COLUMNS``), ahead of their time; similar ones together if ``merges``.
+    ``on_log(rows)`` receives the finished copies (``LOG_COLUMNS``) before the simulation reaches their end times. With
+    ``merges``, similar copies share a row.
     """
 
     def __init__(
@@ -80,7 +81,7 @@ class Scheduler:
 
     @property
     def clock_ns(self) -> int:
-        """The time up to which copies have been worked out; not before the simulation's."""
+        """The time up to which copies have been simulated; never earlier than the simulation clock."""
         return max(self._sim.now, int(self.copies.counts[a.CLOCK_NS]))
 
     @property
@@ -89,11 +90,11 @@ class Scheduler:
         return len(self._table) - int(self._table.arrays.by_place[a.IDLE])
 
     def total(self, lane: int, column: int) -> int:
-        """The value of a column of a lane."""
+        """Return the counter ``column`` of a lane (repair, drain or balance)."""
         return int(self.copies.lanes[lane, column])
 
     def limit_durations_s(self) -> tuple[float, ...]:
-        """The time for which each of :data:`..repair_limits.LIMITS` has been binding so far."""
+        """Return the seconds for which each of :data:`..repair_limits.LIMITS` has been the bottleneck so far."""
         self._account()
         return tuple((self.copies.limit_ns / SECOND).tolist())
 
@@ -103,7 +104,7 @@ class Scheduler:
         loops.account(copies.counts, copies.bound, copies.limit_ns, self.total(a.REPAIR, a.ACTIVE))
 
     def _idle_waits_for(self) -> int:
-        """What groups wait for while no repair runs."""
+        """Return the limit that holds back waiting groups while no repair is running."""
         by_place = self._table.arrays.by_place
         if by_place[a.PARKED] and (self._blocked or self._has_unplaced):
             return repair_limits.NO_TARGET
@@ -114,7 +115,7 @@ class Scheduler:
     # Changes
 
     def interrupt(self) -> None:
-        """Before a change of the cluster: take back the copies that have not started."""
+        """Requeue the planned copies that have not started. Call this before any change of the cluster."""
         copies = self.copies
         copies.counts[a.CLOCK_NS] = self.clock_ns
         if not self.open_count:
@@ -135,7 +136,7 @@ class Scheduler:
         self._queue(groups, self.ticket())
 
     def ticket(self) -> int:
-        """A ticket that represents the present time."""
+        """Record the current time in ``ticket_ns`` and return its index, the ticket."""
         counts = self.copies.counts
         self._make_room()
         self.copies.ticket_ns[counts[a.TICKETS]] = self.clock_ns
@@ -180,7 +181,7 @@ class Scheduler:
                 self._queues[place - 1].append(some)
 
     def _ripen(self, groups: Numbers) -> None:
-        """The delay of some groups is over, unless their wait has restarted."""
+        """Requeue the delayed groups whose repair delay has expired, skipping those whose delay has restarted."""
         self.interrupt()
         self._queue(groups, a.RIPE)
         self.resume()
@@ -204,7 +205,10 @@ class Scheduler:
             self._queue(groups, a.BACK, at_front=True)
 
     def _try_again(self) -> None:
-        """Retry parked groups, since a hung disk recovers unannounced. The backoff doubles, so a year costs little."""
+        """Retry parked groups with exponential backoff, since a hung disk recovers without notice.
+
+        The backoff keeps a year of retries cheap to simulate.
+        """
         self._pause_ns = min(2 * self._pause_ns, max(DAY, self._config.retry_after))
         self.interrupt()
         self._unpark()
@@ -213,7 +217,7 @@ class Scheduler:
     # Batches
 
     def _most_urgent(self) -> Numbers:
-        """The next groups in the order of the queues, which are planned from now on."""
+        """Dequeue the next batch of groups in priority order and mark them as planned."""
         parts, wanted = [np.zeros(0, dtype=np.int32)], BATCH
         for place, queue in enumerate(self._queues, start=1):
             while queue and wanted > 0:
@@ -229,7 +233,7 @@ class Scheduler:
         return np.concatenate(parts)
 
     def described(self, groups: Numbers, leaving: Ints) -> tuple[Ints, Ints]:
-        """The holders and the findings of :func:`.loops.describe`. The view is up to date afterwards."""
+        """Return the ``holders`` and ``found`` arrays of :func:`.loops.describe`, and refresh the cluster view."""
         holders = np.empty((len(groups), self._table.scheme.width), dtype=np.int64)
         found = np.empty((len(groups), 4), dtype=np.int64)
         loops.describe(self._table.arrays, groups, leaving, holders, found)
@@ -237,7 +241,7 @@ class Scheduler:
         return holders, found
 
     def refresh_view(self) -> None:
-        """Bring the view's use of space and of slots up to date."""
+        """Update the used space and busy copy slots in the cluster view."""
         view, copies = self._view, self.copies
         view.used_bytes[:] = self._table.by_server(self._table.arrays.used_bytes)
         view.accepting[:] = self.accepting & ~copies.is_full
@@ -270,7 +274,10 @@ class Scheduler:
         self.copies.lanes[a.REPAIR, a.WANTS_MORE] = any(self._queues)
 
     def _without_target(self, holders: Ints, counts: Ints, sizes: Ints) -> a.Mask:
-        """Mask of the groups whose first ``counts`` holders include every server with a disk that has room for them."""
+        """Return a mask of the groups with no possible target: every server with room already holds a piece.
+
+        Only the first ``counts`` entries of each row of ``holders`` are valid.
+        """
         view, table = self._view, self._table
         free_bytes = np.r_[self.copies.room_bytes - table.arrays.used_bytes[:-1], 0]
         in_service = view.alive & self.accepting & (view.capacity_bytes > 0)
@@ -352,7 +359,7 @@ class Scheduler:
             self._on_log(self.copies.log[:count].copy())
 
     def open_repairs(self) -> Iterator[tuple[int, int]]:
-        """Since when groups wait for a repair or are being repaired, and how many."""
+        """Yield (queueing time, number of groups) for the repairs that are waiting or running."""
         if not self.open_count:
             return
         groups = np.flatnonzero(self._table.arrays.states & a.PLACE_BITS).astype(np.int32)
@@ -373,7 +380,7 @@ def _copies(
     view: ClusterView,
     log_rows: int,
 ) -> Copies:
-    """The arrays of a cell in which nothing is copied yet."""
+    """Allocate the ``Copies`` arrays for a cell with no planned or running copies."""
     network, machines = datacenter.network, datacenter.machines
     disks = [disk for machine in machines for disk in machine.disks]
     pairs = network.topology.pairs
@@ -426,7 +433,7 @@ def _copies(
 
 
 def _links(disk: Disk) -> tuple[int, int, int]:
-    """The links of a disk for reading, for writing and for both. One that is as fast as the head limits nothing."""
+    """Return a disk's read, write and shared head links; -1 for a link that can never be the bottleneck."""
     config = disk.config
     if not config.half_duplex:
         return disk.read_link, disk.write_link, -1

@@ -1,8 +1,7 @@
-"""Targets of repairs and moves, for a batch of groups in one step, by the rules of the explicit planner.
+"""Chooses repair and move targets for a whole batch of groups, by the rules of the explicit planner.
 
-The rules are ``pangu.repair.target`` and ``pangu.repair.spread`` (:mod:`feitian_sim.pangu.master.repair`). A policy that
-has no vectorised form of its rule or of its draw is called group by group, which is equally correct and a hundred times
-slower.
+The rules are ``pangu.repair.target`` and ``pangu.repair.spread`` (:mod:`feitian_sim.pangu.master.repair`). A placement
+policy without a vectorised implementation is called group by group, which is equally correct but a hundred times slower.
 """
 
 from __future__ import annotations
@@ -38,7 +37,10 @@ class Targets:
         self.received = np.zeros(view.count, dtype=np.int64)
 
     def for_repairs(self, holders: Ints, sizes: Ints, slots: int) -> Ints:
-        """Servers for each row of ``holders``, int64[n, CHOICES], -1 for none. ``slots``: clones that run at once."""
+        """Return candidate repair targets for each row of ``holders``: int64[n, CHOICES], -1 for none.
+
+        ``slots``: the number of clones that run concurrently.
+        """
         free = self._view.candidates((), int(sizes.min()))
         if not len(free):
             return np.full((len(holders), CHOICES), -1)
@@ -72,11 +74,11 @@ class Targets:
         return self.with_substitutes(holders, targets, slots, is_near=is_near)
 
     def with_substitutes(self, holders: Ints, targets: Ints, slots: int, *, is_near: bool = False) -> Ints:
-        """The targets and their alternatives: int64[n, CHOICES], -1 for none.
+        """Return ``targets`` extended with alternative servers: int64[n, CHOICES], -1 for none.
 
-        The explicit planner chooses among the servers with a free slot. So where a target is likely to have none when its
-        turn comes, alternatives are drawn. ``slots``: copies that run at once. ``is_near``: they are on the rack of a
-        holder, where the policy allows it.
+        The explicit planner chooses among the servers with a free slot. To match it, alternatives are drawn for targets
+        that are likely to be busy when their copy is due. ``slots``: the number of concurrent copies. ``is_near``: choose
+        alternatives in a holder's rack, where the policy allows it.
         """
         choices = np.full((len(holders), CHOICES), -1)
         choices[:, 0] = targets
@@ -91,7 +93,7 @@ class Targets:
         return choices
 
     def _substitutes(self, holders: Ints, targets: Ints, *, is_near: bool) -> Ints:
-        """For each row another server that the policy allows; its target where none is found quickly."""
+        """Return an alternative server for each row, or its original target if no valid one is found quickly."""
         free, found = self._view.candidates(), np.full(len(holders), -1)
         if not len(free):
             return found
@@ -103,7 +105,7 @@ class Targets:
         return np.where(found < 0, targets, found)
 
     def drawn(self, holders: Ints, sizes: Ints, slots: int) -> Ints:
-        """For each row of ``holders`` the server that the policy draws, or -1."""
+        """Return the target server that the placement policy draws for each row of ``holders``, or -1."""
         view, policy = self._view, self._policy
         free = view.candidates((), int(sizes.min()))
         targets = np.full(len(holders), -1)
@@ -153,7 +155,7 @@ class Targets:
             rows, rejected = rows[~fits], proposed[~fits]
 
     def _in_turn(self, free: Ints, count: int) -> Callable[[int, Ints, Ints], Ints]:
-        """Proposes servers for ``count`` groups in turn: first those with the fewest clones, of these the emptiest."""
+        """Return a function that proposes targets for ``count`` groups round-robin: fewest clones, then emptiest."""
         # Equally full ones take turns from a random one on.
         free = _rolled(free, self._stream.integer(len(free)))
         keys = 2 * self.received[free] + self._view.used_ratio(free)
@@ -174,13 +176,16 @@ class Targets:
         return propose
 
     def _any_other(self, free: Ints, holders: Ints) -> Ints:
-        """For each row of ``holders`` a uniform draw among the other ``free`` servers; a holder if there is none."""
+        """Draw a random ``free`` server outside each row of ``holders``; return a holder if there is no other."""
         is_holder = (holders[:, :, np.newaxis] == free).any(axis=1)
         drawn: Ints = free[np.argmin(self._stream.uniforms(is_holder.size).reshape(is_holder.shape) + is_holder, axis=1)]
         return drawn
 
     def _near(self, free: Ints, holders: Ints) -> Callable[[int, Ints, Ints], Ints]:
-        """Proposes any server on the rack of a holder; if the rack has none, the holder itself, which is rejected."""
+        """Return a function that proposes a random free server in a holder's rack.
+
+        If the rack has none, it proposes the holder itself, which is then rejected.
+        """
         rack = self._view.rack
         by_rack = free[np.argsort(rack[free], kind="stable")]
 

@@ -52,7 +52,7 @@ _TIMEOUT = 10
 
 @record
 class _Written:
-    """Record of the journal: blocks of the replica that was made under this version."""
+    """Journal record: blocks written to the replica of ``chunk`` that was created at ``made_version``."""
 
     chunk: int
     made_version: int
@@ -135,7 +135,7 @@ class BlockReplicas:
             self._commits.write(disk, 0, self._take_version, call, disk)
 
     def _is_late(self, call: IncomingCall) -> bool:
-        """Whether a command to open a replica is late or a duplicate; if so, it is answered here."""
+        """Reply to an open command that is stale or a duplicate, and return whether it was."""
         order: OpenReplica = call.message
         known, replica = self._open.get(order.chunk), self._replicas.store.get(order.chunk)
         newest = max(0 if known is None else known.version, 0 if replica is None else replica.version)
@@ -184,7 +184,7 @@ class BlockReplicas:
         return VersionTaken(order.chunk, order.version, order.length_bytes)
 
     def _make(self, order: OpenReplica, disk: Disk) -> None:
-        """Make a new replica in place of any that is here. Raises :class:`SimulatedError` when there is no room."""
+        """Create a new replica, replacing any existing one. Raises :class:`SimulatedError` if there is no room."""
         chunk = order.chunk
         self.dropped(chunk)
         if self._replicas.store.get(chunk) is not None:
@@ -200,7 +200,7 @@ class BlockReplicas:
     # Clients
 
     def _served(self, call: IncomingCall) -> _OpenReplica | None:
-        """The replica that a client requests; None when the request was rejected."""
+        """Return the open replica that a call requests, or reject the call and return None."""
         request = call.message
         found = self._open.get(request.chunk)
         if found is None or found.version != request.version:
@@ -285,7 +285,7 @@ class BlockReplicas:
             call.reply(reply)
 
     def _are_sound(self, chunk: int, blocks: Placed) -> bool:
-        """Whether blocks can be read and match their checksums; damage is reported."""
+        """Return whether the blocks are readable and match their checksums, and report the damage if not."""
         replica = self._replicas.store.get(chunk)
         if (replica is None or replica.readable) and all(block.is_sound for _, block in blocks):
             return True
@@ -311,7 +311,10 @@ class BlockReplicas:
         call.reply(BlockNumbers(numbers, settled, highest))
 
     def _settle(self, disk: Disk) -> bool:
-        """Move the durable records of a disk's journal to the tables. False when the process stops."""
+        """Apply a disk's durable journal records to the block tables.
+
+        If the journal has failed, stop the process and return False.
+        """
         journal = disk.journal(_JOURNAL)
         if disk not in self._recovered:
             # A record torn by a crash, and all after it, were in no acknowledged flush.
@@ -341,11 +344,11 @@ class BlockReplicas:
     # Copies
 
     def is_joining(self, chunk: int) -> bool:
-        """Whether the older blocks of a chunk are to be copied to this server."""
+        """Return whether this server's replica of ``chunk`` still lacks older blocks that must be copied to it."""
         return chunk in self._open and self._open[chunk].is_joining
 
     def copy(self, call: IncomingCall) -> None:
-        """Execute the master's command to copy the older blocks."""
+        """Handle the master's command to copy the older blocks to a joining replica from another server."""
         order: CloneChunk = call.message
         found = self._open[order.chunk]
         if found.version != order.version:
@@ -435,20 +438,20 @@ class BlockReplicas:
             self._give_up(chunk, found)
 
     def _give_up(self, chunk: int, found: _OpenReplica) -> None:
-        """Remove a replica that did not become whole."""
+        """Remove a joining replica whose copy did not complete, and free its space."""
         if self._open.get(chunk) is found and found.is_joining:
             del self._open[chunk]
             found.disk.release(found.length_bytes)
 
     def dropped(self, chunk: int) -> None:
-        """The replica is removed: no client is served any more."""
+        """Stop serving the replica of ``chunk``, which is being removed."""
         found = self._open.get(chunk)
         if found is not None:
             self._give_up(chunk, found)
             self._open.pop(chunk, None)
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed, with the replicas on it."""
+        """Forget the open replicas on a failed disk."""
         self._recovered.pop(disk, None)
         for chunk in [chunk for chunk, found in self._open.items() if found.disk is disk]:
             del self._open[chunk]

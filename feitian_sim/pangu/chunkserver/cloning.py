@@ -1,8 +1,8 @@
 """Cloning: a chunk server restores a replica on the master's command: pull, verify, sync, report.
 
-A clone moves at most at the configured rate of repairs, or at that of the move that it is part of. The master waits for
-its further cost, ``dispatch_cost``, before it sends the command. The received data must match the checksum that came with
-it. A source that finds its own replica damaged reports that instead of sending.
+A clone is limited to the configured repair rate, or to the rate of the move that it belongs to. The master waits for the
+fixed overhead ``dispatch_cost`` before it sends the command. The received data must match the checksum that came with it.
+A source whose own replica is damaged reports the damage instead of sending.
 """
 
 from __future__ import annotations
@@ -30,10 +30,10 @@ DEPOSED = "another master has been elected since"
 
 
 def room_for(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str) -> Disk | None:
-    """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`); returns the disk.
+    """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
 
-    None when the command was rejected and answered. ``rejected``: why this server makes no such copy, "" if it does. Only
-    a master that still leads gets this reason.
+    If the command is rejected, reply to it and return None. ``rejected``: the caller's reason to refuse the copy, or ""
+    to accept it. A deposed master is told that it was deposed instead.
     """
     order = call.message
     if not fence.admits(order.epoch):
@@ -156,7 +156,7 @@ class Cloning:
         call.reply(CloneFailed(call.message.chunk, reason, damaged))
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed, with the clones that were being written to it."""
+        """Abort the clones that were being written to a failed disk."""
         for chunk, room in list(self._rooms.items()):
             if room.disk is disk:
                 del self._rooms[chunk]

@@ -26,9 +26,10 @@ _MAX_CHECKS = 32
 def fullest_and_emptiest(
     used_bytes: Sequence[int], capacity_bytes: Sequence[int], threshold: float
 ) -> tuple[int, int, int] | None:
-    """Positions of the fullest and the emptiest disk, and the maximum bytes to move; None within the threshold.
+    """Return the indexes of the fullest and emptiest disks and the most bytes to move, or None if balanced.
 
-    More bytes than that would make the emptier of the two the fuller.
+    The disks are balanced if all usage ratios are within ``threshold`` of the mean. Moving more bytes would make the
+    emptier disk the fuller one.
     """
     if len(used_bytes) < 2:
         return None
@@ -150,7 +151,7 @@ class DiskBalancer:
             self._release()
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed: give up a copy from it or to it."""
+        """Abort the current copy if it reads from or writes to the failed disk."""
         if self._job is not None and disk in (self._job.source, self._job.target):
             self._release()
 

@@ -28,10 +28,10 @@ class GroupCommit:
         self._groups: dict[Disk, tuple[Job, _Calls]] = {}
 
     def write(self, disk: Disk, size_bytes: int, callback: Callable[..., object], *args: Any) -> None:
-        """Write to a disk that works; ``callback(*args)`` is called when the data is durable.
+        """Write to a healthy disk and call ``callback(*args)`` when the data is durable.
 
-        With 0 bytes, it is called when everything that the disk had accepted before is durable. If the sync fails, the
-        process stops; if the disk fails, nothing is called (:meth:`disk_lost`).
+        With 0 bytes, the callback runs when all earlier writes to the disk are durable. If the sync fails, the process
+        stops; if the disk fails, the callback is never called (:meth:`disk_lost`).
         """
         if size_bytes:
             if disk.unsynced_bytes + size_bytes > disk.config.cache:
@@ -48,7 +48,7 @@ class GroupCommit:
             self._groups[disk] = job, calls
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed: its syncs never end."""
+        """Forget the pending sync of a failed disk, since it will never complete."""
         self._groups.pop(disk, None)
 
     def _synced(self, calls: _Calls) -> None:

@@ -24,7 +24,7 @@ from feitian_sim.runtime.fencing import Fence
 
 
 class ReadCounter:
-    """The read counter of one chunk server: reads per chunk and window, by which hot chunks are found. Pure."""
+    """Counts one chunk server's reads per chunk and time window, to detect hot chunks. Does no I/O."""
 
     def __init__(self, window_ns: int, above: int) -> None:
         self._window_ns = window_ns
@@ -94,7 +94,7 @@ class HotCopies:
     # Reading
 
     def stored(self, chunk: int) -> Stored | None:
-        """The replica of a chunk, or else its temporary copy."""
+        """Return the local replica of a chunk, or its temporary copy if there is no replica."""
         found = self._replicas.stored(chunk)
         copy = self._copies.get(chunk) if found is None else None
         return found if copy is None else copy.stored
@@ -115,7 +115,7 @@ class HotCopies:
         return self._heat.is_hot(chunk, self._endpoint.sim.now)
 
     def _check(self, chunk: int, copy: _Copy) -> None:
-        """Every window: drop the copy if it is no longer read, else report its reads."""
+        """Drop the temporary copy if it is idle; otherwise report its read count. Runs once per window."""
         if self._copies.get(chunk) is not copy:
             return
         if self._endpoint.sim.now - copy.read_ns >= self._config.idle:
@@ -176,7 +176,7 @@ class HotCopies:
         self._endpoint.sim.emit(HotCopyDropped(chunk, self._replicas.machine.name))
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed, with the copies on it."""
+        """Forget the temporary copies on a failed disk."""
         for chunk in [chunk for chunk, copy in self._copies.items() if copy.disk is disk]:
             del self._copies[chunk]
 

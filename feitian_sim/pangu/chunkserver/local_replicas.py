@@ -1,8 +1,8 @@
-"""The replicas on the disks of one machine: space, damage, loss.
+"""Manages the replicas on one machine's disks: their space, damage and loss.
 
-They outlive every process. The running chunk-server process works through this object, and is called when a disk fails. A
-replica that was found damaged is set aside (quarantined): it is no longer served or reported, and its space is freed when
-the master has it dropped.
+Replicas survive process restarts. The running chunk-server process accesses them through this object, and is notified
+when a disk fails. A replica that was found damaged is set aside (quarantined): it is no longer served or reported, and
+its space is freed when the master orders it dropped.
 """
 
 from __future__ import annotations
@@ -51,12 +51,12 @@ class LocalReplicas:
             disk.contents = ContentsOfDisk(self, disk)
 
     def serve(self, served: bool) -> None:
-        """A chunk-server process serves these replicas from now on, or does so no longer."""
+        """Set whether a chunk-server process is serving these replicas."""
         self.served = served
         self.store.on_change()
 
     def forget_process(self) -> None:
-        """The process that served these replicas is dead: no callbacks until the next one has booted."""
+        """Clear the callbacks of the dead chunk-server process and mark the replicas as not served."""
         self.on_change = self.on_disk_lost = self.on_damage = noop
         self.serve(False)
 
@@ -73,7 +73,7 @@ class LocalReplicas:
         return self.machine.used_bytes
 
     def holdings(self) -> tuple[Ints, Ints, Ints]:
-        """Chunks, versions and lengths to report: all replicas but those set aside."""
+        """Return the chunks, versions and lengths of all replicas that are not quarantined."""
         chunks, versions, lengths = self.store.holdings()
         if self._set_aside:
             good = ~np.isin(chunks, np.array(list(self._set_aside), dtype=np.int64), assume_unique=True)
@@ -81,9 +81,10 @@ class LocalReplicas:
         return chunks, versions, lengths
 
     def changed_since(self, changes: int) -> tuple[Ints, Ints, Ints, Ints]:
-        """Incremental report of the replicas that have changed since change number ``changes`` of the store.
+        """Return the replicas that have changed since the store's change number ``changes``.
 
-        Returns chunks, versions and lengths of those present, and the chunks of those removed or set aside.
+        The result holds the chunks, versions and lengths of the present replicas, and the chunks whose replicas were
+        removed or quarantined.
         """
         chunks = sorted(dict.fromkeys(self.store.changes[changes:]))
         found = {chunk: None if chunk in self._set_aside else self.store.get(chunk) for chunk in chunks}
@@ -97,7 +98,7 @@ class LocalReplicas:
         )
 
     def stored(self, chunk: int) -> Stored | None:
-        """The replica of ``chunk``, checked; None when there is none, or its blocks are read one by one."""
+        """Return the replica of ``chunk`` with its integrity status; None if absent or of a random access file."""
         replica = self.store.get(chunk)
         if replica is None or replica.blocks is not None:
             return None
@@ -107,20 +108,20 @@ class LocalReplicas:
         return Stored(disk, replica.version, replica.length_bytes, replica.extents, replica.crc, sound, readable)
 
     def crc(self, chunk: int) -> int:
-        """The checksum beside the replica of ``chunk``, which is here."""
+        """Return the stored checksum of the replica of ``chunk``, which must exist."""
         replica = self.store.get(chunk)
         assert replica is not None, f"there is no replica of chunk {chunk} here"
         return replica.crc
 
     def is_intact(self, chunk: int, version: int) -> bool:
-        """Whether the replica of ``chunk`` is of this version, undamaged and not set aside."""
+        """Return whether the replica of ``chunk`` has at least this version, is undamaged and is not quarantined."""
         replica = self.store.get(chunk)
         if replica is None or replica.version < version:
             return False
         return replica.sound and chunk not in self._set_aside
 
     def set_aside(self, chunk: int) -> bool:
-        """Stop serving a damaged replica. False when it was set aside before, or is not here."""
+        """Quarantine a damaged replica. Return False if it is already quarantined or does not exist."""
         if chunk in self._set_aside or self.store.get(chunk) is None:
             return False
         self._set_aside[chunk] = None
@@ -132,13 +133,13 @@ class LocalReplicas:
         return chunk in self._set_aside
 
     def set_aside_chunks(self) -> tuple[int, ...]:
-        """All chunks whose replica here was set aside."""
+        """Return the chunks whose local replicas are quarantined."""
         return tuple(self._set_aside)
 
     # Writing
 
     def length_for_write(self, chunk: int, version: int) -> int | None:
-        """Length of the replica (0 for one yet to be made); None when it is of another version or damaged."""
+        """Return the replica's length: 0 for a new replica, None if it has another version or is damaged."""
         replica = self.store.get(chunk)
         if replica is None:
             return 0 if version == 1 else None
@@ -147,14 +148,17 @@ class LocalReplicas:
         return replica.length_bytes
 
     def disk_for_write(self, chunk: int, length_bytes: int) -> Disk:
-        """The disk of the replica, or the emptiest one. Raises :class:`DiskFull`."""
+        """Return the replica's disk, or the emptiest disk for a new or empty replica. Raises :class:`DiskFull`."""
         replica = self.store.get(chunk)
         if replica is not None and replica.length_bytes:
             return self.machine.disks[replica.disk]
         return self.emptiest_disk(length_bytes)
 
     def emptiest_disk(self, length_bytes: int) -> Disk:
-        """The working disk with room whose free share is largest, the first of equals. Raises :class:`DiskFull`."""
+        """Return the working disk with room and the highest free ratio; ties go to the first.
+
+        Raises :class:`DiskFull` if no disk has room.
+        """
         emptiest, maximum = None, -1.0
         for disk in self.machine.disks:
             whole_bytes = disk.capacity_bytes
@@ -168,9 +172,9 @@ class LocalReplicas:
         return emptiest
 
     def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None) -> Ints | None:
-        """A disk for each of many replicas, the emptiest at its turn; None when they do not all fit.
+        """Assign each replica in turn to the emptiest disk, and return the disks; None if they do not all fit.
 
-        ``taken_bytes``: by disk, space that is about to be used for other replicas.
+        ``taken_bytes``: the space on each disk that other replicas are about to use.
         """
         free = {disk.index: disk.free_bytes for disk in self.machine.disks if not disk.failed}
         if taken_bytes is not None:
@@ -189,18 +193,18 @@ class LocalReplicas:
     def extend(
         self, chunk: int, version: int, disk: Disk, extents: Sequence[Extent], checksums: Sequence[int] = ()
     ) -> int:
-        """Add synced extents, for which space was reserved; returns the new length.
+        """Append synced extents, for which space was reserved, and return the new length.
 
-        ``checksums``: those of the extents, where they are known.
+        ``checksums``: the extents' checksums, if known.
         """
         length_bytes = self.store.extend(chunk, version, disk.index, extents, checksums)
         self.on_change()
         return length_bytes
 
     def take_version(self, chunk: int, version: int, floor: int) -> int | None:
-        """Raise the version of a replica (version 1 creates an empty one); returns its length, None when it cannot be.
+        """Raise a replica's version and return its length, or None on failure. Version 1 creates an empty replica.
 
-        A replica older than ``floor`` has missed a version that was granted.
+        A replica older than ``floor`` is refused because it has missed a granted version.
         """
         if chunk in self._set_aside:
             return None
@@ -276,7 +280,7 @@ class LocalReplicas:
     # Disks
 
     def disk_lost(self, disk: Disk) -> int:
-        """A disk has failed for good; returns how many replicas were on it."""
+        """Remove the replicas of a permanently failed disk and return their number."""
         chunks = self.store.lose_disk(disk.index)
         for chunk in chunks.tolist() if self._set_aside else ():
             self._set_aside.pop(chunk, None)
@@ -285,12 +289,12 @@ class LocalReplicas:
         return len(chunks)
 
     def damage(self, chunk: int) -> None:
-        """The replica's bytes have changed, or cannot be read any more; no server has noticed yet."""
+        """Record that a replica is corrupt or unreadable, before any server has detected the damage."""
         self._damaged[chunk] = None
         self.on_damage(chunk)
 
     def damaged_chunks(self) -> list[int]:
-        """Chunks whose replica here is damaged, as long as the damage was not found."""
+        """Return the chunks whose local replicas have undetected damage."""
         return [chunk for chunk in self._damaged if chunk not in self._set_aside and not self._sound(chunk)]
 
     def _sound(self, chunk: int) -> bool:
@@ -299,7 +303,7 @@ class LocalReplicas:
 
 
 class ContentsOfDisk:
-    """The contents of one disk, as its faults see them (the interface ``DiskContents``)."""
+    """Applies disk faults to the replicas stored on one disk; implements ``DiskContents``."""
 
     def __init__(self, replicas: LocalReplicas, disk: Disk) -> None:
         self._replicas = replicas
@@ -333,7 +337,10 @@ class ContentsOfDisk:
         return f"chunk {chunk}"
 
     def misdirect(self, meant: float, hit: float) -> str | None:
-        """Write the last extent of one replica over one of another; None when there are no two on the disk."""
+        """Simulate a misdirected write: one replica's last extent overwrites an extent of another replica.
+
+        Returns None if the disk has no two such replicas.
+        """
         chunk, extents = self._at(meant)
         chunks = self._replicas.store.on_disk(self._disk.index).tolist()
         first = int(hit * len(chunks))
@@ -348,9 +355,10 @@ class ContentsOfDisk:
         return f"chunks {chunk} and {victim}"
 
     def go_stale(self, uniform: float, depth: float) -> tuple[str | None, Callable[[], None]]:
-        """Make the replica at quantile ``uniform`` read as it was before its last writes, as many as ``depth`` draws.
+        """Make the replica at quantile ``uniform`` return stale data, without its most recent writes.
 
-        Beside its name, returns the function that ends the fault.
+        ``depth``: the fraction of its extents that stay intact. Returns the replica's name and a function that ends the
+        fault.
         """
         chunk, extents = self._at(uniform)
         if not extents:
@@ -379,5 +387,5 @@ class ContentsOfDisk:
         self._replicas.damage(chunk)
 
     def lost(self) -> int:
-        """The disk has failed, or was emptied, with all that it held."""
+        """Remove all replicas of a disk that failed or was wiped, and return their number."""
         return self._replicas.disk_lost(self._disk)

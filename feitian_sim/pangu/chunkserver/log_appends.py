@@ -62,16 +62,16 @@ class LogAppends:
         self._open[chunk] = version
 
     def close(self, chunk: int) -> None:
-        """Close the replica for appends. What is not on the disk yet will not be added."""
+        """Close the replica for appends, and reject the appends that are not yet on disk."""
         if self._open.pop(chunk, None) is not None:
             self._end(chunk, "the chunk is sealed", fenced=True)
 
     def is_writing(self, chunk: int) -> bool:
-        """Whether something is being added to the chunk."""
+        """Return whether any append to the chunk is waiting for the disk."""
         return chunk in self._tails
 
     def disk_lost(self, disk: Disk, chunks: Iterable[int]) -> None:
-        """A disk has failed, with the replicas of these chunks and what waited for it."""
+        """Close the replicas of ``chunks`` on a failed disk and reject their pending appends."""
         for chunk in chunks:
             # Otherwise an append would wait for those before it, which were lost.
             self._open.pop(chunk, None)
@@ -91,7 +91,7 @@ class LogAppends:
             self._take(following)
 
     def _take(self, call: IncomingCall) -> None:
-        """Write an append to the disk, if everything before it has come."""
+        """Write an append to the disk, hold it if earlier appends are missing, or reject it if it is invalid."""
         request: AppendLog = call.message
         chunk, offset_bytes, size_bytes = request.chunk, request.offset_bytes, request.extent.length_bytes
         if self._open.get(chunk) != request.version:
@@ -121,7 +121,7 @@ class LogAppends:
             self._commits.write(disk, size_bytes, self._synced, chunk, tail)
 
     def _synced(self, chunk: int, tail: _Tail) -> None:
-        """The first append that waits is on the disk."""
+        """Commit and acknowledge the oldest pending append, which is now durable."""
         if self._tails.get(chunk) is not tail:
             return
         request: AppendLog = tail.calls[0].message

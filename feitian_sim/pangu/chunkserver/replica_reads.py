@@ -29,7 +29,7 @@ _INLINE_BYTES = 256 << 10
 
 @record
 class Stored:
-    """A replica as its server reads it."""
+    """A replica as read from disk, with the result of its integrity check."""
 
     disk: Disk
     version: int
@@ -45,7 +45,7 @@ class Stored:
     offset_bytes: int = 0
 
     def part(self, start_bytes: int, length_bytes: int) -> Stored:
-        """The extents that start in a part of the chunk (negative length: to its end), with their checksum."""
+        """Return the extents that start in a byte range, with their checksum. A negative length means to the end."""
         end_bytes = self.length_bytes if length_bytes < 0 else start_bytes + length_bytes
         extents = self.extents if isinstance(self.extents, StoredExtents) else StoredExtents(self.extents)
         offset_bytes, found, sound = extents.part(start_bytes, end_bytes)
@@ -64,7 +64,7 @@ class ReadableReplicas(Protocol):
     """Interface of the replicas from which reads are served."""
 
     def stored(self, chunk: int) -> Stored | None:
-        """The replica of ``chunk``, checked; None when there is none."""
+        """Return the replica of ``chunk`` with its integrity status, or None if there is none."""
         ...
 
 
@@ -185,7 +185,7 @@ class ReplicaReads:
             call.reply(pulled)
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed: end the small reads of it."""
+        """Fail the small inline reads that were in progress on a failed disk."""
         for call in [call for call, source in self._small.items() if source is disk]:
             del self._small[call]
             call.fail(f"{disk.name} has failed")

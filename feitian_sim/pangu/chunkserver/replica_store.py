@@ -1,8 +1,8 @@
-"""The replica store of one chunk server: its replicas, as the disks would be found after any crash.
+"""The replica store of one chunk server: the durable replica state that survives any crash.
 
-Replicas that have not changed since they were placed (the dataset) are rows of sorted arrays; their
-content follows from a rule. A replica that was written to, or damaged, is an object with its own extents and checksum.
-The store outlives the process: only synced changes are made to it.
+Unmodified replicas of the initial dataset are rows in sorted arrays, and their content is generated on demand. A replica
+that was written to or damaged is an object with its own extents and checksum. The store outlives the process, so only
+synced changes are applied to it.
 """
 
 from __future__ import annotations
@@ -54,9 +54,9 @@ class Replica:
         return self.extents if self.blocks is None else self.blocks.extents
 
     def extended(self, version: int, disk: int, extents: Sequence[Extent], checksums: Sequence[int]) -> Replica:
-        """The replica with more extents at its end, each with its checksum.
+        """Return a copy of the replica with ``extents`` and their ``checksums`` appended.
 
-        The checksum of the whole continues the stored one, so damage stays visible.
+        The overall checksum is extended from the stored one, so existing damage stays detectable.
         """
         before = self.extents if isinstance(self.extents, StoredExtents) else StoredExtents(self.extents)
         longer = before.added(extents, checksums)
@@ -68,7 +68,7 @@ class Replica:
         return grown
 
     def damaged(self, extents: Sequence[Extent]) -> Replica:
-        """The replica with other bytes of the same length under the checksums as they were."""
+        """Return the replica with its content replaced by ``extents`` of equal length, keeping the old checksums."""
         if self.blocks is not None:
             self.blocks.alter(extents)
             return replace(self)
@@ -107,27 +107,27 @@ class ReplicaStore:
     # Rows
 
     def add_rows(self, chunks: Ints, versions: Ints, lengths: Ints, disks: Ints) -> None:
-        """Add replicas with the content of the dataset's rule; none of the chunks may be here already."""
+        """Add replicas with generated dataset content, as array rows. None of the chunks may be stored already."""
         self.on_change()
         self.rows_revision += 1
         self._new_rows.append(_row(chunks, versions, lengths, disks))
 
     def rows(self) -> tuple[Column, Column]:
-        """Chunks and versions of the replicas that are rows, by chunk; the caller must not change them."""
+        """Return the chunks and versions of the replicas stored as array rows, sorted by chunk. Do not modify them."""
         self._merge()
         return self._chunks, self._versions
 
     def is_own(self, chunk: int) -> bool:
-        """Whether the replica of ``chunk`` is here as an object, not as a row."""
+        """Return whether the replica of ``chunk`` is stored as its own object rather than as an array row."""
         return chunk in self._own
 
     def note(self, chunk: int) -> None:
-        """Record that what is known of a replica has changed."""
+        """Add ``chunk`` to the change log and notify observers."""
         self.changes.append(chunk)
         self.on_change()
 
     def untouched(self, chunks: Ints) -> tuple[npt.NDArray[np.bool_], Column, Column]:
-        """For each chunk whether it is here as a row (with the content of the rule); versions and lengths if so."""
+        """Return a mask of the ``chunks`` that are unmodified dataset replicas, and their versions and lengths."""
         self._merge()
         if not len(self._chunks):
             return np.zeros(len(chunks), dtype=np.bool_), np.zeros_like(chunks), np.zeros_like(chunks)
@@ -206,7 +206,7 @@ class ReplicaStore:
         self.changes.append(chunk)
 
     def change_disk(self, chunk: int, disk: int) -> tuple[int, int]:
-        """Move a replica, which must be here, to another disk; returns its length and the disk before."""
+        """Move an existing replica to another disk, and return its length and its previous disk."""
         own = self._own.get(chunk)
         if own is not None:
             self._own[chunk] = replace(own, disk=disk)
@@ -220,9 +220,9 @@ class ReplicaStore:
     def extend(
         self, chunk: int, version: int, disk: int, extents: Sequence[Extent], checksums: Sequence[int] = ()
     ) -> int:
-        """Add extents at the end, making the replica if there is none; returns its length.
+        """Append extents to a replica, creating it if needed, and return its new length.
 
-        ``checksums``: those of the extents, where they are known. ``disk``: where the first of them go.
+        ``checksums``: the extents' checksums, if known. ``disk``: the disk to use if the replica is new or empty.
         """
         own = self._own.get(chunk)
         old = own or self.get(chunk)
@@ -243,8 +243,10 @@ class ReplicaStore:
         return grown.length_bytes
 
     def raise_version(self, chunk: int, version: int, floor: int) -> int | None:
-        """Raise the version of a replica; returns its length, None when there is none from ``floor`` up to
-        ``version``."""
+        """Raise a replica's version and return its length.
+
+        Returns None unless an undamaged replica exists with a version between ``floor`` and ``version``.
+        """
         old = self.get(chunk)
         if old is None or not floor <= old.version <= version or not old.sound:
             return None
@@ -255,7 +257,7 @@ class ReplicaStore:
     # Damage
 
     def at_quantile(self, uniform: float, disk: int) -> int | None:
-        """The chunk at quantile ``uniform`` of what a disk holds, by number; None when it is empty."""
+        """Return the chunk at quantile ``uniform`` of a disk's sorted chunks, or None if the disk is empty."""
         chunks = self.on_disk(disk)
         return int(chunks[int(uniform * len(chunks))]) if len(chunks) else None
 
@@ -272,7 +274,7 @@ class ReplicaStore:
             self.put(chunk, replace(old, readable=False))
 
     def alter(self, chunk: int, extents: Sequence[Extent]) -> None:
-        """Replace the bytes of a replica by as many others; the stored checksum stays as it was."""
+        """Corrupt a replica by replacing its content with ``extents`` of equal length, keeping the old checksum."""
         old = self.get(chunk)
         if old is not None:
             self.put(chunk, old.damaged(extents))
@@ -321,6 +323,6 @@ def _row(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Ro
 # Cached: the same replica is read repeatedly from several servers, and a replica never changes.
 @lru_cache(1 << 12)
 def _by_rule(chunk: int, length_bytes: int, version: int, disk: int) -> Replica:
-    """A replica with the content of the dataset's rule."""
+    """Build an unmodified dataset replica, generating its content from the chunk number and length."""
     extents = dataset_extents(chunk, length_bytes)
     return Replica(version, disk, extents, checksum(extents))

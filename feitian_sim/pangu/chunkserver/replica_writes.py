@@ -1,8 +1,8 @@
 """Writes at one replica: reserve space, then sync the bytes and add them to the chunk.
 
-The primary requests both steps; its own replica goes through the same. The space stays reserved until the write is
-applied or aborted, or for ``session_ns``. Bytes count only from the sync on: a crash before it may lose them, and they
-were not acknowledged.
+The primary requests both steps, for its own replica too. The space stays reserved until the write is applied or aborted,
+or for at most ``session_ns``. Data becomes part of the chunk only after the sync: an earlier crash may lose it, but it
+was not yet acknowledged.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ class Replicas(Protocol):
         ...
 
     def crc(self, chunk: int) -> int:
-        """The checksum beside the replica."""
+        """Return the replica's stored checksum."""
         ...
 
 
@@ -91,7 +91,7 @@ class ReplicaWrites:
         return disk
 
     def abort(self, chunk: int) -> None:
-        """Free the space of a write that will not come."""
+        """Cancel a pending write and free its reserved space."""
         room = self._rooms.pop(chunk, None)
         if room is not None:
             room.timer.cancel()
@@ -126,7 +126,7 @@ class ReplicaWrites:
             done(length_bytes)
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed with the space reserved on it: end the writes in progress there."""
+        """Drop the reservations on a failed disk and fail the writes that were syncing to it."""
         for chunk, room in list(self._rooms.items()):
             if room.disk is disk:
                 room.timer.cancel()
@@ -137,7 +137,7 @@ class ReplicaWrites:
                 done(None)
 
     def dropped(self, chunk: int) -> None:
-        """The replica is removed: end a write in progress, which must not create a new one."""
+        """Cancel any write in progress to a removed replica, so that the write does not recreate it."""
         self.abort(chunk)
         room, done = self._syncing.pop(chunk, (None, noop))
         if room is not None:

@@ -1,9 +1,9 @@
-"""Scrubbing: every replica is read and checked once in a period, even when no client reads it (P11).
+"""Scrubbing: every replica is read and checked once per period, even if no client reads it (P11).
 
-Each server checks its replicas in rounds; the place of a replica in the round is keyed by server and chunk. A check of
-sound bytes finds nothing and changes nothing, so only the checks that will find damage are events. Damage is found when
-the round next reaches the replica, so within one period. The round's load on the disks (all bytes once a period: 0.8
-MB/s for 1 TB in a fortnight) is left out.
+Each server checks its replicas in rounds; a replica's position in the round is derived from the server and the chunk.
+Checking an undamaged replica changes nothing, so only checks that will find damage are simulated. Damage is found when
+the round next reaches the replica, so within one period. The disk load of scrubbing (all bytes once per period: 0.8 MB/s
+for 1 TB in two weeks) is not modelled.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ class Scrubber:
         self._awaited: dict[int, None] = {}
 
     def damaged(self, chunk: int) -> None:
-        """A replica here has been damaged: schedule the check that will find it."""
+        """Schedule the scrub check that will find the damage to the replica of ``chunk``."""
         if chunk not in self._awaited:
             self._awaited[chunk] = None
             self._owner.call_later(self.delay_ns(chunk), self._pass, chunk)

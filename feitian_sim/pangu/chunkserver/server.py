@@ -1,12 +1,11 @@
 """A chunk server: the process that serves the replicas on its machine's disks.
 
-It starts with nothing in memory, registers with the master by reporting all that its disks hold, and drops the replicas
-that the master calls stale, surplus or orphaned. Until the master has answered, it makes no replica of a new chunk, which
-would be missing from the report in flight. From then on it sends heartbeats (:mod:`feitian_sim.runtime.registration`). It
-reports at once when a disk has failed or a replica was found damaged. Its periodic report has the replicas that have
-changed since the last one that the master has read. A report with nothing new for the master is elided under the same
-conditions as heartbeats (:mod:`feitian_sim.runtime.heartbeats`): it has no event, which ignores the load of a few hundred
-bytes.
+It starts with no in-memory state, registers with the master by reporting all replicas on its disks, and drops those that
+the master declares stale, surplus or orphaned. Until the master has answered, it creates no replicas of new chunks, since
+the report in flight would omit them. It then sends heartbeats (:mod:`feitian_sim.runtime.registration`). It reports
+failed disks and damaged replicas immediately. Its periodic report lists the replicas that have changed since the last
+report that the master read. A report with nothing new is elided (not simulated) under the same conditions as heartbeats
+(:mod:`feitian_sim.runtime.heartbeats`), which ignores a load of a few hundred bytes.
 
 The lease that makes it a chunk's primary is in memory only: a restart loses it, and the master grants it again.
 """
@@ -67,15 +66,15 @@ Ints = npt.NDArray[np.int64]
 
 
 class ObservedMaster(ObservedLeader, Protocol):
-    """The active master as the simulation itself sees it, also for reports without an event."""
+    """The simulator's direct view of the active master, also used to decide whether a report can be skipped."""
 
     def knows(self, report: Holdings) -> bool:
-        """Whether a report of a registered server contains nothing new for it."""
+        """Return whether the master already knows everything in a registered server's report."""
         ...
 
 
 class ChunkServer:
-    """The chunk server of one machine through all its restarts."""
+    """The chunk server of one machine. The object persists across process restarts."""
 
     def __init__(
         self,
@@ -110,7 +109,7 @@ class ChunkServer:
         self.daemon.holds = self._held_bytes
 
     def _held_bytes(self) -> int:
-        """The checksums of all replicas: 32 bits for each 64 KiB, in memory (GFS, SOSP 2003, sec. 5.2)."""
+        """Return the memory used by replica checksums: 32 bits per 64 KiB (GFS, SOSP 2003, sec. 5.2)."""
         return self.replicas.used_bytes // (64 * KIB) * 4
 
     def _start(self) -> None:
@@ -196,7 +195,7 @@ class ChunkServer:
         return held_version == version and self._machine.clock.monotonic_ns < until_ns
 
     def _end_on_own_clock(self, until_ns: int) -> int:
-        """End of a lease on this machine's clock, which may be slow: the remaining time minus a drift margin."""
+        """Convert a lease's end time to this machine's clock, minus a margin in case that clock runs slow."""
         left_ns = until_ns - self._sim.now
         return self._machine.clock.monotonic_ns + left_ns - left_ns * self._config.log.drift_ppm // 1_000_000
 
@@ -254,7 +253,7 @@ class ChunkServer:
             call.reply(Failed(DEPOSED))
 
     def _give_up(self, chunks: Ints) -> None:
-        """Remove replicas, and with them the right to write them."""
+        """Remove replicas, together with their leases and writes in progress."""
         for chunk in chunks.tolist():
             self._leases.pop(chunk, None)
             self._writes.dropped(chunk)
@@ -274,7 +273,7 @@ class ChunkServer:
             self._report_damaged(chunk)
 
     def _report_damaged(self, chunk: int) -> None:
-        """Report a damaged replica until the master has it dropped: periodic reports omit replicas set aside."""
+        """Report a damaged replica repeatedly until it is dropped, since periodic reports omit quarantined replicas."""
         if self.replicas.is_set_aside(chunk):
             # A clone may replace it before the master has learned of the damage.
             self._notify_master(
@@ -326,7 +325,10 @@ class ChunkServer:
         return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes)
 
     def registered(self, reply: HoldingsRead) -> int:
-        """The master has read what the disks hold: drop what it does not want."""
+        """Handle the master's reply to a replica report: drop unwanted replicas and return the master's epoch.
+
+        Returns 0 if the reply is from a deposed master.
+        """
         if not self._fence.admits(reply.incarnation):
             return 0
         self._reported = max(self._reported, reply.changes)
@@ -338,7 +340,7 @@ class ChunkServer:
         return reply.incarnation
 
     def _changed(self) -> None:
-        """The replicas have changed since the last report: schedule the next periodic report."""
+        """Schedule the next periodic report after a replica change, unless one is already scheduled."""
         if not self._is_reporting:
             self._is_reporting = True
             every_ns = self._config.report_every
@@ -346,7 +348,7 @@ class ChunkServer:
             self.process.later((phase_ns - self._sim.now) % every_ns or every_ns, self._periodic_report)
 
     def _cloned(self, epoch: int) -> None:
-        """A clone is stored. If the master has changed since its command, report to the new one at once."""
+        """Report a newly stored clone at once if the master has changed since the clone was ordered."""
         known_to = self._registration.known_to
         if not known_to:
             self.process.later(self._config.heartbeat.every, self._cloned, epoch)
@@ -366,7 +368,7 @@ class ChunkServer:
                 self._registration.report(report, self._changed)
 
     def heartbeat(self) -> Heartbeat:
-        """A heartbeat says how full the disks are."""
+        """Build a heartbeat with the used space and capacity of the disks."""
         return Heartbeat(self._machine.index, self.replicas.used_bytes, self.replicas.capacity_bytes)
 
     def epoch_in(self, reply: HeartbeatSeen) -> int:

@@ -1,8 +1,8 @@
-"""Coding at a chunk server: it rebuilds a piece of a stripe, encodes a new stripe, or stores a piece of one.
+"""Erasure coding at a chunk server: rebuilds a piece of a stripe, encodes a new stripe, or stores a piece.
 
-Pieces are read into memory side by side, together at most at the rate of repairs or of coding. What is computed from them
-is then written and synced. The computing takes no time here: a core codes some GB/s (Plank et al., FAST 2013), far more
-than these rates.
+Pieces are read into memory in parallel, with their combined rate limited to the repair or coding rate. The computed
+pieces are then written and synced. The computation takes no simulated time: a core codes several GB/s (Plank et al., FAST
+2013), far more than these rates.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _TIMEOUT = 10
 
 @dataclass(slots=True)
 class _Room:
-    """Space that is reserved for a piece, and the bytes that come over the network for it, with their limit."""
+    """Disk space reserved for a piece, with the size and rate limit of its network transfers."""
 
     disk: Disk
     started_ns: int
@@ -41,7 +41,7 @@ class _Room:
 
 
 class StripeCoding:
-    """The coding in progress of one chunk-server process."""
+    """Runs the erasure-coding commands of one chunk-server process."""
 
     def __init__(
         self,
@@ -203,7 +203,7 @@ class StripeCoding:
             call.reply(CloneFailed(call.message.chunk, reason, at_fault=at_fault))
 
     def disk_lost(self, disk: Disk) -> None:
-        """A disk has failed, with the pieces that were being written to it."""
+        """Fail the commands that were writing pieces to a failed disk."""
         for call in [call for call, room in self._rooms.items() if room.disk is disk]:
             del self._rooms[call]
             call.reply(CloneFailed(call.message.chunk, f"{disk.name} has failed"))

@@ -1,8 +1,8 @@
 """The record of acknowledged writes: every byte that clients may rely on, kept outside the simulated world.
 
-It serves checks only; no process of the cell reads it. Clients record what they send and what was acknowledged, and
-compare what they read with it. At the end of a run everything acknowledged is verified against the disks and the master's
-log.
+Only checks use it; no simulated process reads it. Clients record the data that they send and the data that was
+acknowledged, and compare their reads with this record. At the end of a run all acknowledged data is verified against the
+disks and the master's log.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ DatasetRule = Callable[[int], tuple[Extent, ...] | None]
 
 @dataclass(slots=True)
 class AcknowledgedFile:
-    """A file with something acknowledged: its existence, and extents by chunk."""
+    """A file whose creation was acknowledged, with its acknowledged extents by chunk."""
 
     path: str
     chunks: dict[int, list[Extent]] = field(default_factory=dict)
@@ -47,12 +47,12 @@ class AcknowledgedWrites:
         return tuple(self._files.values())
 
     def created(self, path: str, requested_ns: int) -> None:
-        """The master acknowledged that the file exists, to a request of ``requested_ns``."""
+        """Record that the master acknowledged the creation of ``path``, requested at ``requested_ns``."""
         if self._is_untouched(path, requested_ns):
             self._files.setdefault(path, AcknowledgedFile(path))
 
     def _is_untouched(self, path: str, since_ns: int) -> bool:
-        """Whether no client can have removed the path since then: an answer may come after a later one."""
+        """Return whether no client can have removed the path since ``since_ns``. Replies may arrive out of order."""
         return path not in self._doubtful and self._removed_ns.get(path, 0) <= since_ns
 
     def promise_of(self, path: str) -> AcknowledgedFile | None:
@@ -60,25 +60,25 @@ class AcknowledgedWrites:
         return self._files.get(path)
 
     def removing(self, path: str) -> None:
-        """A client requests a delete, rename or truncate: the path has no guarantees until the outcome is known."""
+        """Suspend the guarantees for ``path`` until the outcome of a delete, rename or truncate is known."""
         self._files.pop(path, None)
         self._doubtful[path] = self._doubtful.get(path, 0) + 1
 
     def removed(self, path: str, now_ns: int) -> None:
-        """The outcome of a deletion, renaming or truncation is known."""
+        """Record that the outcome of a delete, rename or truncate of ``path`` is now known."""
         self._doubtful[path] -= 1
         self._removed_ns[path] = now_ns
         if not self._doubtful[path]:
             del self._doubtful[path]
 
     def shared(self, path: str) -> None:
-        """A client requests a snapshot of the file: its chunks may outlive it."""
+        """Mark a file's chunks as shared with a snapshot, so that their records outlive the file."""
         promised = self._files.get(path)
         if promised is not None:
             self._shared.update(promised.chunks)
 
     def forget(self, promised: AcknowledgedFile | None) -> None:
-        """The file is deleted for good: forget what was written to it, which may be much."""
+        """Discard the write records of a permanently deleted file, to save memory."""
         for chunk in promised.chunks if promised is not None else ():
             if chunk not in self._shared:
                 self._issued.pop(chunk, None)
@@ -86,19 +86,19 @@ class AcknowledgedWrites:
                 self._forgotten.add(chunk)
 
     def renamed(self, promised: AcknowledgedFile | None, path: str, requested_ns: int) -> None:
-        """The master acknowledged a renaming: what was acknowledged of the file is now under this path."""
+        """Move a file's acknowledged writes to ``path`` after the master has acknowledged the rename."""
         if promised is not None and self._is_untouched(path, requested_ns):
             promised.path = path
             self._files[path] = promised
 
     def issued(self, chunk: int, extents: tuple[Extent, ...]) -> None:
-        """A client sends these extents to be added to a chunk."""
+        """Record that a client has sent these extents to a chunk."""
         known = self._issued.setdefault(chunk, {})
         for extent in extents:
             known[extent] = None
 
     def acknowledged(self, path: str, chunk: int, extents: tuple[Extent, ...]) -> None:
-        """A client got the acknowledgement of these extents."""
+        """Record that the write of these extents was acknowledged to a client."""
         promised = self._files.get(path)
         if promised is not None:
             promised.chunks.setdefault(chunk, []).extend(extents)

@@ -1,13 +1,14 @@
-"""Chunk of an open random access file, as its client uses it: reads from one replica, writes to all.
+"""Client-side access to one chunk of a random access file: reads from one replica, writes to all.
 
 The client orders its writes by numbering them, and sends each to all replicas at once. A write is acknowledged when every
 replica has it. The client buffers it until a flush has made it durable everywhere, as an NFS client does until its COMMIT
 (RFC 1813, section 3.3.21). When a replica fails or has restarted, the master raises the chunk's version
 (:mod:`feitian_sim.pangu.master.block_requests`), and the client replays its buffered writes to the remaining replicas. So
-a live client loses no write, whatever its replicas lose.
+no write is lost while the client is alive, even if replicas lose data.
 
-A client that takes a file over does not know its predecessor's unflushed writes. Replicas may differ in just these
-blocks. It queries all of them for the numbers of such blocks, writes the newest content to all, and flushes it.
+A client that takes a file over does not know its predecessor's unflushed writes, and replicas may differ in exactly those
+blocks. The client asks all replicas for the write numbers of these blocks, writes the newest content to all replicas, and
+flushes it.
 """
 
 from __future__ import annotations
@@ -72,7 +73,7 @@ class BlockCalls:
         return self.config.block_file.slow_after
 
     def query_all(self, servers: Sequence[int], message: object, deadline_ns: int) -> CallEvent:
-        """Call several replicas in parallel: an event with all replies, a :class:`CallError` for each failure."""
+        """Call ``servers`` in parallel. The returned event maps each server to its reply or :class:`CallError`."""
         ended, replies = CallEvent(self.sim), dict[int, Any]()
 
         def answered(server: int, reply: object) -> None:
@@ -88,7 +89,7 @@ class BlockCalls:
 
 @dataclass(slots=True)
 class _Unflushed:
-    """The last write of a block, as long as it may be missing on a disk."""
+    """The latest write of a block, buffered until it is durable on all replicas."""
 
     block: Block
     #: All writes of the block with lower numbers are durable.
@@ -118,13 +119,13 @@ class BlockChunk:
 
     @property
     def unflushed_bytes(self) -> int:
-        """Bytes of the blocks that may be missing on a disk."""
+        """Bytes of the blocks that are not yet known to be durable on all replicas."""
         return len(self._unflushed) * self._block_bytes
 
     # Operations
 
     def write(self, first: int, values: Sequence[bytes], retry: RetryPolicy) -> Steps:
-        """Write blocks from the place ``first`` on, one for each value."""
+        """Write one block per value, starting at block index ``first``."""
         yield from self._level(retry)
         self._number += 1
         blocks = tuple([(place, self._block(place, value)) for place, value in enumerate(values, first)])
@@ -150,7 +151,7 @@ class BlockChunk:
         retry.progressed()
 
     def read(self, first: int, count: int, retry: RetryPolicy) -> Generator[Any, Any, list[bytes]]:
-        """Read blocks; their values, empty where a block was never written."""
+        """Read blocks and return their values; a block that was never written has an empty value."""
         yield from self._level(retry)
         while True:
             since_ns, opened = retry.now_ns, self._opened
@@ -174,7 +175,7 @@ class BlockChunk:
         retry.reset_backoff()
 
     def written(self, retry: RetryPolicy) -> Generator[Any, Any, list[int]]:
-        """The places of all blocks that were ever written, ascending."""
+        """Return the sorted indexes of all blocks that were ever written."""
         yield from self._level(retry)
         while True:
             since_ns, opened = retry.now_ns, self._opened
@@ -198,7 +199,7 @@ class BlockChunk:
             self._unflushed[place] = _Unflushed(block, block.number if old is None else old.since)
 
     def _send(self, opened: OpenChunk, blocks: Placed) -> Generator[Any, Any, Failures]:
-        """Write blocks to all replicas, in pieces."""
+        """Write blocks to all replicas, in requests of at most ``PIECE_BYTES``. Return the failures, or None."""
         step = max(1, PIECE_BYTES // self._block_bytes)
         for start in range(0, len(blocks), step):
             piece = blocks[start : start + step]
@@ -213,7 +214,7 @@ class BlockChunk:
         return None
 
     def _sync(self, opened: OpenChunk) -> Generator[Any, Any, Failures]:
-        """Flush what all replicas have taken, and forget it."""
+        """Flush the blocks that all replicas have accepted, and drop them from the buffer."""
         taken = [(place, entry.block) for place, entry in self._unflushed.items() if entry.is_taken]
         deadline_ns = self._calls.slow_after_ns * (1 + self.unflushed_bytes // PIECE_BYTES)
         request = FlushBlocks(opened.chunk, opened.version, self._settled)
@@ -246,7 +247,10 @@ class BlockChunk:
     def _read_one(
         self, opened: OpenChunk, first: int, count: int
     ) -> Generator[Any, Any, tuple[BlocksRead | None, Failures, str]]:
-        """Read from the first replica that has the blocks; also returns whether the chunk needs a new version."""
+        """Read blocks from the nearest working replica and return (reply, failures, error text).
+
+        ``failures`` is not None if the chunk must be reopened with a new version.
+        """
         calls, reason, failed = self._calls, "no replica is known", None
         request = ReadBlocks(opened.chunk, opened.version, first, count, count * self._block_bytes)
         servers = calls.reader.nearest_first(opened.servers)
@@ -286,7 +290,7 @@ class BlockChunk:
             yield from self._alone(partial(self._compare, retry))
 
     def _alone(self, steps: Callable[[], Steps]) -> Steps:
-        """Run the steps exclusively, or wait until another operation of this client has finished its own."""
+        """Run ``steps`` as the only recovery of this chunk; if one is already running, wait for it instead."""
         if self._changing is not None:
             yield self._changing
             return
@@ -319,7 +323,7 @@ class BlockChunk:
         self._opened = opened
 
     def _compare(self, retry: RetryPolicy) -> Steps:
-        """Make the replicas equal after a client that may have left them different."""
+        """Reconcile the replicas, which a previous client may have left inconsistent."""
         while True:
             since_ns, opened, calls = retry.now_ns, self._opened, self._calls
             request = CompareBlocks(opened.chunk, opened.version)
@@ -363,5 +367,5 @@ class BlockChunk:
 
 
 def _reported(reply: object) -> str:
-    """The reason in the answer of a failed replica."""
+    """Return the error text of a failed replica's reply."""
     return reply.reason if isinstance(reply, BlocksRefused) else str(reply)

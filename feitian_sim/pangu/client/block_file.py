@@ -1,11 +1,12 @@
 """BlockFile, an open random access file: reads and writes of whole blocks anywhere, by one client at a time.
 
-A write is acknowledged when all replicas have it, and durable after a flush. Until then a power failure may undo it, if
-the client fails as well: then each block has the content of its last flushed write, or of any later one. A read that
-overlaps a write may find each of its blocks before the write or after it.
+A write is acknowledged when all replicas have it, and is durable after a flush. Before the flush, a power failure may
+undo it if the client fails as well: each block then holds its last flushed write or any later write. A read concurrent
+with a write may return either the old or the new content of each block.
 
-The client holds the file as long as it renews its lease at least once in ``pangu.writer_lease``. It does so automatically
-while the file is used. When another client has taken the file over, each operation ends with the error ``fenced``.
+The client holds the file as long as it renews its lease at least once per ``pangu.writer_lease``, which it does
+automatically while the file is in use. After another client has taken the file over, every operation fails with the error
+``fenced``.
 """
 
 from __future__ import annotations
@@ -41,7 +42,7 @@ class BlockFile:
         self._writes = 0
 
     def read(self, offset: int = 0, length: int | None = None) -> Generator[Any, Any, tuple[bytes, ...]]:
-        """The values of whole blocks, one for each; empty where nothing was written. Default: up to the end."""
+        """Read whole blocks, by default to the end of the file. Return one value per block, empty if unwritten."""
         length = self.size_bytes - offset if length is None else length
         self._check(offset, length)
         values = yield from self._calls.run("block-read", self.path, length, lambda p: self._read(offset, length, p))
@@ -57,9 +58,10 @@ class BlockFile:
         yield from self._calls.run("block-write", self.path, length, lambda p: self._write(offset, given, p))
 
     def preload(self, offset: int, length: int) -> Steps:
-        """Mark whole blocks as written before the simulation (:mod:`feitian_sim.pangu.blocks`), at one request a chunk.
+        """Mark whole blocks as written before the simulation (:mod:`feitian_sim.pangu.blocks`).
 
-        Blocks that have been written keep their content. A file has one such range; repeating the call changes nothing.
+        This takes one request per chunk. Blocks that have been written keep their content. A file has one such range;
+        repeating the call changes nothing.
         """
         self._check(offset, length)
         yield from self._calls.run("block-preload", self.path, 0, lambda p: self._preload(offset, length, p))
@@ -70,7 +72,7 @@ class BlockFile:
         return places
 
     def flush(self) -> Steps:
-        """Make every write durable that was acknowledged before."""
+        """Make all previously acknowledged writes durable."""
         yield from self._calls.run("block-flush", self.path, 0, self._flush)
 
     def close(self) -> Steps:
@@ -81,7 +83,7 @@ class BlockFile:
         yield from self._calls.run("close", self.path, 0, lambda p: self._calls.master.query(request, p))
 
     def _check(self, offset: int, length: int) -> None:
-        """Raises :class:`PanguRejected` unless these are whole blocks within the file."""
+        """Raise :class:`PanguRejected` unless the byte range consists of whole blocks within the file."""
         if offset % self.block_bytes or length % self.block_bytes or offset < 0 or length <= 0:
             raise PanguRejected(
                 f"{length} bytes from {offset} on are not whole blocks of {self.block_bytes} bytes", "unaligned"
@@ -93,7 +95,7 @@ class BlockFile:
             )
 
     def _parts(self, first: int, count: int, piece_bytes: int = PIECE_BYTES) -> Iterator[tuple[BlockChunk, int, int]]:
-        """These blocks in pieces, one for each request: the chunk, the place of the first in it, and how many."""
+        """Split a block range into requests, yielding (chunk, first block index in the chunk, block count)."""
         per_chunk, at_once = self._calls.config.chunk_size // self.block_bytes, max(1, piece_bytes // self.block_bytes)
         while count:
             position, place = divmod(first, per_chunk)

@@ -1,10 +1,10 @@
-"""Reads a chunk for a client: from the nearest replica, checked at both ends, or from another if that fails.
+"""Reads a chunk for a client from the nearest replica, with checksums at both ends and failover.
 
-Nearest is the same machine, then the same rack, then any. Equally near ones are in an order drawn from the client's own
-stream, so that readers spread; servers that did not answer this client lately come last. The server verifies its checksum
-before it sends, and the client once more when the bytes arrive. A replica that fails either check is reported to the
-master, which has it replaced, and the client reads from the next. An unusually slow read may be hedged to a second
-replica (:mod:`.hedged_calls`).
+Replicas on the same machine come first, then those in the same rack, then the rest. Ties are broken randomly per client
+to spread the load; servers that recently failed to answer this client come last. The server verifies the checksum before
+it sends, and the client again when the bytes arrive. A replica that fails either check is reported to the master, which
+has it replaced, and the client reads from the next. An unusually slow read may be hedged to a second replica
+(:mod:`.hedged_calls`).
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ class ReadPath:
         self._hedged = hedged
 
     def nearest_first(self, servers: Sequence[int]) -> list[int]:
-        """The servers by distance; equally far ones in an order drawn for this read."""
+        """Sort the servers by distance, with random tie-breaking and recently failed servers last."""
         distance, machines, here = self._datacenter.network.distance, self._datacenter.machines, self._endpoint.machine
         avoided, draw = self._suspects.avoided(self._sim.now), self._stream.uniform
         keyed = [(server in avoided, distance(here, machines[server]), draw(), server) for server in servers]
@@ -86,9 +86,9 @@ class ReadPath:
     def pull(
         self, source: ChunkPlace, offset_bytes: int, length_bytes: int, *, records: bool = False, replicas: int = 1
     ) -> Generator[Any, Any, Pull]:
-        """Read a part of a chunk from the first replica that has it, or the records that start in this part.
+        """Read a byte range of a chunk, or the records that start in it, from the nearest working replica.
 
-        ``replicas``: read from this many and take the longest: some replicas of an open log may be missing its end.
+        ``replicas``: read this many replicas and return the longest, since some replicas of an open log may lack its end.
         """
         reason = "no replica is known"
         longest: ChunkPulled | None = None

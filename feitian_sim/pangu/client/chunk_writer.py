@@ -42,7 +42,7 @@ class WritePath:
         self._traffic_class = traffic_class
 
     def push(self, target: Leased, length_bytes: int, extents_at: ExtentsAt) -> Generator[Any, Any, Pushed]:
-        """Write ``length_bytes`` at the end of the chunk; a failure at the other side is returned, never raised."""
+        """Append ``length_bytes`` to the chunk. Remote failures are returned, never raised."""
         primary, *others = (self._address_of(server) for server in target.servers)
         try:
             opened = yield self._endpoint.query(
@@ -63,7 +63,7 @@ class WritePath:
         return committed
 
     def _flow(self, target: Leased, opened: WriteOpened, length_bytes: int) -> CallEvent:
-        """Push the bytes; the answer is None, or the reason why it failed."""
+        """Stream the data through all replicas. The returned event yields None, or the failure reason."""
         answer = CallEvent(self._sim)
         machines = [self._datacenter.machines[server] for server in target.servers]
         into = tuple(link for disk in opened.disks for link in self._datacenter.disk(disk).write_links)
@@ -85,7 +85,7 @@ class WritePath:
         return tuple(server for server in target.servers if self._address_of(server) in addresses)
 
     def _out_of_reach(self, target: Leased) -> tuple[str, ...]:
-        """Replicas that cannot be reached: the acknowledgements of a real pipeline would name them."""
+        """Return the addresses of unreachable replicas, which a real pipeline's acknowledgements would identify."""
         network, here = self._datacenter.network, self._endpoint.machine
         return tuple(
             self._address_of(server)

@@ -131,7 +131,7 @@ class PanguClient:
 
     @property
     def chunk_size_bytes(self) -> int:
-        """The largest chunk."""
+        """The maximum chunk size in bytes."""
         return self._whole_config.chunk_size
 
     def write_file(self, path: str, size_bytes: int, request_bytes: int | None = None) -> Steps:
@@ -141,9 +141,9 @@ class PanguClient:
         )
 
     def write_records(self, path: str, records: Sequence[tuple[int, bytes]]) -> Steps:
-        """Create a file of these records, each given as size in bytes and value. A record does not cross chunks.
+        """Create a file from records, each given as (size in bytes, value). A record never spans chunks.
 
-        They are one transfer for each chunk, however many they are. :meth:`read_records` reads them.
+        All records of a chunk are sent in one transfer. :meth:`read_records` reads them.
         """
         size_bytes = sum(size for size, _ in records)
         yield from self._operation("write", path, size_bytes, lambda p: self._writing.write_records(path, records, p))
@@ -153,9 +153,9 @@ class PanguClient:
         yield from self._operation("append", path, size_bytes, lambda p: self._writing.append(path, size_bytes, p))
 
     def read_file(self, path: str, offset: int = 0, length: int | None = None, first: int = 0) -> Steps:
-        """Read a file, or ``length`` bytes of it from ``offset`` on; returns the bytes read.
+        """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read.
 
-        ``first``: the chunk to start with, modulo their number; the read then wraps around.
+        ``first``: the index of the chunk to start with, modulo the chunk count; the read then wraps around.
         """
         moved = yield from self._operation(
             "read", path, length or 0, lambda p: self._reading.read(path, offset, length, p, first)
@@ -163,10 +163,10 @@ class PanguClient:
         return moved
 
     def read_records(self, path: str, offset: int = 0, length: int | None = None) -> Steps:
-        """Read the records that start in a part of a file, or in all of it; returns their stored extents.
+        """Read the records that start in a byte range, or in the whole file, and return their stored extents.
 
-        A record is what was written or appended at once. It is read whole, in the class ``online`` unless the client has
-        another one than ``normal``.
+        A record is the data of one write or append, and is always read whole. Clients of the traffic class ``normal``
+        read records in the class ``online``; other clients keep their own class.
         """
         records: list[Extent] = []
         started_ns = self._sim.now
@@ -180,7 +180,7 @@ class PanguClient:
     # Log files
 
     def create_log(self, path: str) -> Generator[Any, Any, LogWriter]:
-        """Create a log file; only the writer that is returned adds to it."""
+        """Create a log file and return its only writer."""
         writer = self._log_writer(path)
         yield from self._operation("create", path, 0, lambda p: self._start_log(writer, CreateLog(path, writer.name), p))
         return writer
@@ -229,15 +229,15 @@ class PanguClient:
         yield from self._change("open", path, OpenFile(path, self.name, self._token()))
 
     def close(self, path: str) -> Steps:
-        """Let others write to the file again. What :meth:`stat` says of its size is exact from now on."""
+        """Close the file so that other clients can write to it. From now on :meth:`stat` returns its exact size."""
         yield from self._change("close", path, CloseFile(path, self.name, self._token()))
 
     def truncate(self, path: str, left_bytes: int) -> Steps:
-        """Keep the first ``left_bytes`` of a file, at most all that it has."""
+        """Truncate a file to at most ``left_bytes``."""
         yield from self._take_away("truncate", path, TruncateFile(path, left_bytes, self.name, self._token()))
 
     def snapshot(self, path: str, new_path: str) -> Steps:
-        """Make another file with the present content of a file; the new path must be free. No bytes are copied."""
+        """Create a snapshot of a file at ``new_path``, which must not exist. No data is copied."""
         self._acknowledged.shared(path)
         yield from self._change("snapshot", path, SnapshotFile(path, new_path, self._token()))
 
@@ -249,8 +249,8 @@ class PanguClient:
     def open_blocks(self, path: str, *, takes_over: bool = False) -> Generator[Any, Any, BlockFile]:
         """Open a random access file exclusively for this client; any previous holder is fenced.
 
-        Rejected (``busy``) while another client holds it: until that one closes it, or was silent for
-        ``pangu.writer_lease``. With ``takes_over`` the other one is fenced at once, as by :meth:`recover_log`.
+        The call is rejected (``busy``) until the current holder closes the file or has been silent for
+        ``pangu.writer_lease``. With ``takes_over`` the holder is fenced at once, as by :meth:`recover_log`.
         """
         return (yield from self._open_blocks(OpenBlocks(path, self._token(), takes_over), is_new=False))
 
@@ -264,7 +264,7 @@ class PanguClient:
         return BlockFile(self._blocks, request.path, request.holder, opened, requested_ns)
 
     def make_directory(self, path: str) -> Steps:
-        """Make a directory (``/a/b/``) and those above it; harmless when it is there."""
+        """Create a directory (``/a/b/``) and any missing parents. Succeeds if it already exists."""
         yield from self._change("make-directory", path, MakeDirectory(path, self._token()))
 
     def delete(self, path: str) -> Steps:
@@ -275,7 +275,7 @@ class PanguClient:
             self._acknowledged.forget(promised)
 
     def undelete(self, path: str) -> Steps:
-        """Bring back the file of this path that was deleted last; the path must be free."""
+        """Restore the most recently deleted file at ``path``, which must not exist now."""
         yield from self._change("undelete", path, UndeleteFile(path, self._token()))
 
     def rename(self, path: str, new_path: str) -> Steps:
@@ -315,12 +315,12 @@ class PanguClient:
         return True
 
     def stat(self, path: str) -> Generator[Any, Any, int]:
-        """The size of a file, as far as its chunks are sealed."""
+        """Return the size of a file, counting only its sealed chunks."""
         located: Located = yield from self._request(Locate(path, count=0))
         return located.size_bytes
 
     def locate(self, path: str) -> Generator[Any, Any, Located]:
-        """The size of a file, as far as its chunks are sealed, and where each chunk is."""
+        """Return the size of a file, counting only its sealed chunks, and the location of each chunk."""
         located: Located = yield from self._request(Locate(path))
         return located
 
@@ -330,7 +330,7 @@ class PanguClient:
         return listed.names
 
     def _request(self, message: object) -> Steps:
-        """Query the master without publishing an operation."""
+        """Query the master without emitting a ``pangu.operation`` fact."""
         with self._retry_policy() as retry:
             return (yield from self._master.query(message, retry))
 

@@ -1,9 +1,9 @@
-"""Degraded reads: a client decodes a part of a coded chunk whose server is missing, silent or rejects the read.
+"""Degraded reads: a client decodes part of a coded chunk whose server is missing, silent or rejects the read.
 
-It reads the same part of other pieces of the stripe, in parallel: the local group if the code has one and it is whole,
-otherwise k pieces, the nearest first. A piece that fails is replaced by others, and what has arrived is not read again. A
-server that did not answer lately is skipped if others suffice, even the chunk's own. Nothing is written back: repair is
-the master's job.
+The client reads the same byte range from other pieces of the stripe in parallel: from the local group if the code has one
+and it is intact, otherwise from the k nearest pieces. If a piece cannot be read, others are used instead; data already
+received is not read again. Servers that recently failed to answer, including the chunk's own, are skipped if the others
+suffice. Nothing is written back: repair is the master's job.
 """
 
 from __future__ import annotations
@@ -53,7 +53,10 @@ class CodedReads:
     def pull(
         self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, *, records: bool
     ) -> Generator[Any, Any, Pull]:
-        """As :meth:`.ReadPath.pull`, for a chunk of a stripe. ``start_ns``: when the client first tried to read it."""
+        """Read an erasure-coded chunk like :meth:`.ReadPath.pull`, decoding it from other pieces if necessary.
+
+        ``start_ns``: when the client first tried to read it.
+        """
         avoided = self._suspects.avoided(self._sim.now)
         is_tried_first = any(server not in avoided for server in place.servers)
         if is_tried_first:
@@ -107,7 +110,7 @@ class CodedReads:
         return Pull(None, failed, f"too few pieces of the stripe of chunk {place.chunk} can be read")
 
     def _still_wanted(self, stripe: StripePlace, piece: int, missing: int, got: list[int]) -> list[int] | None:
-        """The pieces to read next, beside those that have arrived; None when too few are left."""
+        """Return the pieces that must still be read in addition to ``got``, or None if too few are available."""
         near = self._path.nearest_first([server for server in stripe.servers if server != NONE])
         order = [*got, *map(stripe.servers.index, near)]
         suspect = stripe.on(self._suspects.avoided(self._sim.now)) & ~mask_of(got)

@@ -1,8 +1,8 @@
-"""Hedged reads: a second replica is queried when the first takes unusually long, and the first answer counts.
+"""Hedged reads: a second replica is queried when the first is unusually slow, and the first answer wins.
 
-Unusually long means above a given percentile of the earlier reads of about the same size. So few reads are made twice,
-and those that one slow server would hold up end soon (Dean and Barroso, "The Tail at Scale", CACM 2013). The second
-answer is still sent, and discarded: it has its full cost.
+A read is unusually slow if it exceeds a given latency percentile of earlier reads of about the same size. As a result few
+reads are duplicated, and reads held up by one slow server still finish quickly (Dean and Barroso, "The Tail at Scale",
+CACM 2013). The losing answer is still sent, at full cost, and then discarded.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ class HedgedCalls:
         self.hedged = 0
 
     def query(self, first: str, second: str, request: PullChunk | ReadBlocks, deadline_ns: int) -> CallEvent:
-        """Read from the first address, later perhaps also from the second: an event with (address, reply)."""
+        """Read from ``first``, and also from ``second`` if that is slow. Return an event for (address, reply)."""
         sim, started_ns = self._endpoint.sim, self._endpoint.sim.now
         usual = self._usual.setdefault(request.length_bytes.bit_length(), UsualTimes())
         ended, waiting = CallEvent(sim), [first]

@@ -1,15 +1,15 @@
 """The writer of a log file (P12): it sends each append to all replicas at once, without involving the master.
 
-The writer is the only one that adds to its log. So it chooses the offset of each append in the chunk, and tracks how much
-each replica has on its disk. An append is acknowledged when all replicas have it, or more than half
+A log has a single writer, which therefore chooses the offset of each append in the chunk and tracks how many bytes each
+replica has on disk. An append is acknowledged when all replicas have it, or a majority
 (``pangu.log_file.acknowledged_by``).
 
-When the chunk is full, or a replica fails or does not answer for ``slow_after``, new appends wait. The writer has the
-master seal the chunk at the acknowledged length, and resends the unacknowledged appends to a new chunk. The answer says
-where the new chunk starts in the file. If the master has sealed the old one before, for example for a repair, it may be
-longer: its contents are acknowledged as well, and not sent again.
+When the chunk is full, or a replica fails or does not answer for ``slow_after``, new appends wait. The writer asks the
+master to seal the chunk at the acknowledged length, and resends the unacknowledged appends to a new chunk. The master's
+reply gives the new chunk's offset in the file. If the master had already sealed the old chunk, for example for a repair,
+that chunk may be longer than the acknowledged length; the extra appends are then acknowledged and not resent.
 
-A writer whose log was taken over gets an error with the code ``fenced``, and one whose log is sealed ``sealed``.
+A writer gets the error code ``fenced`` if its log was taken over, and ``sealed`` if its log is sealed.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ _NEVER = 1 << 62
 
 
 class _Append:
-    """An append that is not acknowledged yet. ``end_bytes``: where it ends in the chunk to which it was sent last."""
+    """An unacknowledged append. ``end_bytes``: its end offset in the chunk to which it was last sent."""
 
     __slots__ = ("crc", "end_bytes", "ended", "extent", "started_ns")
 
@@ -142,9 +142,9 @@ class LogWriter:
         return offset_bytes
 
     def append_for(self, owner: Owner, size_bytes: int, value: bytes, done: Callable[[PanguError | None], object]) -> int:
-        """As :meth:`append`, without a process: ``done(error)`` is called later as ``owner``.
+        """Callback form of :meth:`append`: ``done(error)`` is called later on behalf of ``owner``.
 
-        Returns the number of the unfinished operation. If the owner dies, it must end it.
+        Returns the operation's handle in ``sim.unfinished``. If the owner dies, the caller must end that entry.
         """
         now_ns = self._sim.now
         number = self._sim.unfinished.start(now_ns, Operation.kind, "append", self._load or SERVICES)
@@ -189,7 +189,7 @@ class LogWriter:
         self._emit("close", 0, started_ns, "")
 
     def start(self, retry: RetryPolicy) -> Steps:
-        """Get the first chunk."""
+        """Ask the master for this writer's first chunk."""
         yield from self._extend(retry)
 
     def _emit(self, op: str, size_bytes: int, started_ns: int, error: str) -> None:
@@ -237,7 +237,7 @@ class LogWriter:
             self._watch = self._endpoint.owner.timer(self._slow_ns, self._check, chunk.chunk)
 
     def _replied(self, reply: LogAppended | AppendRefused) -> None:
-        """A replica has answered an append."""
+        """Handle a replica's reply to an append, and acknowledge the appends that enough replicas now hold."""
         if reply.chunk != self._chunk.chunk or self._change is not None:
             return
         if isinstance(reply, AppendRefused):
@@ -264,7 +264,7 @@ class LogWriter:
             self._failed(server, str(error))
 
     def _check(self, chunk: int) -> None:
-        """Leave the chunk if a replica has timed out; otherwise check again at the next possible timeout."""
+        """Abandon the chunk if a replica has timed out; otherwise check again at the next possible timeout."""
         self._watch = None
         if chunk != self._chunk.chunk or self._change is not None:
             return
@@ -283,13 +283,13 @@ class LogWriter:
             self._watch = self._endpoint.owner.timer(next_ns - now_ns, self._check, chunk)
 
     def _failed(self, server: int, reason: str) -> None:
-        """A replica has missed an append: leave the chunk."""
+        """Record that a replica has missed an append, and start switching to a new chunk."""
         self._at_fault[server] = reason
         self._leaving = True
         self._move_on()
 
     def _acknowledge(self, length_bytes: int) -> None:
-        """Everything up to this length of the chunk is acknowledged."""
+        """Acknowledge all appends that end within the first ``length_bytes`` of the chunk."""
         self._acknowledged_bytes = length_bytes
         chunk, sent = self._chunk, self._sent
         while sent and sent[0].end_bytes <= length_bytes:
@@ -365,7 +365,10 @@ class LogWriter:
         return tuple([server for server, held in self._held.items() if held < self._acknowledged_bytes])
 
     def _give_up(self, error: PanguError) -> None:
-        """Fail all appends, as there is no new chunk. The next one tries again, if the log is still its own."""
+        """Fail all pending appends because no new chunk is available.
+
+        The next append tries again, unless the master rejected this writer.
+        """
         if isinstance(error, PanguRejected):
             self._over = error
         if self._retry is not None:

@@ -23,9 +23,10 @@ class MasterCalls:
         self._call_ns = call_ns
 
     def query(self, message: object, retry: RetryPolicy, instead: object = None) -> Generator[Any, Any, Any]:
-        """The master's answer to ``message``. Raises :class:`PanguError`, or :class:`PanguRejected` if rejected.
+        """Send ``message`` to the master, with retries, and return the answer.
 
-        ``instead`` is sent after the first rejection: the same request without its preferences.
+        Raises :class:`PanguRejected` if the master rejects it permanently, or :class:`PanguError` on timeout.
+        ``instead``: the same request without its preferences, sent after the first temporary rejection.
         """
         while True:
             since_ns = self._sim.now

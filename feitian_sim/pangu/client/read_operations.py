@@ -1,4 +1,4 @@
-"""Read operations: find the chunks of a file, pull each from a replica, check that it is what was acknowledged."""
+"""Read operations: locate a file's chunks, read each from a replica, and verify it against acknowledged writes."""
 
 from __future__ import annotations
 
@@ -53,9 +53,9 @@ class Reading:
     def read(
         self, path: str, offset: int, length: int | None, retry: RetryPolicy, first: int = 0
     ) -> Generator[Any, Any, int]:
-        """Read ``length`` bytes from ``offset``, or all; returns how many there were.
+        """Read ``length`` bytes from ``offset``, or to the end, and return the number of bytes read.
 
-        The chunks are read one after the other, starting with number ``first`` of them (modulo their number).
+        The chunks are read sequentially, starting at index ``first`` (modulo the chunk count).
         """
         parts = yield from self._find(path, offset, length, retry)
         moved_bytes = 0
@@ -68,7 +68,7 @@ class Reading:
     def read_records(
         self, path: str, offset: int, length: int | None, retry: RetryPolicy, records: list[Extent]
     ) -> Generator[Any, Any, int]:
-        """Read the records that start in a part of a file into ``records``; returns how many bytes they have."""
+        """Append the records that start in a byte range of a file to ``records``, and return their size in bytes."""
         if length is not None and (part := self._in_open_chunk(path, offset, length, retry)) is not None:
             got = yield from self._read_chunk(path, part, retry, records=True)
             if got is not None and got.length_bytes >= part[1] + length:
@@ -98,7 +98,7 @@ class Reading:
     def _find(
         self, path: str, offset: int, length: int | None, retry: RetryPolicy
     ) -> Generator[Any, Any, list[ChunkPart]]:
-        """The parts of chunks that ``length`` bytes from ``offset`` are in, or all."""
+        """Return the chunk ranges that cover ``length`` bytes from ``offset``; to the end if ``length`` is None."""
         located: Located = yield from self._locate(path, retry, fresh=length is None)
         if located.has_blocks:
             raise PanguRejected(f"{path} is a random access file: open_blocks opens it for reads in blocks", "kind")
@@ -160,16 +160,17 @@ class Reading:
 
 
 def _without_cut(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
-    """The records without the last one, if a truncation has left only its start."""
+    """Drop the last record if truncating the chunk to ``left_bytes`` has cut it short."""
     if got.offset_bytes + total_bytes(got.extents) <= left_bytes:
         return got
     return replace(got, extents=got.extents[:-1])
 
 
 def _parts(places: Sequence[ChunkPlace], offset: int, end: int | None) -> list[ChunkPart]:
-    """The chunks with bytes from ``offset`` up to ``end``: the position of each, the offset in it, the length.
+    """Return (chunk index, offset in the chunk, length) for each chunk that overlaps ``offset`` to ``end``.
 
-    A chunk may end before it is full. Only its replicas know the length of an open one: it is read to its end (-1).
+    A chunk may be sealed before it is full. Only the replicas know the length of an open chunk; a length of -1 reads it
+    to its end.
     """
     parts, start = [], 0
     for position, place in enumerate(places):

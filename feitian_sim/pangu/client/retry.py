@@ -27,10 +27,11 @@ class PanguRejected(PanguError):
 
 
 class RetryPolicy:
-    """Retry state of one operation. ``retries`` counts backoffs; ``on_pause`` gets each interruption's length.
+    """Retry state of one operation. An interruption lasts from a failed attempt to the next progress.
 
-    The operation runs in a ``with`` statement, whose exit also ends an interruption. ``load``: the workload to which an
-    interruption is attributed if it is still open when the run ends.
+    ``retries`` counts backoffs; ``on_pause`` receives each interruption's length. The operation runs in a ``with``
+    statement, whose exit also ends an interruption. ``load``: the workload to which an interruption is attributed if it
+    is still open when the run ends.
     """
 
     __slots__ = (
@@ -121,7 +122,7 @@ class RetryPolicy:
         self._delay_ns = self._backoff_ns
 
     def progressed(self) -> None:
-        """End any interruption: data was read or is durable, or the operation has ended."""
+        """Record progress (data was read or made durable, or the operation ended), which ends any interruption."""
         self.reset_backoff()
         if self._held_up_ns >= 0:
             self._on_pause(self._sim.now - self._held_up_ns)

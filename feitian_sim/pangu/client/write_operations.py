@@ -31,7 +31,7 @@ Extents = tuple[Extent, ...]
 
 
 def _at_any_place(extents: Extents, _: int) -> Extents:
-    """The extents of a write, which are the same at any offset."""
+    """Return ``extents`` unchanged, ignoring the offset argument."""
     return extents
 
 
@@ -91,7 +91,7 @@ class Writing:
         yield from self._write_chunks(path, chunks, retry)
 
     def write_records(self, path: str, records: Sequence[tuple[int, bytes]], retry: RetryPolicy) -> Steps:
-        """Create a file of records (size in bytes, value), each whole in one chunk, with one request for each chunk."""
+        """Create a file from (size in bytes, value) records, with one request per chunk. No record spans chunks."""
         if not records:
             yield from self.create(path, retry)
             return

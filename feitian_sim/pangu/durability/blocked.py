@@ -1,13 +1,13 @@
-"""Blocked repair: the losses of a cluster that has too few servers left to restore its pieces.
+"""Blocked repair: estimates data loss while a cluster has too few servers left to restore its pieces.
 
-A repair accepts any living server that has room and no piece of the group. So a cluster has *s* spare servers: those that
-it can lose and still hold every piece. With s + d servers out, the pieces of d of them cannot be restored. That is the
-*deficit*. A lost server is out until it is replaced and refilled. A server in a long outage takes a spare too, but its
-pieces are not destroyed.
+A repair can use any live server that has room and no piece of the group. A cluster therefore has *s* spare servers: it
+can lose that many and still hold every piece. With s + d servers out of service, the pieces of d servers cannot be
+restored; d is the *deficit*. A lost server is out until it is replaced and refilled. A server in a long outage also uses
+up a spare, but its pieces are not destroyed.
 
-Servers fail independently, so the distribution of the deficit at any time follows from the sources, whatever the
-distribution of the replacement time (an M/G/infinity queue). At deficit d the cluster loses data as one whose groups have
-d pieces fewer. Counting and failure biasing estimate these losses, and each deficit is weighted by its share of the time.
+Servers fail independently, so the distribution of the deficit at any time follows from the failure sources, for any
+distribution of the replacement time (an M/G/infinity queue). At deficit d the cluster loses data as if its groups had d
+fewer pieces. Counting and failure biasing estimate these losses, and each deficit is weighted by its share of the time.
 """
 
 from __future__ import annotations
@@ -49,7 +49,10 @@ _MODEL_ERROR = 0.2
 
 
 class Spares:
-    """The servers that a cluster can spare. ``server_of`` and ``disk_bytes`` are by disk; 0 bytes if not in service."""
+    """Computes how many servers a cluster can lose and still hold every piece.
+
+    ``server_of`` and ``disk_bytes`` are indexed by disk; a disk that is not in service has 0 bytes.
+    """
 
     def __init__(self, table: PieceTable, server_of: Ints, disk_bytes: Ints) -> None:
         self.server_of, self.disk_bytes = server_of, disk_bytes
@@ -71,13 +74,13 @@ class Spares:
         self.spare_disks: Ints = np.maximum(self.disks * (1 - share_ratio), 0).astype(np.int64)
 
     def takes_servers(self, source: Source) -> bool:
-        """Whether the members of a source are whole servers. A server's only disk counts as the server."""
+        """Return whether a failure source takes out whole servers. Losing a server's only disk counts as well."""
         return source.unit != "disk" or bool((self.disks[self.server_of[source.member >= 0]] == 1).all())
 
 
 @dataclass(frozen=True, slots=True)
 class _Absence:
-    """How long a failure event of a source keeps its members out: ``seconds`` with probability ``shares``."""
+    """Distribution of the downtime after one failure of a source: ``seconds`` with probabilities ``shares``."""
 
     source: Source
     seconds: Floats
@@ -85,7 +88,10 @@ class _Absence:
 
 
 class BlockedRepair:
-    """The deficit of one cluster over a horizon, and its losses. ``waits``: those of repairs that have a target."""
+    """Estimates the server shortage (deficit) that blocks repair in a cluster, and the data loss that results.
+
+    ``waits``: the repair times when a target server is available.
+    """
 
     def __init__(
         self, table: PieceTable, spares: Spares, sources: Sequence[Source], waits: Waits, horizon_s: float
@@ -95,16 +101,16 @@ class BlockedRepair:
 
     @property
     def unblocked_waits(self) -> Waits:
-        """The waits for the losses without a deficit."""
+        """The repair times to use when estimating losses while there is no server shortage."""
         return self._without_servers() if self._spares.is_tight else self._waits
 
     @property
     def blocked_ratio(self) -> float:
-        """The share of the horizon with a deficit."""
+        """The fraction of the horizon in which repair is blocked by a server shortage."""
         return float(self._deficits[0][1:].sum())
 
     def total(self, unblocked: Losses, estimator: Estimator, stream: Stream) -> Losses:
-        """``unblocked`` and the losses at every deficit. Raises :class:`Degenerate`."""
+        """Return ``unblocked`` plus the losses at each level of server shortage. Raises :class:`Degenerate`."""
         scheme, total = self._table.scheme, unblocked
         numbers = [number for number, source in enumerate(self._sources) if not source.times_s]
         sources = [self._sources[number] for number in numbers]
@@ -149,9 +155,10 @@ class BlockedRepair:
         return total
 
     def _incidents_per_episode(self, deficit: int, throughout: float) -> float:
-        """The mean number of incidents in a period at this deficit that has any. They count once in P(any loss).
+        """Return the mean number of incidents per period at this deficit, among periods with at least one.
 
-        ``throughout``: the incidents of a whole horizon at this deficit. The loss of a further server ends the period.
+        Incidents in the same period count only once in P(any loss). ``throughout``: the expected incidents if this
+        deficit lasted the whole horizon. The loss of a further server ends the period.
         """
         spares, rate, out_s = self._spares, 0.0, 0.0
         for absence in self._absences(for_any_group=True):
@@ -169,7 +176,7 @@ class BlockedRepair:
     # The cluster at a deficit
 
     def _without_servers(self) -> Waits:
-        """The waits in which lost servers count as repaired at once, because the deficit accounts for them."""
+        """Return the repair times with those of lost servers set to zero, since the deficit accounts for them."""
         quantiles = self._waits.quantiles_s.copy()
         for source, levels in zip(self._sources, quantiles, strict=True):
             if source.effect == "loss" and self._spares.takes_servers(source):
@@ -185,7 +192,7 @@ class BlockedRepair:
         return bool((has_several & (spares.spare_disks[spares.servers] == 0)).any())
 
     def _blocked_waits(self, numbers: list[int], scheme: Redundancy) -> Waits:
-        """The waits of the sources with these numbers at a deficit."""
+        """Return the repair times during a server shortage, for the sources at the indexes ``numbers``."""
         waits = self._without_servers()
         is_full = self._are_disks_blocked or self._spares.needed > self._table.scheme.width
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
@@ -201,7 +208,7 @@ class BlockedRepair:
 
     @cached_property
     def _injections_by_server(self) -> Floats:
-        """Expected losses of each server in the horizon, roughly: it only ranks the servers."""
+        """Approximate expected number of losses of each server in the horizon; used only to rank servers."""
         by_disk = np.zeros(self._table.disk_count)
         for source in self._sources:
             if source.effect == "loss" and self._spares.takes_servers(source):
@@ -212,7 +219,10 @@ class BlockedRepair:
         return servers[np.lexsort((stream.uniforms(len(servers)), -self._injections_by_server[servers].round(12)))]
 
     def _punctured(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
-        """The groups missing ``deficit`` pieces, with those pieces removed, and a scale factor for their count."""
+        """Build a table of the groups that lack ``deficit`` pieces, without those pieces.
+
+        Returns the table and a scale factor for its group count.
+        """
         table, spares, width = self._table, self._spares, self._table.scheme.width
         disks = table.disks
         if spares.count and spares.needed == width:
@@ -236,7 +246,10 @@ class BlockedRepair:
 
     @cached_property
     def _deficits(self) -> tuple[Floats, Floats]:
-        """The share of the horizon at each deficit, with no spare left: of the last group to be refilled, and of any."""
+        """Two distributions of the fraction of the horizon spent at each deficit, with no spare server left.
+
+        The first counts a server as out until its last piece is restored, the second until one given piece is restored.
+        """
         ends_s = [np.linspace(0.0, self._horizon_s, _TIMES + 1)]
         for absence in self._absences(for_any_group=True):
             if len(times_s := np.array(absence.source.times_s)) <= _TIMES:
@@ -249,7 +262,10 @@ class BlockedRepair:
         return last, (self._deficit_at(middles(edges_s), for_any_group=False) * shares).sum(axis=0)
 
     def _absences(self, *, for_any_group: bool) -> Iterator[_Absence]:
-        """``for_any_group``: a server is out until its last piece is restored, rather than a given piece."""
+        """Yield the distribution of downtime for each failure source that takes servers or disks out of service.
+
+        ``for_any_group``: a server is out until its last piece is restored, rather than one given piece.
+        """
         waits, shares = self._waits, np.diff(TAILED).reshape(_PARTS, -1)
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
             if source.effect == "damage":
@@ -288,7 +304,7 @@ class BlockedRepair:
         return pending
 
     def _servers_out(self, times_s: Floats, *, for_any_group: bool) -> tuple[Floats, Floats]:
-        """The distribution of the servers that are out, [times, counts]; and the share of them that is lost."""
+        """Return the distribution of the number of servers out, [times, counts], and the fraction lost for good."""
         spares = self._spares
         first_disks = np.searchsorted(spares.server_of, spares.servers)
         out, lost, down = np.ones((len(times_s), 1)), np.zeros(len(times_s)), np.zeros(len(times_s))
@@ -347,7 +363,7 @@ class BlockedRepair:
 
 
 def _thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
-    """Numbers of missing pieces at which a group is first lost, with their probabilities. An MDS scheme has one."""
+    """Yield (missing pieces, probability that exactly this count first loses a group). MDS codes have one pair."""
     before = 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
         fatal = scheme.fatal_sets(count) / math.comb(scheme.width, count)

@@ -12,7 +12,7 @@ Method = Literal["plain", "counting", "biasing"]
 
 
 class StatedRepair(StrictModel):
-    """A repair time that is stated, as in Markov models and calculators. All data of a failed device returns at once."""
+    """A fixed repair-time model, as in Markov models and calculators: a device's data is restored all at once."""
 
     time: DurationDistribution = Field(
         description="From a failure to the end of a repair that has a target: a time or a distribution; no default.",

@@ -1,13 +1,14 @@
-"""Counting: the rate of incidents times the probability of a loss, which is counted over the table.
+"""The counting method: multiplies failure rates by loss probabilities counted over the placement table.
 
-A *burst* is one failure event that takes several pieces of a group. If a source has few distinct events (a rack, two
-racks), each is looked up in the table. If it takes F of N machines, a group is lost with a hypergeometric probability.
+A *burst* is one failure event that destroys several pieces of a group. If a source has few distinct events (a rack, two
+racks), each is looked up in the table. If an event fails F of N machines, a group is lost with a hypergeometric
+probability.
 
-An *overlap* is a fatal set of pieces that failed one by one, each before the repair of the others. Its rate is the
-integral, over the failure times, of their rates and of the probabilities that the repairs are still pending. This is the
-leading order in the probability that a piece is missing; the next order is part of the interval.
+An *overlap* is a fatal set of pieces that failed one by one, each before the earlier ones were repaired. Its rate is the
+integral, over the failure times, of the failure rates and the probabilities that the repairs are still pending. This is
+the leading-order term in the probability that a piece is missing; the next-order term is included in the interval.
 
-Counting ignores outages, and overlaps of a burst with other failures. Its result is then a lower bound.
+Counting ignores outages, and overlaps of a burst with other failures. If these can occur, its result is a lower bound.
 """
 
 from __future__ import annotations
@@ -42,7 +43,10 @@ _NUMERICAL = 1e-3
 def counted_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, precision: float, stream: Stream
 ) -> tuple[Losses, str]:
-    """Losses in a span, and a description of what they omit (may be empty). Raises :class:`Degenerate`."""
+    """Estimate the losses in a span by counting; also return a description of any omitted causes.
+
+    Raises :class:`Degenerate` if the method does not apply.
+    """
     destroying = [source for source in sources if source.effect != "outage"]
     single = [source for source in destroying if _takes_one_piece(table, source)]
     bursts = [source for source in destroying if source not in single]
@@ -73,7 +77,7 @@ def _takes_one_piece(table: PieceTable, source: Source) -> bool:
 
 
 def _is_apart(table: PieceTable, source: Source) -> bool:
-    """Whether the pieces of each group lie on different members."""
+    """Return whether no disk, machine or rack that the source can fail holds two pieces of one group."""
     if source.unit != "rack":
         return True
     for _, block in table.blocks():
@@ -133,14 +137,14 @@ def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[in
 
 
 def _exactly(source: Source, count: int, width: int) -> float:
-    """The probability that a failure event takes ``count`` given members of ``width``, and not the others."""
+    """Return the probability that an event fails ``count`` specific members out of ``width`` and no others."""
     checked = np.arange(width)
     chances = source.next_chance(np.zeros(width, dtype=np.int64), checked, np.minimum(checked, count))
     return float(math.prod(np.where(checked < count, chances, 1 - chances).tolist()))
 
 
 def _fatal_first(scheme: Redundancy, count: int, stream: Stream) -> Ints:
-    """The pieces in a random order whose first ``count`` are a fatal set."""
+    """Return a random permutation of the pieces in which losing the first ``count`` loses data."""
     while True:
         order = stream.permutation(scheme.width)
         if scheme.is_fatal(mask_of(order[:count].tolist())):
@@ -154,7 +158,7 @@ def _overlaps(
     table: PieceTable, numbers: list[int], sources: Sequence[Source], waits: Waits, span: Span, precision: float,
     stream: Stream,
 ) -> Losses:  # fmt: skip
-    """The losses by the sources with these numbers, each of which takes one piece at a time."""
+    """Estimate the losses from overlapping single-piece failures of the sources at the indexes ``numbers``."""
     scheme, own = table.scheme, [sources[number] for number in numbers]
     # Disks of one kind are affected by the same sources. A piece gets its share of the damage of its disk.
     used = table.pieces_on > 0
@@ -186,7 +190,7 @@ def _overlaps(
 
 
 class _OverlapIntegral:
-    """The rate at which given pieces fail in a given order, each before the repair of those before it."""
+    """Computes the rate at which given pieces fail in a given order, before any of them is repaired."""
 
     def __init__(self, waits: Waits, numbers: list[int], horizon_s: float, levels: int) -> None:
         quantiles = np.minimum(waits.quantiles_s[numbers], horizon_s)
@@ -208,7 +212,10 @@ class _OverlapIntegral:
         self._in_horizon = 1 - ages_s / horizon_s
 
     def of(self, rates: Floats, shares: Floats, count: int) -> Floats:
-        """The rate for ``count`` pieces, with its two bounds. ``rates``: per second, [kinds of disks, sources]."""
+        """Return the rate of ``count`` overlapping failures, with its lower and upper bounds.
+
+        ``rates``: failures per second, [kinds of disks, sources].
+        """
         mean = (shares[:, np.newaxis] * rates).sum(axis=0, keepdims=True)
         found = []
         for waiting, kinds, pick in zip(self._waiting, (mean, rates, rates), (np.min, np.min, np.max), strict=True):

@@ -1,16 +1,17 @@
 """Balanced failure biasing over regenerative cycles (Shahabuddin, Management Science 1994; Goyal et al., IEEE TC 1992).
 
 A cycle follows one group, drawn from the table, from its first failure until it is whole again or lost. Before each
-repair a further failure is forced with a large probability, and each source is as likely to cause it as any other. The
-cycle's weight is its likelihood ratio. Expected losses are the number of cycles in the horizon times the mean weight of
-those that end in a loss. The ratio is never carried from one cycle to the next: over years it would degenerate (Nakayama
+repair a further failure is forced with a large probability, and all sources are equally likely to cause it. The cycle's
+weight is its likelihood ratio. Expected losses are the number of cycles in the horizon times the mean weight of the
+cycles that end in a loss. The ratio is never carried from one cycle to the next: over years it would degenerate (Nakayama
 and Shahabuddin, PEIS 2004).
 
-After pilot cycles the choice of the source leans towards those that caused losses (the cross-entropy method; Rubinstein,
-1997). A part of it stays balanced, so that the error stays bounded.
+After pilot cycles, the choice of source is biased towards the sources that caused losses (the cross-entropy method;
+Rubinstein, 1997). Part of the probability stays uniform, so that the error stays bounded.
 
-Each missing piece has a clock, drawn from the waits of its source at the level that the master knows. A repair is put off
-while outages leave too few pieces to read from. Many cycles are advanced together, as rows of arrays.
+Each missing piece has a repair timer, drawn from its source's repair times for the number of missing pieces that the
+master knows of. A repair is postponed while outages leave too few pieces to read from. Many cycles are advanced together,
+as rows of arrays.
 """
 
 from __future__ import annotations
@@ -80,7 +81,7 @@ class _Cycles:
 def biased_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, config: DurabilityConfig, stream: Stream
 ) -> Losses:
-    """Losses of the cycles that start in a span. Raises :class:`Degenerate`."""
+    """Estimate by failure biasing the losses of the cycles that start in a span. Raises :class:`Degenerate`."""
     if not any(span.injections(source).any() for source in sources):
         return Losses()
     sampler = _Sampler(table, sources, waits, span, stream)
@@ -125,7 +126,7 @@ def biased_losses(
 
 
 class _Sampler:
-    """Draws cycles, and keeps the sums over all of them."""
+    """Samples failure-and-repair cycles and accumulates their total weights."""
 
     def __init__(self, table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, stream: Stream) -> None:
         self._table, self._sources, self._waits, self._span, self._stream = table, sources, waits, span, stream
@@ -165,7 +166,10 @@ class _Sampler:
         return _Cycles(*(np.concatenate([getattr(batch, part.name) for batch in lost]) for part in fields(_Cycles)))
 
     def _start(self, count: int) -> _Cycles:
-        """Cycles after their first failure. A weight is the number of such cycles of one group in the span."""
+        """Start ``count`` cycles with their first failure.
+
+        Each weight is the expected number of such cycles for one group in the span.
+        """
         group = self._table.drawn(self._stream, count)
         disks = self._table.disks[group].astype(np.int64)
         exposure, alone = (
@@ -190,7 +194,7 @@ class _Sampler:
         return cycles
 
     def _exposure(self, source: Source, disks: Ints) -> tuple[Floats, Flags]:
-        """See the fields of :class:`_Cycles`."""
+        """Compute one source's ``exposure`` and ``alone`` arrays; see the fields of :class:`_Cycles`."""
         members = source.member[disks]
         if source.effect == "damage":
             return (members >= 0) / self._table.pieces_on[disks], np.ones(disks.shape, dtype=np.bool_)
@@ -212,7 +216,7 @@ class _Sampler:
         return exposure, alone
 
     def _advance(self, cycles: _Cycles, step: int) -> None:
-        """The next event of each cycle: a failure, or the next repair or return of a piece."""
+        """Advance each cycle by one event: a failure, a repair, or the end of a piece's outage."""
         horizon_s = self._span.horizon_s
         until = np.minimum(np.minimum(cycles.due, cycles.back).min(axis=1), horizon_s)
         window = until - cycles.now
@@ -256,7 +260,10 @@ class _Sampler:
         return np.stack(columns, axis=1)
 
     def _choose(self, cycles: _Cycles, rows: Ints, natural: Floats) -> Ints:
-        """Draw the source of a failure in each row; weights correct to the unbiased ``natural`` [rows, sources]."""
+        """Draw a failure source for each row from the biased distribution, and correct the cycle weights.
+
+        ``natural``: the unbiased probabilities, [rows, sources].
+        """
         state = 2 * cycles.lost[rows].sum(axis=1) + (cycles.back[rows] < math.inf).any(axis=1)
         biased = self._leaning[state] * (natural > 0)
         chosen = _picked(biased, self._stream)
@@ -267,7 +274,7 @@ class _Sampler:
         return chosen
 
     def _fail(self, cycles: _Cycles, rows: Ints, chosen: Ints, exposure: Floats, step: int) -> None:
-        """Inject a failure of the chosen source in each row, and start the clocks of the affected pieces."""
+        """Inject a failure of the chosen source in each row, and start the affected pieces' repair timers."""
         first = _picked(exposure, self._stream)
         for number, source in enumerate(self._sources):
             own = (chosen == number) & (cycles.weight[rows] > 0)
@@ -296,7 +303,10 @@ class _Sampler:
                 self._start_clock(cycles, affected[fresh[:, column]], column, number, step)
 
     def _hit(self, source: Source, members: Ints, first: Ints) -> tuple[Flags, Flags, Floats]:
-        """The pieces that an event takes, given its ``first``; the pieces in its domain; and the likelihood ratio."""
+        """Draw the pieces that an event fails, given that it fails the piece ``first``.
+
+        Returns the failed pieces, the pieces in the event's failure domain, and the likelihood ratio.
+        """
         rows = np.arange(len(first))
         hit = members == members[rows, first, np.newaxis]
         ratio = np.ones(len(first))
@@ -374,7 +384,7 @@ def _any_of(expected: Floats) -> Floats:
 
 
 def _picked(weights: Floats, stream: Stream) -> Ints:
-    """A column for each row, in proportion to its weights."""
+    """Draw one column index per row, with probability proportional to ``weights``."""
     sums = np.cumsum(weights, axis=1)
     picked: Ints = (sums < stream.uniforms(len(weights))[:, np.newaxis] * sums[:, -1:]).sum(axis=1)
     return picked
@@ -383,7 +393,7 @@ def _picked(weights: Floats, stream: Stream) -> Ints:
 def _incidents_per_group(
     table: PieceTable, sources: Sequence[Source], waits: Waits, lost: _Cycles, precision: float, stream: Stream
 ) -> Amount:
-    """Incidents for each lost group, from a sample of the cycles that ended in a loss."""
+    """Estimate the number of incidents per lost group from a sample of the cycles that ended in a loss."""
     natural = lost.weight / lost.weight.sum()
     # Causes that lose few groups may make most incidents. So half of the sample is spread evenly over the causes.
     causes = np.stack([(lost.lost & (lost.cause == number)).sum(axis=1) for number in range(len(sources))], axis=1)

@@ -17,10 +17,10 @@ Z = 1.959964
 
 @dataclass(frozen=True, slots=True)
 class Amount:
-    """An amount that is not negative, with its 95 % interval.
+    """A non-negative estimate with its 95 % confidence interval.
 
     ``effective`` is the effective sample size, (sum of weights)² / sum of squared weights (Kong, 1992). It is infinite
-    for an amount that was counted.
+    for an amount that was counted rather than sampled.
     """
 
     value: float
@@ -35,7 +35,7 @@ class Amount:
 
     @staticmethod
     def mean_of(weights: Floats, count: int) -> Amount:
-        """The mean of ``count`` samples, of which all but ``weights`` are zero."""
+        """Estimate the mean of ``count`` samples, given only the non-zero ones in ``weights``."""
         total, squares = float(weights.sum()), float((weights * weights).sum())
         if not squares:
             return Amount(0.0, 0.0, 0.0, 0.0)
@@ -44,7 +44,7 @@ class Amount:
         return Amount(value, max(0.0, value - half), value + half, total * total / squares)
 
     def __add__(self, other: Amount) -> Amount:
-        """The sum. The ends of the intervals are added, which holds however the errors are correlated."""
+        """Add two amounts. Their interval bounds are added too, which is valid for any correlation of the errors."""
         value = self.value + other.value
         spread = plain_sum((term.value / value) ** 2 / term.effective for term in (self, other) if term.value)
         effective = 1 / spread if spread else math.inf if value else min(self.effective, other.effective)
@@ -62,7 +62,7 @@ class Amount:
         )
 
     def widened(self, share: float) -> Amount:
-        """With a further, independent uncertainty: a factor between 1 / (1 + share) and 1 + share."""
+        """Return the amount with an added independent uncertainty: a factor between 1 / (1 + share) and 1 + share."""
         return self * Amount(1.0, 1 / (1 + share), 1 + share)
 
     @property
@@ -73,7 +73,7 @@ class Amount:
         return (self.high - self.low) / (2 * Z * self.value)
 
     def error_towards(self, other: float) -> float:
-        """The standard error on the side of another value."""
+        """Return the one-sided standard error in the direction of ``other``."""
         return (self.high - self.value if other > self.value else self.value - self.low) / Z
 
     def errors_above(self, other: Amount) -> float:
@@ -98,7 +98,7 @@ ZERO = Amount.exact(0.0)
 class Losses:
     """Expected losses in a span of time: incidents, groups, and bytes of users' data.
 
-    ``hazard`` is -ln P(no loss). It equals ``incidents`` where these come at random times.
+    ``hazard`` is -ln P(no loss). It equals ``incidents`` if incidents occur at random times.
     """
 
     incidents: Amount = ZERO
@@ -107,7 +107,7 @@ class Losses:
     size_bytes: Amount = ZERO
 
     def __add__(self, other: Losses) -> Losses:
-        """The losses of both: of two spans, or of two causes."""
+        """Add the losses of two time spans or two causes."""
         return Losses(
             self.incidents + other.incidents,
             self.hazard + other.hazard,

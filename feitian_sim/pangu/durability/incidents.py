@@ -1,7 +1,7 @@
-"""From lost groups to incidents: how many groups are lost together, counted over the table.
+"""Converts lost groups to incidents by counting how many groups in the table are lost together.
 
-A sample is a loss of one group, drawn in proportion to its likelihood. If K groups are lost with it, it stands for 1/K
-incidents (Karp and Luby, FOCS 1983). The relative error of this estimator does not grow as losses become rare.
+A sample is the loss of one group, drawn in proportion to its likelihood. If K groups are lost together, the sample counts
+as 1/K incidents (Karp and Luby, FOCS 1983). The relative error of this estimator does not grow as losses become rare.
 """
 
 from __future__ import annotations
@@ -40,7 +40,10 @@ class Episode:
 
 
 def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precision: float) -> Amount:
-    """The mean of weight / K over drawn episodes, until its standard error is ``precision`` of it."""
+    """Estimate incidents per lost group as the mean of weight / K, where K groups are lost together.
+
+    Episodes are drawn until the relative standard error reaches ``precision`` or a sample limit is hit.
+    """
     shares = np.zeros(0)
     while True:
         episodes = [draw() for _ in range(SETS_AT_ONCE)]
@@ -53,7 +56,7 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
 
 
 def _shares(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
-    """The expected 1/K of each episode; 0 where an earlier failure event already was the incident."""
+    """Return each episode's expected 1/K for K groups lost together; 0 if an earlier event already lost data."""
     earlier = failed_disks(table, [episode.earlier for episode in episodes])
     last = failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
     sets, groups = table.destroyed(earlier | last)

@@ -1,8 +1,8 @@
-"""Failure sources: a fault of a scenario as a rate and the disks that one failure event takes.
+"""Failure sources: each describes a scenario fault by its rate and the disks that one event fails.
 
 A source affects *domains* independently. A domain has *members* (disks, machines or racks), some of which fail in each
-event. Disks that fail one by one are domains of one member. A burst that takes 1 % of the machines is one domain whose
-members are all machines.
+event. Disks that fail individually are domains with one member each. A burst that fails 1 % of the machines is one domain
+whose members are all machines.
 """
 
 from __future__ import annotations
@@ -29,22 +29,22 @@ TAILED = 1 - (1 - EVEN) * (1 - EVEN)
 
 
 def middles(cells: Floats) -> Floats:
-    """The middles of cells with these ends."""
+    """Return the midpoints of the intervals whose boundaries are ``cells``."""
     return (cells[1:] + cells[:-1]) / 2
 
 
 def drawn_cells(cells: Floats, stream: Stream, count: int) -> tuple[Ints, Floats]:
-    """Cells, each as likely as any other, and their likelihood ratios."""
+    """Draw ``count`` quantile intervals uniformly, and return their indexes and likelihood ratios."""
     drawn = (stream.uniforms(count) * QUANTILES).astype(np.int64)
     return drawn, (cells[drawn + 1] - cells[drawn]) * QUANTILES
 
 
 @dataclass(frozen=True, eq=False)
 class Source:
-    """Source of failures.
+    """A source of failures, with its rate and the disks that it affects.
 
-    ``effect``: a *loss* destroys what the member holds, *damage* silently destroys one piece on it, and an *outage* makes
-    it unreadable for ``down_s``. A loss with ``down_s`` also keeps the rest of its domain down.
+    ``effect``: a *loss* destroys all data on the failed member, *damage* silently destroys one piece on it, and an
+    *outage* makes it unreadable for ``down_s``. A loss with ``down_s`` also takes the rest of its domain offline.
     """
 
     name: str
@@ -67,7 +67,7 @@ class Source:
 
     @cached_property
     def sizes(self) -> Ints:
-        """Members of each domain."""
+        """The number of members in each domain."""
         return np.bincount(self.domain)
 
     @property
@@ -81,7 +81,7 @@ class Source:
         return len(self.sizes) == len(self.domain) and self.taken is not None
 
     def next_chance(self, domains: Ints, checked: Ints, hits: Ints) -> Floats:
-        """The probability that an event takes one more member, after it took ``hits`` of ``checked`` others."""
+        """Return the probability that an event fails the next member, given ``hits`` failures among ``checked``."""
         if self.taken is None:
             return np.full(domains.shape, self.chance)
         chances: Floats = np.clip((self.taken[domains] - hits) / np.maximum(self.sizes[domains] - checked, 1), 0, 1)
@@ -110,7 +110,7 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Span:
-    """Bins ``first`` to ``after - 1`` of a horizon: the part that one table represents."""
+    """A time span: bins ``first`` to ``after - 1`` of the horizon, for which one placement table is valid."""
 
     horizon_s: float
     first: int = 0

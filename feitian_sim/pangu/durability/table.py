@@ -22,7 +22,11 @@ _BLOCK = 1 << 14
 
 @dataclass(frozen=True)
 class PieceTable:
-    """``disks`` int[groups, width]: the disk of each piece; ``lengths`` int[groups]: bytes of each piece of the group."""
+    """The placement of all pieces on disks.
+
+    ``disks`` int[groups, width]: the disk of each piece. ``lengths`` int[groups]: the size in bytes of each piece of the
+    group.
+    """
 
     scheme: Redundancy
     disks: npt.NDArray[np.integer]
@@ -36,7 +40,7 @@ class PieceTable:
 
     @cached_property
     def mean_length(self) -> float:
-        """Bytes of a piece, as the mean over groups."""
+        """The mean piece size in bytes over all groups."""
         return int(self.lengths.sum(dtype=np.int64)) / self.groups
 
     @cached_property
@@ -48,7 +52,7 @@ class PieceTable:
         return counts
 
     def blocks(self, size: int = _BLOCK) -> Iterator[tuple[int, Ints]]:
-        """The table in blocks of groups, each with the number of its first group."""
+        """Yield (first group index, rows of ``disks``) for consecutive blocks of ``size`` groups."""
         for first in range(0, self.groups, size):
             yield first, self.disks[first : first + size].astype(np.int64)
 
@@ -57,7 +61,7 @@ class PieceTable:
         return (stream.uniforms(count) * self.groups).astype(np.int64)
 
     def destroyed(self, failed: Bits) -> tuple[Ints, Ints]:
-        """The pairs (set, group) in which the set of failed disks destroys the group. One pass serves 64 sets."""
+        """Return the (set, group) pairs for which a set of failed disks destroys a group, for up to 64 sets."""
         fewest, width = self.scheme.fewest_fatal, self.scheme.width
         found: list[tuple[Ints, Bits]] = []
         for first, block in self.blocks():
@@ -80,7 +84,7 @@ class PieceTable:
         return sets[fatal], groups[fatal]
 
     def missing(self, failed: Bits, sets: Ints, groups: Ints) -> Ints:
-        """The mask of the pieces that each set of failed disks takes from its group."""
+        """Return, for each (set, group) pair, the bit mask of the group's pieces on that set's failed disks."""
         masks, shifts = np.zeros(len(groups), dtype=np.int64), sets.astype(np.uint64)
         for column in range(self.scheme.width):
             masks |= (failed[self.disks[groups, column]] >> shifts & np.uint64(1)).astype(np.int64) << column

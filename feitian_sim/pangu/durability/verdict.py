@@ -48,10 +48,11 @@ def markov_mttdl_s(scheme: Redundancy, lifetime_s: float, repair_s: float, *, is
 def evaluated(
     findings: Mapping[Method, Finding], closed_form: Amount | None, doubt: float = 0.0
 ) -> dict[Method, Finding]:
-    """The findings with their rejection reasons. ``closed_form``: groups lost in the horizon, if one applies.
+    """Cross-check the findings and return them with their rejection reasons filled in.
 
-    ``doubt``: the relative error caused by the repair waits. It widens the intervals of both rare-event methods. They use
-    the same waits, so it is left out when the two are compared.
+    ``closed_form``: the analytic number of groups lost in the horizon, if a formula applies. ``doubt``: the relative
+    error caused by the repair times, which widens the intervals of both rare-event methods. Both use the same repair
+    times, so it is left out when they are compared with each other.
     """
     verdicts = {}
     for method, finding in findings.items():
@@ -93,7 +94,10 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
 
 
 def best(findings: Mapping[Method, Finding]) -> Finding | None:
-    """The best accepted finding: a complete one before a bound, then the simulation, then the more precise."""
+    """Return the best accepted finding, or None if all were rejected.
+
+    Complete estimates rank above lower bounds, then plain simulation ranks first, then the more precise estimate.
+    """
 
     def rank(finding: Finding) -> tuple[bool, bool, float]:
         assert finding.losses is not None, finding

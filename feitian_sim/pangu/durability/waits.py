@@ -1,8 +1,9 @@
-"""Repair waits: the time from the failure of a piece until its group gets a piece back.
+"""Repair waits: the time from the failure of a piece until a piece of its group is restored.
 
-The wait depends on the source, which decides how soon the failure is known and how much must be repaired. It also depends
-on the *level*, the number of pieces that the group misses, because groups at risk are repaired first. Waits are measured
-by probes: the devices of one, two, ... pieces of a drawn group fail at one instant in the simulation, which repairs them.
+The wait depends on the failure source, which determines how soon the failure is detected and how much must be repaired.
+It also depends on the *level*, the number of pieces missing from the group, because groups at risk are repaired first.
+Waits are measured by probes: a probe picks a random group, fails the devices of one or more of its pieces simultaneously,
+and lets the simulation repair them.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ _LARGE, _ERROR_OF_ONE = 1_000_000, 0.1
 
 @dataclass(frozen=True, slots=True)
 class Waits:
-    """Waits by source and level; infinite for a piece that is not repaired."""
+    """Repair wait times by failure source and number of missing pieces; infinite if never repaired."""
 
     #: float64[sources, levels, QUANTILES], ascending; level 1 is at index 0.
     quantiles_s: Floats
@@ -53,7 +54,7 @@ class Waits:
     cells: Floats = field(default_factory=EVEN.copy)
 
     def drawn(self, sources: Ints, levels: Ints, stream: Stream) -> tuple[Floats, Floats]:
-        """A wait for each source and level, and its likelihood ratio."""
+        """Sample a wait for each (source, level) pair; return the waits and their likelihood ratios."""
         cells, ratios = drawn_cells(self.cells, stream, len(sources))
         if self.is_serial:
             # A repair that waits for another one seldom decides a loss, so it is drawn without bias.
@@ -68,7 +69,10 @@ class Waits:
 
 
 def stated_waits(sources: Sequence[Source], repair: StatedRepair, scrub_s: float) -> Waits:
-    """The waits of a stated repair time. ``scrub_s``: the time in which every piece is checked once; may be infinite."""
+    """Build the wait distributions from a configured repair time.
+
+    ``scrub_s`` is the time needed to check every piece once; it may be infinite.
+    """
     cells = EVEN if isinstance(repair.time, Constant) else TAILED
     stated = repair.time.quantiles(middles(cells)) / SECOND
     rows = [stated + scrub_s * middles(cells) if source.effect == "damage" else stated for source in sources]
@@ -78,7 +82,10 @@ def stated_waits(sources: Sequence[Source], repair: StatedRepair, scrub_s: float
 
 
 def measured_waits(table: PieceTable, sources: Sequence[Source], probe: Probe, scrub_s: float, stream: Stream) -> Waits:
-    """The waits that probes of the simulation show. Damage waits for the scrubber, as in :func:`stated_waits`."""
+    """Measure the wait distributions by injecting failures into the simulation.
+
+    Damaged pieces wait for the scrubber, as in :func:`stated_waits`.
+    """
     levels = max(1, table.scheme.width - table.scheme.data_count)
     quantiles = np.empty((len(sources), levels, QUANTILES))
     known, errors = np.full(len(sources), math.inf), np.zeros((len(sources), levels))
@@ -106,7 +113,10 @@ def measured_waits(table: PieceTable, sources: Sequence[Source], probe: Probe, s
 
 
 def _measured(table: PieceTable, source: Source, level: int, probe: Probe, stream: Stream) -> tuple[Floats, float] | None:
-    """Quantiles of the wait at a level, and the standard error of its mean as a share; None if no group gets there."""
+    """Return the quantiles of the wait at ``level`` and the relative standard error of the mean wait.
+
+    Return None if no group reaches that level.
+    """
     probes: list[Floats] = []
     pieces, error = 0, math.inf
     for group in table.drawn(stream, 1024).tolist():
@@ -135,7 +145,10 @@ def _measured(table: PieceTable, source: Source, level: int, probe: Probe, strea
 
 
 def _inject(table: PieceTable, source: Source, group: int, level: int, stream: Stream) -> Ints | None:
-    """Disks of events that take ``level`` pieces of a group and leave it readable; None if the draw does not."""
+    """Pick disks to fail so that ``group`` loses ``level`` pieces but stays readable.
+
+    Return None if the random draw does not meet these conditions.
+    """
     members = source.member[table.disks[group]]
     hit = np.unique(members[stream.permutation(len(members))[:level]])
     is_hit = np.isin(members, hit)

@@ -34,7 +34,10 @@ class Write:
 
 @dataclass(slots=True)
 class File:
-    """A random access file: the client that has it open, and the writes that each of its blocks may have, in order."""
+    """Model of a random access file: the client that has it open, and each block's possible values.
+
+    The possible values of a block are kept as a list of writes, in order.
+    """
 
     holder: str = ""
     turn: int = 0
@@ -46,12 +49,12 @@ class File:
     late: dict[tuple[str, int], None] = field(default_factory=dict)
 
     def block(self, place: int) -> list[Write]:
-        """The writes that a block may have; at first it was never written."""
+        """Return the writes whose value block ``place`` may hold; an unwritten block holds zeros."""
         return self.blocks.setdefault(place, [Write("(zeros)", 0, 0)])
 
 
 class BlocksAreAsWritten(Invariant):
-    """PG14: contents of random access files."""
+    """PG14: a read of a random access file returns a value that the preceding writes and flushes allow."""
 
     id = "PG14"
     name = "pangu.block-reads-match-writes"
@@ -130,7 +133,10 @@ class BlocksAreAsWritten(Invariant):
 
 
 class FlushedBlocksAreHeld(Invariant):
-    """PG23: the disks of all current replicas, after each flush and at the end. A read checks only one."""
+    """PG23: flushed blocks are on the disks of all current replicas.
+
+    Checked after each flush and at the end of the run, because a read checks only one replica.
+    """
 
     id = "PG23"
     name = "pangu.flushed-blocks-durable"
@@ -157,7 +163,10 @@ class FlushedBlocksAreHeld(Invariant):
 
 
 def _last(writes: list[Write], until_ns: int, turn: int) -> int:
-    """Index of the last write acknowledged by ``until_ns`` in this turn, or else in any; 0 for none."""
+    """Return the index of the last write acknowledged by ``until_ns``, or 0 if there is none.
+
+    Writes made under the open numbered ``turn`` take precedence over all other writes.
+    """
     acknowledged = [place for place, write in enumerate(writes) if write.acknowledged_ns <= until_ns]
     own = [place for place in acknowledged if writes[place].turn == turn]
     return (own or acknowledged or [0])[-1]

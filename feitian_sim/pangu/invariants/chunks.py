@@ -20,7 +20,7 @@ Replica = tuple[str, int]
 
 
 class OnePrimary(Invariant):
-    """PG6: leases."""
+    """PG6: each chunk version has one primary, which orders writes and starts none after its lease ends."""
 
     id = "PG6"
     name = "pangu.one-primary"
@@ -115,7 +115,7 @@ class AcknowledgedIsEverywhere(Invariant):
 
 
 class GrantsAreDurable(Invariant):
-    """PG5D: versions of leases are durable; PG5 checks versions of replicas."""
+    """PG5D: a lease's version is logged before a primary uses it. PG5 checks the versions of replicas."""
 
     id = "PG5D"
     name = "pangu.lease-grants-durable"
@@ -145,7 +145,7 @@ class GrantsAreDurable(Invariant):
 
 
 class RepairKeepsItsPlace(Invariant):
-    """PG12: limits and order of repairs."""
+    """PG12: repairs respect bandwidth and concurrency limits, and chunks with fewer copies go first."""
 
     id = "PG12"
     name = "pangu.repair-limits-and-priority"
@@ -182,7 +182,7 @@ class RepairKeepsItsPlace(Invariant):
 
 
 class ScrubFindsDamage(Invariant):
-    """PG13: scrubbing."""
+    """PG13: damaged replicas are detected within one scrubbing period."""
 
     id = "PG13"
     name = "pangu.scrub-finds-damage"

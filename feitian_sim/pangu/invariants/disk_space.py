@@ -24,9 +24,10 @@ _WORK = (
 
 
 class ReservedSpaceComesBack(Invariant):
-    """PG30: checked at the end, if nothing was written or copied for a third of the bound.
+    """PG30: a chunk server uses exactly as much disk space as its replicas need.
 
-    Not checked if other data holds space for long: the outputs of jobs, and temporary copies of hot chunks.
+    Checked at the end of the run, if nothing was written or copied for a third of ``check.converge``. Not checked if
+    other data holds space for long: the outputs of jobs, and temporary copies of hot chunks.
     """
 
     id = "PG30"

@@ -2,12 +2,12 @@
 
 A drop is checked twice.
 
-When the master decides, the chunk must keep its full number of copies on servers that the master has not declared dead. A
-bad copy counts only if the master could not know: it was damaged or lost, and its server's report has not reached this
-master. A stale copy never counts, nor does one that was never stored or for which this master has sent a drop command.
+When the master orders the drop, the chunk must keep its full number of copies on servers that the master has not declared
+dead. A damaged or lost copy counts only if its server's report has not yet reached this master. A copy never counts if it
+is stale, was never stored, or this master has already ordered it dropped.
 
 When the server drops the replica, time has passed and another master may have decided otherwise. So one copy may be
-missing, beside those that faults have destroyed. This also checks drops that no master requested.
+missing, in addition to those that faults have destroyed. This second check also covers drops that no master requested.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ Replica = tuple[str, int]
 
 
 class _Drops(Invariant):
-    """The decisions of masters to drop replicas or pieces, and what each master could know."""
+    """Base class that checks each order to drop a replica or piece against what the master could know."""
 
     #: Whether it checks pieces of stripes, or replicas of other chunks.
     _of_pieces: ClassVar[bool]
@@ -104,7 +104,7 @@ class _Drops(Invariant):
             self.violate(now_ns, f"{text}, with {left} of {order.wanted} left on live servers: {kept}")
 
     def _flaw(self, server: str, order: trace_facts.DropOrdered, disks: trace_facts.DropSurveyed) -> str:
-        """Why the master must know that it cannot rely on the replica of a server; empty if it may."""
+        """Return why the master should not count the replica on ``server``, or "" if the replica counts."""
         replica = server, order.chunk
         if order.epoch in self._condemned.get(replica, ()):
             return "ordered dropped"
@@ -122,7 +122,10 @@ class _Drops(Invariant):
 
 
 class GoodCopiesStay(_Drops):
-    """PG10, with the rule of PG3 for surplus replicas, and that of PG8 that no chunk of a file is collected."""
+    """PG10: a good replica is dropped only if enough good replicas remain.
+
+    Also covers the rule of PG3 for surplus replicas, and the rule of PG8 that no chunk of a file is garbage-collected.
+    """
 
     id = "PG10"
     name = "pangu.no-unsafe-replica-drops"
@@ -156,7 +159,10 @@ class GoodCopiesStay(_Drops):
 
 
 class PiecesStay(_Drops):
-    """PG18: as PG10, for pieces. A piece has one copy, so the tolerance is one missing piece per stripe."""
+    """PG18: a good copy of a stripe piece is dropped only if another copy remains (PG10 for stripes).
+
+    A piece normally has only one copy, so the check tolerates one missing piece per stripe.
+    """
 
     id = "PG18"
     name = "pangu.no-unsafe-piece-drops"

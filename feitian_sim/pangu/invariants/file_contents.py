@@ -135,11 +135,12 @@ _SHOWN = 120
 
 
 class FileModel:
-    """Reference model of the bytes of all files: what a read may return, by what was sent and acknowledged.
+    """Reference model of file contents: decides from sent and acknowledged writes what a read may return.
 
-    Bytes are described as extents, ``writer#sequence+offset:length``, so that a part of a write differs from the whole.
-    The rules are those of GFS (sec. 2.7.1). Acknowledged bytes stay at their place for every reader. A record may be
-    there more than once, since a failed try may have left it. Between records there is nothing that no client sent.
+    Bytes are described as extents, ``writer#sequence+offset:length``, so that a partial write differs from a complete
+    one. The rules are those of GFS (sec. 2.7.1). Every reader finds acknowledged bytes at their offset. A record may
+    appear more than once, since a failed attempt may have left a copy. Any bytes between records must also have been sent
+    by a client.
     """
 
     def __init__(self) -> None:
@@ -182,7 +183,8 @@ class FileModel:
     def missing(self, chunk: int, content: str, start_bytes: int, end_bytes: int, before_ns: int) -> str:
         """Describe the first extent acknowledged before ``before_ns`` that is missing; empty if there is none.
 
-        ``content`` starts at ``start_bytes``. Extents that start at or after ``end_bytes`` are ignored (-1: none is).
+        ``content`` starts at ``start_bytes``. Extents that start at or after ``end_bytes`` are ignored; -1 means no upper
+        limit.
         """
         found = dict(_placed(content, start_bytes))
         for offset, (since_ns, extent) in self._places.get(chunk, {}).items():

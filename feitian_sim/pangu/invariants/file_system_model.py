@@ -52,7 +52,7 @@ class FileSystem(Deterministic):
         return Tree()
 
     def apply(self, state: Tree, op: str, argument: Any) -> tuple[object, Tree]:
-        """See the table above."""
+        """Apply ``op`` and return its result and the new state; the module docstring lists the operations."""
         if op in ("names", "make_directory", "remove_directory"):
             return self._directory(state, op, argument)
         path, *rest = (argument,) if isinstance(argument, str) else argument
@@ -137,7 +137,7 @@ class FileSystem(Deterministic):
 
 
 def parent(path: str) -> str:
-    """The directory in which a file or a directory is."""
+    """Return the parent directory of a file or directory."""
     return path[: path.rstrip("/").rfind("/") + 1]
 
 

@@ -1,9 +1,10 @@
-"""Reference model of a file system's metadata: applies a list of records one by one.
+"""Reference model of a file system's metadata, which applies log records one by one.
 
-Written from the rules and not from the masters' code: absolute paths, directories end in ``/``, an open chunk belongs to
-one file, versions grow, a sealed chunk does not change, and several files have it only after a snapshot. It reports the
-first rule that a record breaks. After each record it keeps a hash of the tree, to compare masters with. The preloaded
-dataset is left out: a file that is moved or copied out of it counts without its chunks.
+The model is written from these rules, not from the masters' code: paths are absolute, directories end in ``/``, an open
+chunk belongs to one file, versions only grow, a sealed chunk does not change, and files share a chunk only after a
+snapshot. It reports the first rule that a record breaks. After each record it stores a hash of the tree, for comparison
+with the masters' trees. The preloaded dataset is not modeled: a file that is moved or copied out of the dataset is
+tracked without its chunks.
 """
 
 from __future__ import annotations
@@ -35,13 +36,13 @@ class Chunk:
     has_blocks: bool = False
 
     def line(self, number: int) -> str:
-        """The chunk as it enters the hash of the tree."""
+        """Return the text that represents this chunk in the hash of the tree."""
         return f"c {number} {self.version} {self.length_bytes}"
 
 
 @dataclass
 class FileTreeModel:
-    """Directories, files and chunks after a number of records."""
+    """The directories, files and chunks that result from the log records applied so far."""
 
     records: int = 0
     sum: int = 0

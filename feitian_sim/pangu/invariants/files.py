@@ -25,7 +25,10 @@ _EVALUATED = ("read", "write", "append", "block-read", "block-write", "block-flu
 
 
 class NothingAcknowledgedIsLost(Invariant):
-    """PG1: durability. With more lost or damaged disks than the budget, a loss must at least be reported."""
+    """PG1: acknowledged data is never lost.
+
+    If more disks are lost or damaged than the fault budget allows, data may be lost, but the loss must be reported.
+    """
 
     id = "PG1"
     name = "pangu.no-lost-writes"
@@ -76,7 +79,7 @@ class NothingAcknowledgedIsLost(Invariant):
 
 
 class NothingWrongIsRead(Invariant):
-    """PG2: integrity of reads."""
+    """PG2: a read returns the acknowledged bytes or an error, never other bytes."""
 
     id = "PG2"
     name = "pangu.no-corrupt-reads"
@@ -97,7 +100,7 @@ class NothingWrongIsRead(Invariant):
 
 
 class ReplicasComeBack(Invariant):
-    """PG3: checked at the end of a run whose core was healed."""
+    """PG3: every chunk is fully replicated again at the end of a run whose core machines were healed."""
 
     id = "PG3"
     name = "pangu.replication-restored"
@@ -154,10 +157,11 @@ class ReplicasComeBack(Invariant):
 
 
 class ReplicasAreSpread(Invariant):
-    """PG4: spread of replicas.
+    """PG4: the replicas of a chunk are spread over machines and racks.
 
-    Several racks are demanded only where the policy's own rule (``satisfied``) does, and where it had the choice: a
-    policy accepts a worse place rather than none, and a chunk is not moved when a better place appears.
+    Several racks are required only if the placement policy's own rule (``satisfied``) requires them and another rack was
+    available. A policy accepts a worse placement rather than none, and a chunk is not moved when a better placement
+    becomes possible.
     """
 
     id = "PG4"
@@ -192,7 +196,7 @@ class ReplicasAreSpread(Invariant):
 
 
 class VersionsOnlyGrow(Invariant):
-    """PG5: versions of replicas."""
+    """PG5: the version under which a replica is extended never decreases."""
 
     id = "PG5"
     name = "pangu.monotonic-chunk-versions"
@@ -220,7 +224,10 @@ class VersionsOnlyGrow(Invariant):
 
 
 class MastersKnowTheTruth(Invariant):
-    """PG9: checked at the end of a run whose core was healed."""
+    """PG9: every chunk is on at least one of the servers that the master lists for it.
+
+    Checked at the end of a run whose core machines were healed.
+    """
 
     id = "PG9"
     name = "pangu.chunk-locations-accurate"
@@ -240,7 +247,7 @@ class MastersKnowTheTruth(Invariant):
 
 
 class RoomIsKept(Invariant):
-    """PG11: capacity."""
+    """PG11: no machine stores more than the capacity of its disks."""
 
     id = "PG11"
     name = "pangu.disk-capacity"
@@ -256,7 +263,7 @@ class RoomIsKept(Invariant):
 
 
 class FilesAreServedAgain(Invariant):
-    """PG8L: NW15 for files."""
+    """PG8L: new file operations succeed once the core machines are healthy (NW15 for files)."""
 
     id = "PG8L"
     name = "pangu.available"

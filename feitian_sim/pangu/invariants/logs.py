@@ -16,7 +16,7 @@ _LOGS = ("log-history",)
 
 
 class LogsAreWhole(Invariant):
-    """PG15: logs that are recovered or read."""
+    """PG15: reading or recovering a log yields every acknowledged record exactly once and in order."""
 
     id = "PG15"
     name = "pangu.log-files-complete"

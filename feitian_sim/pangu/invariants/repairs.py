@@ -13,9 +13,10 @@ if TYPE_CHECKING:
 
 
 class LostCopiesAreReplaced(Invariant):
-    """PG3c: PG3 and PG20 count the copies on all machines that are up; this only those served to clients.
+    """PG3c: replicas and stripe pieces on a server that stays unreachable are re-created elsewhere.
 
-    It is checked at the end of a run in which no server has joined or left for the bound.
+    PG3 and PG20 count the copies on all machines that are up; this invariant counts only the copies served to clients. It
+    is checked at the end of a run, if no server has joined or left within the convergence time limit.
     """
 
     id = "PG3c"

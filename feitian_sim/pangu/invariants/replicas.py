@@ -1,4 +1,4 @@
-"""Invariants of replicas: what disks hold and servers hand out is compared with what clients were promised.
+"""Invariants of replicas: the bytes stored and served must match the writes acknowledged to clients.
 
 Replicas are never compared with each other, so a mistake that all of them share is found too.
 """
@@ -19,10 +19,11 @@ _KNOWN = "has been known to be damaged"
 
 
 class ReplicasHoldThePromise(Invariant):
-    """PG21: every intact replica, when its chunk is sealed, when it is copied, before a drop, and at the end.
+    """PG21: an intact replica holds only bytes that clients sent, including the acknowledged bytes.
 
-    A replica of an older version may be missing acknowledged bytes, unless the master lists it in the end. Parities are
-    compared with the pieces that they cover (PG19), and blocks of random access files with their writes (PG23).
+    A replica is checked when its chunk is sealed, when it is copied, before it is dropped, and at the end of the run. A
+    replica of an older version may be missing acknowledged bytes, unless the master still lists it at the end. Parities
+    are compared with the pieces that they cover (PG19), and blocks of random access files with their writes (PG23).
     """
 
     id = "PG21"
@@ -62,11 +63,13 @@ class ReplicasHoldThePromise(Invariant):
 
 
 class DamageIsNotServed(Invariant):
-    """PG22: every answer of a chunk server with bytes, whether its reader would notice or not.
+    """PG22: a chunk server never serves damaged data, whether or not the reader would notice.
 
-    Bytes can be right by chance: those under a sector error, and those of a replica that its server has found damaged.
-    A read of records or blocks checks its own part alone, so unnoticed damage of another part does not count.
-    A server must not report a replica as good either once it knows of the damage: the master would trim others for it.
+    Serving bytes under a sector error, or from a replica known to be damaged, is a violation even if the bytes happen to
+    be right. A read of records or blocks verifies only the range read, so undetected damage elsewhere does not count.
+
+    A server also must not report a replica as good once it knows of the damage, because the master could then drop other
+    replicas as surplus.
     """
 
     id = "PG22"

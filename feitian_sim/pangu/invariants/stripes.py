@@ -15,7 +15,7 @@ _CODED = ("pangu.code",)
 
 
 class ParitiesComeFirst(Invariant):
-    """PG17: the record of a stripe lets the master drop replicas, so the parities must be durable before it."""
+    """PG17: parities are durable before their stripe is logged, which lets the master drop replicas."""
 
     id = "PG17"
     name = "pangu.parity-before-commit"
@@ -42,7 +42,7 @@ class ParitiesComeFirst(Invariant):
 
 
 class StripesDecode(Invariant):
-    """PG19: a wrong parity shows in no read until it is needed."""
+    """PG19: the pieces of a stripe are consistent. Reads reveal a wrong parity only once it is needed."""
 
     id = "PG19"
     name = "pangu.stripes-decode"
@@ -59,7 +59,10 @@ class StripesDecode(Invariant):
 
 
 class PiecesComeBack(Invariant):
-    """PG20: as PG3, PG4 and PG9, for stripes; checked at the end of a run whose core was healed."""
+    """PG20: every stripe has all its pieces again, on distinct servers and where the master lists them.
+
+    This is PG3, PG4 and PG9 for stripes. Checked at the end of a run whose core machines were healed.
+    """
 
     id = "PG20"
     name = "pangu.stripes-repaired"

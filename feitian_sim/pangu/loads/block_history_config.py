@@ -1,4 +1,4 @@
-"""Configuration of ``block-history``: clients that take turns with random access files, as a checker needs them."""
+"""Configuration of the ``block-history`` load, whose clients take turns using random access files."""
 
 from __future__ import annotations
 

@@ -25,7 +25,7 @@ _POPULARITY = "Which file: uniform (default), or {kind: zipf, exponent: 0.99}."
 
 
 class ClientLoad(PacedLoad):
-    """What the loads of Pangu clients share."""
+    """Settings common to all loads of Pangu clients."""
 
     traffic_class: TrafficClass = Field(
         default="normal",
@@ -36,7 +36,7 @@ class ClientLoad(PacedLoad):
 
 
 class WriteLoad(ClientLoad):
-    """New files, written from beginning to end."""
+    """A load that creates new files and writes them sequentially."""
 
     kind: Literal["write"]
     file_size: SizeDistribution = Field(description="Size of each file: 1GiB, or a distribution.")
@@ -169,7 +169,7 @@ class FileHistoryRatios(StrictModel):
 
 
 class FileHistoryLoad(HistoryLoad):
-    """Clients of Pangu that work in one directory, whose operations are recorded as a history."""
+    """A load whose Pangu clients work in one directory and record their operations as a history."""
 
     kind: Literal["file-history"]
     ratios: FileHistoryRatios = Field(default_factory=FileHistoryRatios, description="Weights of the operations.")

@@ -1,4 +1,4 @@
-"""What loads of Pangu get from a :class:`LoadContext`: clients, and the files of all loads."""
+"""Helpers that get Pangu clients and the files of each load from a :class:`LoadContext`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class _FilesByLoad(dict[str, OwnFiles]):
 def pangu_clients(
     context: LoadContext, load: str, count: int, traffic_class: TrafficClass = "normal"
 ) -> list[PanguClient]:
-    """Client processes ``load-0``, ``load-1``, ... of a load, on the client machines in turn."""
+    """Create clients named ``load-0``, ``load-1``, ..., assigned round-robin to the client machines."""
     cell = context.cell(PanguCell)
     return [
         cell.client(context.client_machine(number), f"{load}-{number}", load, traffic_class) for number in range(count)
@@ -24,12 +24,12 @@ def pangu_clients(
 
 
 def own_files(context: LoadContext, load: str) -> OwnFiles:
-    """The files that ``load`` makes."""
+    """Return the list of files written by ``load``."""
     return context.shared(_FilesByLoad).setdefault(load, OwnFiles(context.sim))
 
 
 def files(context: LoadContext, load: str, over: str) -> Files:
-    """The files that a load's ``over`` names."""
+    """Return the files selected by ``over``: "dataset", "own", or the name of another load."""
     if over == "dataset":
         return DatasetFiles(context.sim, context.cell(PanguCell))
     return own_files(context, load if over == "own" else over)

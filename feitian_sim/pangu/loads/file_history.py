@@ -50,7 +50,7 @@ class FileHistory(HistoryOfSteps):
         self._recorder.start()
 
     def _write_content(self) -> Steps:
-        """Write the file of which the others are snapshots, with another name after each failure."""
+        """Write the source file for snapshots, retrying under a new name after each failure."""
         number = 0
         while not self._content.triggered:
             path = f"/{self.name}.content-{number}"

@@ -1,12 +1,11 @@
-"""Loads of Pangu clients: ``write``, ``read``, ``append`` and ``mix``, open or closed.
+"""Open-loop and closed-loop loads of Pangu clients: ``write``, ``read``, ``append`` and ``mix``.
 
-A mix may also make snapshots of the files that it appends to and cut them, and rename and delete those that it has
-written.
+A mix may also snapshot and truncate the files that it appends to, and rename and delete the files that it has written.
 
 A closed load is N processes, each of which does one operation after another. An open load starts a process for each
 arrival, whether or not earlier ones have ended. Arrivals beyond ``max_in_flight`` are dropped and counted, so that an
-overloaded system shows as drops and not as an endless queue in the simulator's memory. Clients are spread over the
-client machines in turn.
+overloaded system shows as drops and not as an endless queue in the simulator's memory. Clients are assigned round-robin
+to the client machines.
 """
 
 from __future__ import annotations

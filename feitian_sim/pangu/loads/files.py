@@ -26,7 +26,7 @@ class Files(Protocol):
         ...
 
     def more(self) -> simpy.Event:
-        """An event that happens when a file is added."""
+        """Return an event that fires when a file is added."""
         ...
 
 
@@ -50,7 +50,7 @@ class DatasetFiles:
         return self._cell.dataset_size_bytes(position)
 
     def more(self) -> simpy.Event:
-        """An event that never happens: a dataset does not grow."""
+        """Return an event that never fires, because a dataset does not grow."""
         return self._sim.event()
 
 
@@ -70,7 +70,7 @@ class OwnFiles:
             self._more.succeed()
 
     def take(self, position: int) -> tuple[str, int]:
-        """Take a file out, since it is about to be deleted or renamed; returns its path and size."""
+        """Remove a file that is about to be deleted or renamed from the list; return its path and size."""
         assert len(self._files) > 1, "others wait only for the first file"
         return self._files.pop(position)
 

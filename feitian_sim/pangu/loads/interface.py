@@ -41,7 +41,7 @@ class FileClient(Protocol):
         ...
 
     def snapshot(self, path: str, new_path: str) -> Steps:
-        """Make another file with the same content; the new path must be free."""
+        """Create a copy of the file at ``new_path``, which must not exist."""
         ...
 
     def undelete(self, path: str) -> Steps:
@@ -53,7 +53,7 @@ class FileClient(Protocol):
         ...
 
     def close(self, path: str) -> Steps:
-        """Let others write to the file again."""
+        """Close a file, so that other clients can write to it again."""
         ...
 
     def make_directory(self, path: str) -> Steps:
@@ -77,11 +77,11 @@ class Cell(Protocol):
     """A running Pangu cell."""
 
     def client(self, machine: Machine, name: str, load: str = "", traffic_class: TrafficClass = "normal") -> FileClient:
-        """A client of the cell on ``machine``; its operations carry the name of the load, its transfers the class."""
+        """Return a client on ``machine``, using ``load`` for operations and ``traffic_class`` for transfers."""
         ...
 
     def master_machines(self) -> Sequence[Machine]:
-        """The machines of its masters."""
+        """Return the machines that run the cell's masters."""
         ...
 
     def dataset_paths(self) -> int:

@@ -30,7 +30,7 @@ def _with_codes(steps: Steps) -> Steps:
 
 
 class PanguTenant(Tenant):
-    """Tenant of Pangu."""
+    """The client that creates the Pangu test fixture and sends invalid requests against it."""
 
     undecided = (_NO_ANSWER,)
 
@@ -43,7 +43,7 @@ class PanguTenant(Tenant):
         then()
 
     def make(self) -> Generator[Any, Any, str]:
-        """See :class:`Tenant`. Each try has a new directory, since a request that has failed may take effect later."""
+        """See :class:`Tenant`. Each attempt uses a new directory, since a failed request may take effect later."""
         self._directory = f"/{self.new_name()}/"
         yield from _with_codes(self._make())
         return str((("blocks", "file", "log"), [_BLOCK_BYTES, _BLOCK_BYTES, 0]))

@@ -45,7 +45,7 @@ class LogHistory:
         return self._problems
 
     def _keep_log(self, log: int) -> Steps:
-        """Run one log: each client in turn is its writer for a while."""
+        """Run the workload of one log, rotating the writer role among its clients."""
         config, path = self.config, f"/{self.name}/log-{log}"
         clients = self._clients[log * config.clients : (log + 1) * config.clients]
         terms = self._context.stream(self.name, f"log-{log}", "term")
@@ -71,7 +71,7 @@ class LogHistory:
         return writer
 
     def _append(self, writer: LogWriter, entity: str) -> Steps:
-        """Append until the log is no longer the writer's."""
+        """Append records until ``writer`` loses ownership of the log or the load stops."""
         config, number = self.config, 0
         sizes, pauses = (self._context.stream(self.name, entity, purpose) for purpose in ("size", "think"))
         while self._sim.now < config.stop:

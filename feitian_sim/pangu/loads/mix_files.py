@@ -40,7 +40,10 @@ Sizes = dict[str, Counter[int]]
 
 
 def read_mix(path: Path) -> tuple[OnlineMix, TraceAccount]:
-    """The mix of a file, and what was kept and dropped. Raises ScenarioError for a file without reads and writes."""
+    """Read an operation mix from a file; return it with a tally of the rows kept and dropped.
+
+    Raises ScenarioError if the file contains no reads, writes or appends.
+    """
     account = TraceAccount(remedy="correct the file")
     name = path.name.removesuffix(".gz")
     readers = {".trace": _sector_rows, ".csv": _scsi_rows}
@@ -158,7 +161,11 @@ class _Thread:
 
 
 def _of_filebench(text: str, account: TraceAccount) -> Sizes:
-    """Every thread runs its loop as often as the others; one that waits for a semaphore, as often as that allows."""
+    """Count the operations of a Filebench workload by type and size.
+
+    All threads are assumed to loop at the same rate, except that a thread waiting on a semaphore loops as often as the
+    semaphore allows.
+    """
     filesets, threads = _filebench_threads(_COMMENT.sub("", text))
     waits = {
         op["name"]: (thread, float(op["value"])) for thread in threads for kind, op in thread.ops if kind == "semblock"
@@ -218,7 +225,10 @@ def _filebench_threads(text: str) -> tuple[dict[str, dict[str, str]], list[_Thre
 
 
 def _bytes(text: str) -> float:
-    """``16k``, or the mean of ``cvar(type=cvar-gamma,parameters=mean:16384;gamma:1.5)``."""
+    """Parse a Filebench size such as ``16k`` into bytes.
+
+    For a distribution such as ``cvar(type=cvar-gamma,parameters=mean:16384;gamma:1.5)``, return its mean.
+    """
     mean = re.search(r"mean:(\d+)", text)
     if mean:
         return float(mean[1])
@@ -239,7 +249,10 @@ _SIZE = re.compile(r"sizes=c\((\d+)\)([KMG]?)B")
 
 
 def _of_cosbench(text: str, account: TraceAccount) -> Sizes:
-    """Reads have the size of the objects that were written to prepare the run."""
+    """Count the reads and writes of a COSBench workload by size.
+
+    Reads have the size of the objects written in the prepare stage.
+    """
     sizes: Sizes = {"read": Counter(), "write": Counter()}
     prepared = ""
     for preparing, op, ratio, config in _WORK.findall(_XML_COMMENT.sub("", text)):

@@ -25,7 +25,7 @@ _OPS = ("append", "read", "write", "flush")
 
 
 class OnlineProcesses:
-    """One load: its client processes, and the operations that they share."""
+    """A running online load, which distributes its operations over its client processes."""
 
     def __init__(self, config: OnlineLoad, name: str) -> None:
         self.config = config
@@ -72,7 +72,7 @@ class OnlineProcesses:
         self._sim.process(_execute_and_emit(process.operation(*self._drawn(draws)), ended))
 
     def _drawn(self, draws: Stream) -> tuple[str, int, float]:
-        """The operation, its size, and the quantile of its place in the file."""
+        """Draw an operation; return its type, its size in bytes, and its relative offset in the file (0 to 1)."""
         ends = list(accumulate(getattr(self._mix, op) for op in _OPS))
         chosen = draws.uniform() * ends[-1]
         op = next(op for op, end in zip(_OPS, ends, strict=True) if chosen < end)
@@ -117,7 +117,7 @@ class _Process:
         return made
 
     def _made_as(self, name: str, make: Callable[[str], Steps]) -> Steps:
-        """Make a file, under another name after each failure; returns it with its path."""
+        """Create a file, retrying under a new name after each failure; return the file and its path."""
         attempt = 0
         while True:
             path = f"{self._folder}/{name}-{attempt}"
@@ -128,7 +128,7 @@ class _Process:
                 yield self._sim.timeout(SECOND)
 
     def operation(self, op: str, size_bytes: int, place: float) -> Steps:
-        """Execute an operation; ``place``: the quantile of its offset in the random access file."""
+        """Execute an operation; ``place`` is its relative offset (0 to 1) in the random access file."""
         if not self._made.triggered:
             yield self._made
         if op == "append" and self._log is not None:

@@ -1,7 +1,8 @@
-"""Configuration of online loads: small appends, reads and writes, in a mix that is written out, named, or from a file.
+"""Configuration of online loads: a mix of small appends, reads and writes.
 
-The named mixes are those of published block traces and of benchmarks' configurations. :mod:`.mix_files` has read them,
-and reads others; what it keeps and drops is said there.
+A mix is given inline, by name, or as a file. The named mixes come from published block traces and benchmark
+configurations. They were imported with :mod:`.mix_files`, which also reads mix files and documents what the import keeps
+and drops.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ class OnlineMix(StrictModel):
 
 
 class MixFile(StrictModel):
-    """A block trace or a benchmark's configuration, of which the proportions and sizes are taken."""
+    """A block trace or benchmark configuration that supplies the proportions and sizes of operations."""
 
     file: str = Field(
         min_length=1,

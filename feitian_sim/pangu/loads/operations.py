@@ -1,7 +1,7 @@
-"""Operations on files, drawn before it is known whether they can be executed. Pure.
+"""Random generation of file operations, independent of whether they can be executed. Performs no I/O.
 
-All parameters of an operation are drawn when it is planned, from the load's own streams. So a slow system, a dropped
-arrival or a retry changes no later draw.
+All parameters of an operation are drawn when it is planned, from the load's own random streams. So a slow system, a
+dropped arrival or a retry does not change any later draw.
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ class Operations:
 
 
 def part_of(planned: Planned, file_bytes: int) -> tuple[int, int | None]:
-    """Offset and length of a read of a file of ``file_bytes``; length None for all of it."""
+    """Return the offset and length of a planned read; the length is None if it covers the whole file."""
     if planned.size_bytes is None or planned.size_bytes >= file_bytes:
         return 0, None
     return int(planned.offset_uniform * (file_bytes - planned.size_bytes)), planned.size_bytes

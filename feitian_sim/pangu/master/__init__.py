@@ -1,4 +1,5 @@
 """The Pangu master: namespace, chunk table, leases, repair and moves, over a replicated log.
 
-:mod:`.server` is the process, :mod:`.leader_term` what it does while it is elected, :mod:`.master` decides.
+:mod:`.server` is the process, :mod:`.leader_term` runs one term as the elected leader, and :mod:`.master` holds the
+decision logic.
 """

@@ -1,16 +1,16 @@
 """Requests about random access files: create, open, and reopen after replica failures.
 
 One client at a time has exclusive access to such a file (:mod:`.file_leases`) and sends its writes to all replicas. A
-chunk's version is the fence: it is raised when another client takes the file over, when a replica is excluded and when
-one is added. Each time the remaining replicas take the new version, and from then on reject clients with an older one.
-Then the log names them (:class:`.log_records.VersionRaised`), and only then does the client learn the version. So nothing
-is ever acknowledged without a replica that still counts. Opening a file costs one such round per chunk.
+chunk's version is the fencing token: it is raised when another client takes the file over, and when a replica is excluded
+or added. Each time, the remaining replicas accept the new version and from then on reject clients with an older version.
+The master then logs these replicas (:class:`.log_records.VersionRaised`), and only then tells the client the version. So
+no acknowledged write bypasses a replica that still counts as current. Opening a file costs one such round per chunk.
 
-A client continues only with at least half of the replicas, so with two of three: with one, the next failure could lose
-acknowledged data. Otherwise it waits until the others answer or are replaced.
+A client continues only with at least half of the replicas (two of three), because with a single replica the next failure
+could lose acknowledged data. Otherwise it waits until the other replicas answer or are replaced.
 
-A chunk gets a new replica in the same way: the new server takes the version too, and with it all later writes. Meanwhile
-the older blocks are copied to it. It counts as a replica when it is complete.
+A replica is added in the same way: the new server also accepts the version and receives all later writes, while the older
+blocks are copied to it. It counts as a replica when the copy is complete.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ CopyFailed = Callable[[CloneChunk, CloneFailed, int], list[Effect]]
 
 @dataclass(slots=True)
 class Round:
-    """A round in which the replicas of one chunk take a new version."""
+    """State of one round of messages that raises the version on the replicas of a chunk."""
 
     version: int
     #: The servers that are to keep the chunk.
@@ -62,7 +62,7 @@ class Round:
 
 
 class BlockRequests:
-    """Requests about random access files, and the rounds of their chunks."""
+    """Handles requests about random access files and runs the version changes of their chunks."""
 
     def __init__(
         self,
@@ -89,13 +89,13 @@ class BlockRequests:
         self._granted: dict[int, tuple[int, ...]] = {}
 
     def is_busy(self, chunk: int) -> bool:
-        """Whether the replicas of a chunk are taking a new version."""
+        """Return whether a version change is in progress for the chunk."""
         return chunk in self._rounds
 
     # Requests
 
     def create(self, ticket: int, request: CreateBlocks, now_ns: int) -> list[Effect]:
-        """Create a file with all its chunks, once per token, and open it."""
+        """Create a file with all its chunks and open it. A retry with the same token only opens the file."""
         context, config = self._context, self._context.config
         size_bytes, block_bytes = request.size_bytes, request.block_bytes
         if size_bytes <= 0 or block_bytes <= 0 or size_bytes % block_bytes or config.chunk_size % block_bytes:
@@ -116,7 +116,7 @@ class BlockRequests:
         return effects + self._open_all(ticket, request, now_ns)
 
     def open(self, ticket: int, request: OpenBlocks, now_ns: int) -> list[Effect]:
-        """Grant a file to a client, once per token, and fence the previous holder."""
+        """Grant a client exclusive access to a file and fence the previous holder; grants once per token."""
         self._block_bytes(request.path)
         effects: list[Effect] = []
         if self._files.is_done(request.holder):
@@ -194,7 +194,7 @@ class BlockRequests:
         return self._copy_failed(command, CloneFailed(command.chunk, "its replicas are changing"), now_ns)
 
     def _start(self, chunk: int, failed: tuple[int, ...], now_ns: int, copy: Send | None = None) -> list[Effect]:
-        """Start a round, unless no replica is known."""
+        """Start a round that raises the chunk's version on its replicas; do nothing if no replica is known."""
         context = self._context
         table, known = context.state.chunks, context.locations.servers(chunk)
         length_bytes, floor = int(table.lengths[chunk]), int(table.versions[chunk])
@@ -264,7 +264,7 @@ class BlockRequests:
         return effects
 
     def _settle(self, chunk: int, going: Round, took: tuple[int, ...], now_ns: int) -> list[Effect]:
-        """The replicas that took the version are the chunk; the others are stale, and are replaced."""
+        """Keep the replicas that accepted the new version, and have the others replaced as stale."""
         context = self._context
         context.locations.touch(chunk, now_ns)
         if going.is_new:

@@ -79,7 +79,7 @@ class SealOpenChunk:
 
 @dataclass(slots=True)
 class Grant:
-    """A round of :class:`NewVersion` in progress for one chunk, and the requests that wait for its end."""
+    """An in-progress round of :class:`NewVersion` messages for one chunk, and the requests waiting for it."""
 
     reason: GrantReason
     path: str
@@ -200,7 +200,7 @@ class ChunkRequests:
         return self._raise(ticket, request, chunk, self._context.locations.servers(chunk), now_ns, seal=True)
 
     def open_chunk(self, path: str) -> int | None:
-        """The chunk at the end of a file that is not sealed; None when there is none."""
+        """Return the file's last chunk if it is not sealed, otherwise None."""
         chunks = self._context.state.namespace.chunks(path)
         return chunks[-1] if chunks and not self._context.state.chunks.sealed[chunks[-1]] else None
 
@@ -217,14 +217,14 @@ class ChunkRequests:
         return self._context.log(ChunkAbandoned(request.path, request.finished))
 
     def next_due_ns(self, now_ns: int) -> int | None:
-        """Next time at which a round stops waiting for slow servers, or a chunk of a log is sealed for its repair."""
+        """Return the next time at which a version round times out or a log chunk is to be sealed for repair."""
         if not self._due_ns and not self._to_seal:
             return None
         times = [at_ns for at_ns in self._due_ns.values() if at_ns > now_ns]
         return min([*times, *self._to_seal.values()], default=None)
 
     def wake(self, now_ns: int) -> list[Effect]:
-        """End the rounds that have waited long enough, and seal what is to be repaired or moved."""
+        """End the version rounds that have timed out, and seal the log chunks waiting to be repaired or moved."""
         effects: list[Effect] = []
         for chunk in [chunk for chunk, at_ns in self._due_ns.items() if at_ns <= now_ns]:
             effects += self._advance(chunk, self._grants[chunk], now_ns)
@@ -270,10 +270,10 @@ class ChunkRequests:
         return self._context.log(ChunkSealed(chunk, length_bytes))
 
     def _end_lease(self, chunk: int, now_ns: int) -> None:
-        """End the lease of a chunk that is sealed.
+        """End the lease of a sealed chunk, and mark unreported replicas on the lease's servers as orphans.
 
-        A server that registered before the first write reached it had no replica to report. So it is not counted, but may
-        have one.
+        A server that registered before the first write reached it had no replica to report. The master therefore does not
+        list it, although it may hold a replica.
         """
         context = self._context
         lease, holders = context.leases.end(chunk), context.locations.servers(chunk)
@@ -301,7 +301,7 @@ class ChunkRequests:
         return self._advance(requested.chunk, grant, now_ns)
 
     def _advance(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
-        """End a round when all servers have answered, or when its deadline has passed and enough have."""
+        """End a version round once all servers have answered, or enough have and the deadline has passed."""
         if grant.waiting:
             if now_ns < self._due_ns.get(chunk, now_ns + 1) or self._acknowledged_bytes(chunk, grant) is None:
                 return []
@@ -320,15 +320,15 @@ class ChunkRequests:
         self._context.making.pop(chunk, None)
 
     def _acknowledged_bytes(self, chunk: int, grant: Grant) -> int | None:
-        """The length up to which the servers that took the version have all acknowledged bytes of the chunk.
+        """Return a length that covers all acknowledged bytes, based on the replicas that accepted the version.
 
-        None when there are too few of them to know.
+        Return None if too few replicas accepted the version to determine the length.
         """
         surely = self._needed(chunk) - (self._context.replicas - len(grant.taken))
         return sorted(grant.taken.values(), reverse=True)[surely - 1] if surely > 0 else None
 
     def _needed(self, chunk: int) -> int:
-        """The number of replicas that have an acknowledged byte."""
+        """Return the number of replicas that must store a write before it is acknowledged."""
         replicas = self._context.replicas
         is_direct = chunk in self._context.state.chunks.direct
         return self._context.config.log_file.needed(replicas) if is_direct else replicas
@@ -344,7 +344,10 @@ class ChunkRequests:
         )
 
     def _end_direct(self, chunk: int, grant: Grant) -> list[Effect]:
-        """Let the client write once every replica exists: one created later could miss a version change."""
+        """Finish creating a log chunk: let the client write if all replicas exist, else abandon the chunk.
+
+        A replica created later could miss a version change.
+        """
         state = self._context.state
         silent = [self._context.view.names[server] for server in grant.servers if server not in grant.taken]
         if silent:
@@ -386,7 +389,10 @@ class ChunkRequests:
         return [effect for waiting in grant.tickets for effect in self._handle_again(*waiting, now_ns)]
 
     def _must_be_copied(self, chunk: int) -> bool:
-        """Whether an open chunk must be copied before sealing. Its only replica took a version that fences writers."""
+        """Return whether an open chunk must be copied before sealing, because only one replica responded.
+
+        That replica has accepted a version that fences writers.
+        """
         return self._to_copy.get(chunk) == int(self._context.state.chunks.versions[chunk])
 
     def _may_have_nothing(self, chunk: int, now_ns: int) -> bool:
@@ -400,7 +406,7 @@ class ChunkRequests:
         return context.settled and away < self._needed(chunk) and now_ns >= self._alone_ns
 
     def _lease_raised(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
-        """Every replica has the new version: log it. Only then may there be a primary under it."""
+        """Log the version that all replicas have accepted, and only then grant a lease under that version."""
         logged = self._context.log(VersionRaised(chunk, grant.version))
         self._context.locations.touch(chunk, now_ns)
         ticket, request = grant.tickets[0]
@@ -433,7 +439,7 @@ class ChunkRequests:
         return effects + self._handle_all_again(grant, now_ns)
 
     def _copy_first(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
-        """Copy the only responding replica. Until then the requests are rejected, and clients retry."""
+        """Schedule a copy of the only responding replica, and tell the waiting clients to retry later."""
         self._to_copy[chunk] = int(self._context.state.chunks.versions[chunk])
         self._context.repair.avoid(chunk, (server for server in grant.servers if server not in grant.taken))
         self._context.repair.add([chunk], now_ns)
@@ -511,7 +517,10 @@ class ChunkRequests:
         return self._start(chunk, "seal" if seal else "raise", request, ticket, version, servers, servers, now_ns)
 
     def _knows_all(self, now_ns: int) -> bool:
-        """Whether no more replicas will soon be reported. Writers do not wait for dead servers."""
+        """Return whether all running servers have had time to report their replicas.
+
+        Writers do not wait for dead servers.
+        """
         return self._context.settled or now_ns >= self._reported_ns
 
     def _start(

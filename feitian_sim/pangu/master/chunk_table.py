@@ -1,8 +1,8 @@
 """The chunk table and the locations of replicas: two tables with a row per chunk.
 
 :class:`ChunkTable` is part of the replicated state (version, length, sealed). :class:`Locations` is volatile: it is
-learned from chunk servers and lost with the master's process. Both are numpy arrays, and the death of a server costs
-one pass over an array. A chunk of the dataset takes 7 bytes in both together until something happens to it
+learned from chunk servers and lost with the master's process. Both are numpy arrays, and handling a dead server costs one
+pass over an array. An unmodified chunk of the preloaded dataset takes 7 bytes in total across both tables
 (:mod:`feitian_sim.pangu.columns`).
 """
 
@@ -31,8 +31,8 @@ _FIRST_ROWS = 1024
 class BlockChunk:
     """The additional logged state of a chunk of a random access file.
 
-    All replicas have the same length, whether they have seen the last writes or not. So the log names the servers whose
-    replicas count: those that took the version.
+    All replicas have the same length, whether or not they have seen the last writes. So the log lists the servers with
+    valid replicas: those that accepted the current version.
     """
 
     block_bytes: int
@@ -84,7 +84,7 @@ class ChunkTable:
 
     @property
     def present(self) -> npt.NDArray[np.bool_]:
-        """Whether a file has each chunk, or a stripe needs it."""
+        """Boolean mask of the chunks that are still referenced by a file or needed by a stripe."""
         return self._present[: self.count]
 
     @property
@@ -97,7 +97,7 @@ class ChunkTable:
         return self.stripes is not None and chunk < self.count and bool(self._coded[chunk])
 
     def wanted(self, replicas: int, chunks: slice | Ints = slice(None)) -> Counts | int:
-        """Copies that each of these chunks should have: one if it is coded, else ``replicas``."""
+        """Return the target number of copies of each chunk: 1 if it is erasure-coded, else ``replicas``."""
         return replicas if self.stripes is None else np.where(self.coded[chunks], np.int8(1), np.int8(replicas))
 
     def add(self, chunk: int) -> None:
@@ -108,9 +108,9 @@ class ChunkTable:
         self._present = written(self._present, chunk, True)
 
     def load(self, lengths: npt.NDArray[np.signedinteger]) -> None:
-        """Add sealed chunks of version 1 to an empty table, which shares the array of their lengths.
+        """Load sealed chunks of version 1 into an empty table, without copying the ``lengths`` array.
 
-        Under a code they are stripes, and their parities are added too.
+        With erasure coding, the chunks form stripes, and their parity chunks are added too.
         """
         assert not self.count, "a dataset is loaded into an empty table"
         if self.stripes is not None:
@@ -124,7 +124,7 @@ class ChunkTable:
         self._sealed = self._present = constant(True, self.count, np.bool_)
 
     def seal(self, chunk: int, length_bytes: int, block_bytes: int = 0) -> None:
-        """Close a chunk at this length, or let only its blocks change."""
+        """Seal a chunk at ``length_bytes``. With ``block_bytes``, its blocks can still be overwritten."""
         if block_bytes:
             self.blocks[chunk] = BlockChunk(block_bytes)
             self._unplaced[chunk] = None
@@ -134,12 +134,12 @@ class ChunkTable:
         self.settled.append(chunk)
 
     def reserve(self, count: int) -> None:
-        """Take the numbers below ``count``, without adding chunks."""
+        """Reserve the chunk numbers below ``count`` without adding chunks."""
         self._grow(count)
         self.count = max(self.count, count)
 
     def add_stripe(self, members: tuple[int, ...], servers: tuple[int, ...]) -> None:
-        """Make a stripe of sealed chunks, and of parities whose numbers are reserved."""
+        """Form a stripe from sealed data chunks and from parity chunks whose numbers were reserved earlier."""
         assert self.stripes is not None, "the cell has no code"
         data_count = self.stripes.code.data_count
         longest = int(self._length[list(members[:data_count])].max())
@@ -166,7 +166,10 @@ class ChunkTable:
             self._shared[chunk] = self._shared.get(chunk, 0) + 1
 
     def remove(self, chunk: int) -> list[int]:
-        """Drop a file's reference to a chunk. Returns the chunks no longer needed: none, this one, or its stripe."""
+        """Drop a file's reference to a chunk, and return the chunks that are no longer needed.
+
+        The result is empty, the chunk itself, or all chunks of its stripe.
+        """
         others = self._shared.pop(chunk, 0)
         if others > 1:
             self._shared[chunk] = others - 1
@@ -184,7 +187,7 @@ class ChunkTable:
         return gone
 
     def knows(self, chunk: int) -> bool:
-        """Whether a file has the chunk, or a stripe needs it."""
+        """Return whether the chunk is still referenced by a file or needed by a stripe."""
         return 0 <= chunk < self.count and bool(self._present[chunk])
 
     def is_complete(self, chunk: int) -> bool:
@@ -207,7 +210,10 @@ class ChunkTable:
         return int(self._version.item(chunk))
 
     def counts_on(self, chunk: int, server: int) -> bool:
-        """Whether a replica on this server counts if it has the chunk's version (:class:`BlockChunk`)."""
+        """Return whether ``server`` may hold a valid replica of the chunk (see :class:`BlockChunk`).
+
+        The replica must also have the chunk's current version.
+        """
         return chunk not in self.blocks or server in self.blocks[chunk].servers
 
     def _grow(self, rows: int) -> None:
@@ -246,17 +252,17 @@ class Locations:
             self._absent = grown(self._absent, rows)
 
     def live(self, count: int) -> Counts:
-        """Known good replicas of the first ``count`` chunks."""
+        """Return the number of known good replicas for each of the first ``count`` chunks."""
         self.cover(count)
         return self._live[:count]
 
     def absent(self, count: int) -> Counts:
-        """Replicas on silent servers, of the first ``count`` chunks."""
+        """Return the number of replicas on unresponsive servers for each of the first ``count`` chunks."""
         self.cover(count)
         return self._absent[:count]
 
     def touch(self, chunk: int, now_ns: int) -> None:
-        """Record that the chunk was placed, sealed or cloned now, or got a version."""
+        """Record ``now_ns`` as the last time the chunk was placed, sealed, cloned or given a new version."""
         self.cover(chunk + 1)
         self._touched_ns[chunk] = now_ns
         self._touched_ns.move_to_end(chunk)
@@ -269,11 +275,11 @@ class Locations:
         return np.array([chunk not in touched for chunk in chunks.tolist()], dtype=np.bool_)
 
     def copies(self, chunk: int) -> int:
-        """Known good replicas of one chunk."""
+        """Return the number of known good replicas of a chunk."""
         return int(self._live.item(chunk)) if chunk < len(self._live) else 0
 
     def servers(self, chunk: int) -> tuple[int, ...]:
-        """Servers with a good replica, by place in the row; a new replica takes the first free place."""
+        """Return the servers with a good replica, in slot order; a new replica takes the first free slot."""
         if chunk >= len(self._live):
             return ()
         return _without_gaps(self._servers[chunk].tolist())
@@ -284,7 +290,7 @@ class Locations:
         return list(map(_without_gaps, self._servers[chunks].tolist()))
 
     def add(self, chunk: int, server: int) -> bool:
-        """Note a replica; False when there is no room for more."""
+        """Record a replica on ``server``; return False if the chunk's row has no free slot."""
         self.cover(chunk + 1)
         # A row is a handful of places: a list is searched faster than an array.
         row = self._servers[chunk].tolist()
@@ -301,7 +307,7 @@ class Locations:
         return True
 
     def _add_spare_place(self) -> None:
-        """Add a place to every row: a clone may arrive while a returning server brings its replica back."""
+        """Add a spare slot to every row, since a clone may finish while a lost replica's server returns."""
         self._servers = np.pad(self._servers, ((0, 0), (0, 1)), constant_values=_NOWHERE)
 
     def remove(self, chunk: int, server: int) -> bool:
@@ -327,7 +333,7 @@ class Locations:
         return servers
 
     def load(self, servers: npt.NDArray[np.int32]) -> None:
-        """The replicas of the dataset, one row for each chunk, before any other is known."""
+        """Load the replica locations of the dataset, one row per chunk, into an empty table."""
         assert not self._held, "a dataset is loaded before anything else"
         self._servers = servers.astype(self._servers.dtype)
         if servers.shape[1] < self._width:
@@ -353,12 +359,15 @@ class Locations:
         return self.count_on(server) == len(chunks) and bool(self.are_on(chunks, server).all())
 
     def rows(self, chunks: Ints) -> npt.NDArray[np.signedinteger]:
-        """The places of each of ``chunks``: a server, or -1 for a free place."""
+        """Return the row of replica slots for each of ``chunks``; a slot holds a server, or -1 if it is free."""
         found: npt.NDArray[np.signedinteger] = self._servers[chunks]
         return found
 
     def held_by(self, server: int) -> Ints:
-        """Chunks of which ``server`` holds a good replica, ascending: one pass over all chunks, unless there are none."""
+        """Return the chunks with a good replica on ``server``, in ascending order.
+
+        This scans all chunks, unless the server holds no replica.
+        """
         if not self.count_on(server):
             return np.zeros(0, dtype=np.int64)
         # No server is twice in a row, so no chunk is found twice.
@@ -366,7 +375,7 @@ class Locations:
         return found
 
     def grouped(self, wanted: npt.NDArray[np.bool_], server_count: int) -> list[Ints]:
-        """For each server the chunks among those ``wanted`` that it holds, ascending: all servers in one pass."""
+        """Group the chunks in the mask ``wanted`` by server, in one pass; each group is in ascending order."""
         chunks = np.flatnonzero(wanted)
         rows = self._servers[chunks]
         servers, held = rows.ravel(), np.repeat(chunks, rows.shape[1])
@@ -383,7 +392,10 @@ class Locations:
         return found
 
     def crowded(self, chunks: Ints, domains: Sequence[npt.NDArray[np.int32]]) -> Ints:
-        """Those of ``chunks`` of which two known replicas share one of the domains (racks, say), given by server."""
+        """Return the ``chunks`` that have two known replicas in the same failure domain, such as a rack.
+
+        Each array in ``domains`` maps a server to its domain.
+        """
         rows = self._servers[chunks]
         shared = np.zeros(len(chunks), dtype=np.bool_)
         for domain in domains:
@@ -403,7 +415,7 @@ class Locations:
         self._note(chunks.tolist(), server, -int(np.count_nonzero(hits)))
 
     def add_many(self, chunks: Ints, server: int) -> None:
-        """Note replicas of distinct ``chunks`` on ``server``, where there is room and it is not known."""
+        """Record a replica on ``server`` for each of the distinct ``chunks``, skipping duplicates and full rows."""
         rows = self._servers[chunks]
         free = rows == _NOWHERE
         missing = ~(rows == server).any(axis=1)

@@ -77,7 +77,7 @@ class Coder:
         return min((queue[0][0] for queue in (self._delayed, self._put_off) if queue), default=None)
 
     def open_since(self) -> Iterator[int]:
-        """For each stripe that could be made and is not made yet, since when all its chunks are final."""
+        """Yield, for each stripe that could be encoded but is not yet, the time its last chunk became final."""
         table = self._context.state.chunks
         by_length: dict[int, list[int]] = {}
         for chunk, since_ns in self._since_ns.items():
@@ -87,19 +87,22 @@ class Coder:
             yield from times[self._code.data_count - 1 :: self._code.data_count]
 
     def coming_to(self, server: int) -> list[int]:
-        """The chunks that attempts in progress store on a server."""
+        """Return the chunks that running encoding attempts will store on ``server``."""
         orders = [attempt.order for attempt in self._running.values() if server in attempt.order.targets]
         return [order.stripe.chunks[order.targets.index(server)] for order in orders]
 
     def doubt(self, server: int, chunks: tuple[int, ...] | None = None) -> None:
-        """A server may have lost these chunks (None: any); invalidate the attempts that rely on them."""
+        """Invalidate the encoding attempts that rely on ``chunks`` (None: any) that ``server`` may have lost."""
         for attempt in self._running.values():
             order = attempt.order
             if server in order.targets:
                 attempt.in_doubt |= chunks is None or order.stripe.chunks[order.targets.index(server)] in chunks
 
     def advance(self, now_ns: int) -> list[Effect]:
-        """Start the attempts that can start; called after every input of a settled master. Repair goes first."""
+        """Start encoding the stripes that are due, unless repairs are running.
+
+        Called after every input once the master has settled after its election.
+        """
         for chunk in self._table.final[self._final_seen :]:
             if self._is_replicated(chunk) and chunk not in self._since_ns:
                 self._since_ns[chunk] = now_ns
@@ -128,7 +131,7 @@ class Coder:
         return self._context.repair.is_running(chunk) or self._is_moving(chunk)
 
     def _take(self, due: deque[int], now_ns: int) -> list[int]:
-        """The chunks of the next stripe; none if there are too few that can be coded now."""
+        """Remove and return the next stripe's data chunks from ``due``; empty if too few can be encoded now."""
         context = self._context
         minimum = min(context.replicas, context.config.repair.lazy_below or context.replicas)
         taken: list[int] = []
@@ -236,7 +239,10 @@ class Coder:
 
 
 def _assigned(servers: tuple[int, ...], holders: list[tuple[int, ...]]) -> tuple[int, ...]:
-    """The servers in the order of the pieces, so that many chunks get one of their ``holders``."""
+    """Assign ``servers`` to the pieces of a stripe, preferring a server that already holds the chunk.
+
+    ``holders`` lists the current servers of each data chunk. The result is in piece order.
+    """
     left = list(servers)
     kept: dict[int, int] = {}
     for piece, held in enumerate(holders):

@@ -1,10 +1,10 @@
-"""The commit log of one term: records go to the replicated log, and answers wait until the records are chosen.
+"""The commit log of one term: replies are held back until the preceding records are committed.
 
-The records of one decision are one entry of the log. The core applies them as it decides, so any later answer may rest on
-records that are not chosen yet. An answer therefore waits for all records logged before it. An answer that waits for none
-still needs the assurance that no other master has been elected meanwhile. The replicated log gives it
-(:meth:`ReplicatedLog.read`: at once under the leader's lease, after a round of messages otherwise). A deposed master gets
-neither, so none of its answers leaves.
+The records of one decision form one entry of the replicated log. The master applies them immediately, so any later reply
+may depend on records that are not committed (chosen) yet. A reply therefore waits for all records logged before it. Even
+with no records pending, a reply needs confirmation that no other master has been elected meanwhile.
+:meth:`ReplicatedLog.read` confirms this: at once under the leader's lease, otherwise after a round of messages. A deposed
+master gets neither commits nor confirmations, so it sends no replies.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from feitian_sim.replog import ReplicatedLog
 
 
 class CommitLog:
-    """The log of one term of a master. ``on_lost`` is called once, when the log has, or may have, another leader."""
+    """The log of one term of a master. ``on_lost`` is called once if leadership is, or may be, lost."""
 
     def __init__(self, log: ReplicatedLog, on_lost: Callable[[], object]) -> None:
         self._log = log
@@ -28,21 +28,21 @@ class CommitLog:
         self._held: deque[tuple[int, Callable[[], object]]] = deque()
 
     def append(self, records: tuple[Record, ...]) -> None:
-        """Log records that belong together: all of them are chosen, or none."""
+        """Append ``records`` as one atomic entry: either all of them are committed, or none."""
         if self._ended:
             return
         self._logged += 1
         self._log.propose(records, sum(map(size_bytes, records)), self._was_chosen, self._lost)
 
     def when_durable(self, say: Callable[[], object]) -> None:
-        """Call ``say()`` as soon as all records logged so far are chosen: at once if they are, and this master leads."""
+        """Call ``say()`` once all records logged so far are committed and this master is known to be leader."""
         if self._chosen < self._logged:
             self._held.append((self._logged, say))
         elif not self._ended:
             self._log.read(say, self._lost)
 
     def end(self) -> None:
-        """End the term, dropping the held calls."""
+        """End the term and discard the callbacks that are waiting for a commit."""
         self._ended = True
         self._held.clear()
 

@@ -1,7 +1,7 @@
-"""State that the roles of the master share.
+"""State shared by the components of the master.
 
-It holds the replicated state and, beside it, the volatile one: locations, the view of the servers, leases, the repair
-queue and the failure detector. Each role (files, chunks, replicas) is a class that works on one :class:`MasterContext`.
+It holds the replicated state and the volatile state: replica locations, the view of the servers, leases, the repair queue
+and the failure detector. Each component (files, chunks, replicas) is a class that works on one :class:`MasterContext`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from feitian_sim.runtime.failure_detector import FailureDetector
 
 @dataclass(slots=True)
 class MasterContext:
-    """The state of one master incarnation. All but ``state`` is volatile, and is learned again by the next master."""
+    """The state of one master incarnation. Only ``state`` is durable; the next master rebuilds the rest."""
 
     config: PanguConfig
     #: The replicated state. Only :meth:`log` changes it, so it always reflects all records logged, chosen or not.
@@ -80,31 +80,31 @@ class MasterContext:
 
     @property
     def replicas(self) -> int:
-        """Copies that each chunk should have, unless it is coded."""
+        """The target number of replicas of a chunk that is not erasure-coded."""
         return self.config.replicas
 
     def wanted(self, chunk: int) -> int:
-        """Copies that a chunk should have."""
+        """Return the target number of copies of a chunk: 1 if it is erasure-coded, else the replica count."""
         return 1 if self.state.chunks.is_coded(chunk) else self.config.replicas
 
     def missing(self, chunks: slice | Ints = slice(None)) -> Counts:
-        """Missing copies of each of these chunks; negative if it has too many."""
+        """Return the number of missing copies of each of ``chunks``; negative for a chunk with surplus copies."""
         table = self.state.chunks
         missing: Counts = table.wanted(self.config.replicas, chunks) - self.locations.live(table.count)[chunks]
         return missing
 
     def missing_replicas(self, chunks: slice | Ints = slice(None)) -> int:
-        """Replicas that the complete chunks among these are missing in all."""
+        """Return the total number of missing replicas of ``chunks``, counting only sealed chunks still in use."""
         return int(self.missing(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
 
     def group(self, chunk: int) -> tuple[int, ...]:
-        """The servers to which the placement rule applies: those of a chunk's replicas, or of its whole stripe."""
+        """Return the servers that the placement rule covers: those holding the chunk, or its whole stripe."""
         if self.stripes is not None and self.state.chunks.is_coded(chunk):
             return self.stripes.servers(chunk)
         return self.locations.servers(chunk)
 
     def policy_of(self, chunk: int) -> PlacementPolicy:
-        """The policy for the :meth:`group` of a chunk."""
+        """Return the placement policy that applies to the chunk's :meth:`group` of servers."""
         return self.stripe_policy if self.state.chunks.is_coded(chunk) else self.policy
 
     @property
@@ -113,7 +113,10 @@ class MasterContext:
         return len(self.registered) >= self.view.count - self.state.roster.out_count
 
     def log(self, record: Record, *then: Effect) -> list[Effect]:
-        """Apply and log a record; ``then`` waits until it is durable. Replicas of chunks that it removed are dropped."""
+        """Apply and log a record, and drop the replicas of any chunks that it removes.
+
+        The effects in ``then`` run once the record is durable.
+        """
         removed = self.state.apply(record)
         effects: list[Effect] = [Log(record, then)]
         if removed and self.missing_balance:
@@ -125,15 +128,18 @@ class MasterContext:
         return effects
 
     def drop(self, server: int, chunks: tuple[int, ...]) -> Send:
-        """The command to a server to drop replicas. It is retried if it is lost (:mod:`.orphaned_replicas`)."""
+        """Return a command that tells ``server`` to drop its replicas of ``chunks``.
+
+        A lost command is retried (:mod:`.orphaned_replicas`).
+        """
         self.doubt(server, chunks)
         return Send(server, DropReplicas(chunks, self.incarnation), self.config.client.call_deadline)
 
     def clone_without_use(self, server: int, chunk: int, reply: object, now_ns: int) -> list[Effect]:
-        """Clean up after a clone that produced no counted replica (``reply`` is None without an answer).
+        """Clean up after a clone that produced no usable replica; ``reply`` is None if there was no answer.
 
-        A copy that was made anyway is dropped. If only the answer was lost, the copy may exist and is an orphan. Neither
-        applies to a server that has meanwhile reported a replica that counts.
+        If the copy was made anyway, it is dropped. If there was no answer, the copy may exist and is recorded as an
+        orphan. Nothing is done if the server has meanwhile reported a valid replica.
         """
         if self.state.chunks.knows(chunk) and server in self.locations.servers(chunk):
             return []

@@ -16,7 +16,7 @@ _TIME_DIGITS = 20
 
 
 def hidden_path(tree: Namespace, path: str, now_ns: int) -> str:
-    """A free hidden name for a file that is deleted now."""
+    """Return an unused hidden path under which to keep a file that is deleted at ``now_ns``."""
     while True:
         hidden = f"{DELETED_DIRECTORY}{now_ns:0{_TIME_DIGITS}d}{quote(path, safe='')}"
         if not tree.is_file(hidden):
@@ -25,13 +25,13 @@ def hidden_path(tree: Namespace, path: str, now_ns: int) -> str:
 
 
 def latest(tree: Namespace, path: str) -> str | None:
-    """The hidden name of the file of this path that was deleted last; None when none is left."""
+    """Return the hidden path of the most recently deleted file at ``path``, or None if none is retained."""
     names = [name for name in tree.names_in_order(DELETED_DIRECTORY) if unquote(name[_TIME_DIGITS:]) == path]
     return DELETED_DIRECTORY + max(names) if names else None
 
 
 def oldest(tree: Namespace) -> tuple[str, int] | None:
-    """The hidden name of the file that was deleted first, and when; None when there is no deleted file."""
+    """Return the hidden path and deletion time of the oldest deleted file, or None if there is none."""
     # Files come into the directory in the order of their deletion.
     name = next(iter(tree.names_in_order(DELETED_DIRECTORY)), None)
     return None if name is None else (DELETED_DIRECTORY + name, int(name[:_TIME_DIGITS]))

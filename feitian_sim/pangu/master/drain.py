@@ -1,10 +1,10 @@
-"""Drains: which replica leaves a server next, where it goes, and why one cannot leave.
+"""Drains of chunk servers: selects the next replica to move, and its target.
 
 A drain goes through the server's replicas in rounds. A chunk that cannot move now (it is being written, it is
 under-replicated and is repaired first, or no target obeys the placement rule) is skipped until the next round, so that it
-does not block those behind it (HDFS-17569). When a whole round moved nothing because there were no targets, the drain is
-blocked, and reports the reason. The next rounds then check only the deferred chunks, until a full server has room again
-or a replica of the drain's chunks has moved. No replica is dropped before its copy is elsewhere.
+does not block the chunks behind it (HDFS-17569). If a whole round moves nothing for lack of targets, the drain is blocked
+and reports the reason. Later rounds then check only the deferred chunks, until a full server has room again or a replica
+of the drain's chunks has moved. No replica is dropped before it has been copied elsewhere.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _LATER = "later"
 
 @dataclass(frozen=True, slots=True)
 class Conditions:
-    """Conditions that decide whether the replicas of a server have a place elsewhere."""
+    """Snapshot of the cluster state that determines whether a server's replicas can be moved elsewhere."""
 
     #: The server's chunks, and where their replicas are.
     chunks: Ints
@@ -40,7 +40,7 @@ class Conditions:
     room_bytes: Ints
 
     def same_as(self, others: Conditions) -> bool:
-        """Whether all of them are equal."""
+        """Return whether the chunks, their locations and the free space are the same as in ``others``."""
         return (
             np.array_equal(self.room_bytes, others.room_bytes)
             and np.array_equal(self.chunks, others.chunks)
@@ -88,10 +88,10 @@ class Drains:
         self._drains: dict[int, Drain] = {}
 
     def sync(self) -> list[Drain]:
-        """Start and end drains according to the roster; returns those in progress.
+        """Start and end drains to match the membership roster; return the drains in progress.
 
-        A drained server is drained again if a replica on it counts: its master may have died before sending the drop
-        command.
+        A drained server is drained again if it still holds a valid replica: the previous master may have died before
+        sending the drop command.
         """
         roster, locations = self._context.state.roster, self._context.locations
         leaving = roster.leaving() + [server for server in roster.drained() if locations.count_on(server)]
@@ -104,11 +104,11 @@ class Drains:
         return bool(self._drains)
 
     def next_ns(self) -> int | None:
-        """Latest time of the next check; None if no drain is in progress."""
+        """Return the time by which a drain must next be checked, or None if no drain is in progress."""
         return min((drain.next_ns for drain in self._drains.values()), default=None)
 
     def start_round(self, drain: Drain, now_ns: int) -> None:
-        """Start a round: over all of the server's replicas or, if nothing has changed, over the deferred ones."""
+        """Start a round over all of the server's replicas, or only the deferred ones if nothing has changed."""
         conditions = self._conditions(drain)
         # The place of a piece also depends on the other pieces of its stripe.
         if drain.conditions is None or self._context.stripes is not None or not conditions.same_as(drain.conditions):
@@ -130,19 +130,19 @@ class Drains:
         return Conditions(chunks, locations.rows(chunks), np.where(view.alive & view.accepting, free_bytes, -1))
 
     def move_failed(self, server: int, now_ns: int) -> None:
-        """A move away from a server has failed: pause before the next round, which would repeat it."""
+        """Delay the drain's next round after a failed move off ``server``, so the move is not retried at once."""
         drain = self._drains.get(server)
         if drain is not None:
             drain.progress = False
             drain.next_ns = now_ns + self._retry_ns
 
     def is_empty(self, drain: Drain) -> bool:
-        """Whether no replica is left on the server, or on its way there."""
+        """Return whether the drained server holds no replica and is receiving no clone."""
         view = self._context.view
         return not self._context.locations.count_on(drain.server) and not view.clones_in[drain.server]
 
     def next_move(self, drain: Drain, now_ns: int) -> tuple[Move, int] | None:
-        """The next replica to leave, and the server to copy it from; None when none can leave now."""
+        """Return the next move off the server and the server to copy from, or None if no move can start now."""
         waiting = passed = 0
         while drain.round and waiting < _MAX_WAIT and passed < _MAX_PASS and not self._moves.is_full("drain"):
             chunk = drain.round.popleft()
@@ -172,7 +172,7 @@ class Drains:
         return None
 
     def _choose(self, drain: Drain, chunk: int, now_ns: int) -> tuple[Move, int] | str:
-        """The move of a chunk, or the reason why it cannot move."""
+        """Plan the move of ``chunk``; return the move and the server to copy from, or the reason it cannot move."""
         context = self._context
         holders = context.locations.servers(chunk)
         if len(holders) < context.wanted(chunk) or context.repair.is_running(chunk):

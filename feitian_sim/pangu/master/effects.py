@@ -1,7 +1,7 @@
-"""Effects: what the master's core returns, and its driver (:mod:`.leader_term`) executes.
+"""Effects: the actions that the master's core returns and its driver (:mod:`.leader_term`) executes.
 
-The core applies a record to its state when it returns the :class:`Log`. Effects that depend on the record are in its
-``then`` and cannot happen before the record is durable. Any answer may also depend on earlier records that are not
+The core applies a record to its state when it returns the :class:`Log`. Effects that depend on the record are listed in
+``Log.then`` and cannot happen before the record is durable. Any answer may also depend on earlier records that are not
 durable yet. So the driver holds every :class:`Reply` and :class:`Send` until all records logged before it are durable.
 """
 
@@ -23,9 +23,9 @@ class Reply:
 
 @record
 class Send:
-    """Call a chunk server; its answer comes back through ``Master.answered``, as None when there is none.
+    """Call a chunk server after a delay of ``hold_ns``.
 
-    ``hold_ns`` is waited before the call goes out.
+    The reply is passed to ``Master.answered``, or None if the server does not answer.
     """
 
     server: int
@@ -43,14 +43,14 @@ class Emit:
 
 @record
 class WakeAt:
-    """Call ``Master.wake`` at this time, or as soon as it has passed."""
+    """Call ``Master.wake`` at ``time_ns``, or immediately if that time has passed."""
 
     time_ns: int
 
 
 @record
 class Log:
-    """Write a record, which the core has applied already; ``then`` waits until it is durable."""
+    """Log a record that the core has already applied, and run the ``then`` effects once it is durable."""
 
     record: Record
     then: tuple[Effect, ...]

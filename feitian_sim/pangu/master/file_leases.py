@@ -1,7 +1,8 @@
 """File leases: one client at a time may be the exclusive writer of a file.
 
-The holder is in the log (:class:`.log_records.WriterSet`). The time of its last request is not: a new master gives every
-writer a whole term, as HDFS does. The lease of a client that was silent for a term can be taken by another one.
+The lease holder is logged (:class:`.log_records.WriterSet`), but the time of its last request is not: a new master gives
+every writer a full lease term, as HDFS does. If the holder sends no request for a whole term, another client can take the
+lease.
 """
 
 from __future__ import annotations
@@ -16,9 +17,9 @@ class FileLeases:
         self._last_seen_ns: dict[str, int] = {}
 
     def record_contact(self, client: str, now_ns: int) -> None:
-        """Renew a writer's leases for another term, on any request from it."""
+        """Renew the leases of ``client`` for another term; called on every request from that client."""
         self._last_seen_ns[client] = now_ns
 
     def has_expired(self, client: str, now_ns: int) -> bool:
-        """Whether a writer was silent for a term."""
+        """Return whether ``client`` has sent no request for a whole lease term."""
         return now_ns - self._last_seen_ns.get(client, self._started_ns) >= self._term_ns

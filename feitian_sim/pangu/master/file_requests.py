@@ -58,7 +58,10 @@ class FileRequests:
         return [*self.made(request.path, request.token), Reply(ticket, Done())]
 
     def made(self, path: str, token: str, kind: FileKind = "") -> list[Effect]:
-        """Create a file, once per token, even if it was deleted between the first try and this one."""
+        """Create a file, unless the request with this token was already applied.
+
+        A retry does not re-create the file even if it has been deleted since the first attempt.
+        """
         tree = self._context.state.namespace
         split(path)
         if self.is_done(token):
@@ -77,7 +80,10 @@ class FileRequests:
         return self._context.log(DirectoryMade(request.path, request.token), Reply(ticket, Done()))
 
     def delete(self, ticket: int, request: DeleteFile, now_ns: int) -> list[Effect]:
-        """Remove a file or an empty directory, once per token. A file may keep its chunks for a while (GFS, sec. 4.4)."""
+        """Delete a file or an empty directory, once per token.
+
+        The chunks of a file may be retained for a while before they are reclaimed (GFS, sec. 4.4).
+        """
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         tree = self._context.state.namespace
@@ -102,7 +108,7 @@ class FileRequests:
 
     @property
     def next_due_ns(self) -> int | None:
-        """Next time at which a deleted file loses its chunks; None when there is none."""
+        """The next time at which a deleted file's chunks are reclaimed; None if there is no deleted file."""
         found = oldest(self._context.state.namespace)
         return None if found is None else found[1] + self._context.config.reclaim_after
 
@@ -130,7 +136,7 @@ class FileRequests:
         return self._context.log(Renamed(request.path, new_path, request.token), Reply(ticket, Done()))
 
     def snapshot(self, ticket: int, request: SnapshotFile, now_ns: int) -> list[Effect]:
-        """Make another file with the present content of a file, once per token."""
+        """Create a snapshot of a file at a new path, once per token."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         self._context.state.namespace.chunks(request.path)
@@ -179,7 +185,7 @@ class FileRequests:
     def give(self, path: str, holder: str, token: str, now_ns: int, *, takes_over: bool = False) -> list[Effect]:
         """Make a client the exclusive writer of a file that has no open chunk.
 
-        Raises :class:`NamespaceError` if another client holds the lease, unless the client ``takes_over``.
+        Raises :class:`NamespaceError` if another client holds the lease, unless ``takes_over`` is set.
         """
         if not takes_over:
             self._check_lease(path, self._context.state.namespace.writer(path), holder, now_ns)
@@ -200,7 +206,7 @@ class FileRequests:
         return self._context.log(WriterSet(request.path, "", request.token), Reply(ticket, Done()))
 
     def check_writer(self, path: str, client: str, now_ns: int) -> None:
-        """Raises :class:`NamespaceError` if another client is the file's exclusive writer, or it is a log."""
+        """Raise :class:`NamespaceError` if the file has another exclusive writer or is not an ordinary file."""
         self._check_ordinary(path)
         writer = self._context.state.namespace.writer(path)
         if not writer:
@@ -237,7 +243,7 @@ class FileRequests:
             tree.check_free(path)
 
     def is_done(self, token: str) -> bool:
-        """Whether the attempt with this token has made its change."""
+        """Return whether the request with this idempotency token has already been applied."""
         return bool(token) and self._context.state.retries.knows(token)
 
     def list_directory(self, ticket: int, request: ListDirectory) -> list[Effect]:
@@ -248,7 +254,7 @@ class FileRequests:
         return [Reply(ticket, DirectoryListed(names))]
 
     def locate(self, ticket: int, request: Locate, now_ns: int) -> list[Effect]:
-        """Places of the chunks of a file: their replicas, and temporary copies of hot ones."""
+        """Reply with the locations of a file's chunks, including temporary copies of hot chunks."""
         chunks = self._context.state.namespace.chunks(request.path)
         table, locations = self._context.state.chunks, self._context.locations
         lengths = self._context.state.namespace.lengths(request.path, table.lengths)
@@ -276,5 +282,5 @@ class FileRequests:
 
 
 def client_of(holder: str) -> str:
-    """The client name in a lease holder, which may end in ``~`` and the number of an open handle."""
+    """Return the client name in ``holder``, without the optional ``~<handle number>`` suffix."""
     return holder.partition("~")[0]

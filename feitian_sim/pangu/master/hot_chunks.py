@@ -1,9 +1,10 @@
-"""Hot chunks: which servers get temporary copies of chunks that many clients read. Pure.
+"""Hot chunks: chooses servers for temporary copies of chunks that many clients read. Performs no I/O.
 
-Each report of a server that a chunk is hot there leads to one more copy. So copies double from window to window until
-no server has more readers than it should, or the limit is reached. Only sealed chunks are copied: their bytes do not
-change. A copy is no replica: it is in no report and no log, it does not count for durability, and repair and balancing
-do not see it. Clients learn of it beside the replicas, as long as it is read. A new master knows of none.
+Each time a server reports a chunk as hot, the master adds one copy. So the copies double in every reporting window until
+no server has too many readers, or the limit is reached. Only sealed chunks are copied, because their bytes do not change.
+A temporary copy is not a replica: it appears in no chunk report and no log, does not count for durability, and is
+invisible to repair and balancing. Clients get its location along with those of the replicas, as long as it is being read.
+A new master does not know about earlier temporary copies.
 """
 
 from __future__ import annotations
@@ -97,7 +98,7 @@ class HotChunks:
             yield from here.coming.values()
 
     def _of(self, chunk: int, now_ns: int) -> _Copies:
-        """Copies of the chunk's present version; those of older versions or no longer read are forgotten."""
+        """Return the temporary copies of the chunk's current version, discarding outdated and idle copies."""
         version = int(self._context.state.chunks.versions[chunk])
         here = self._copies.get(chunk)
         if here is None or here.version != version:
@@ -113,7 +114,10 @@ class HotChunks:
         self._on[server] -= 1
 
     def _target(self, taken: tuple[int, ...], length_bytes: int) -> int | None:
-        """The server for another copy: prefer racks with few copies (clients read nearby), then servers with few."""
+        """Choose the server for another temporary copy, or return None if no server can take it.
+
+        Racks with few copies are preferred, since clients read nearby, and then servers with few copies.
+        """
         view = self._context.view
         racks: dict[int, int] = {}
         for server in taken:

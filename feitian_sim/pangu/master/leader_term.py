@@ -1,9 +1,9 @@
-"""The term of the active master, from its election until it dies or is deposed; drives the core (:mod:`.master`).
+"""The term of the active master, from its election until it dies or is deposed.
 
-The core decides; this module executes its effects. The state came from the replicated log, and new records go there. No
-answer and no command leaves before the records on which it may depend are chosen and no other master can have been
-elected (:mod:`.commit_log`). When the term ends, all its work in progress is cancelled, and waiting callers learn that
-this master is no longer the active one.
+The core (:mod:`.master`) makes the decisions, and this module executes their effects. The state comes from the replicated
+log, and new records are appended to that log. A reply or command is sent only when the records that it may depend on are
+committed and no other master can have been elected (:mod:`.commit_log`). When the term ends, all its work in progress is
+cancelled, and waiting callers learn that this master is no longer the active one.
 """
 
 from __future__ import annotations
@@ -55,11 +55,11 @@ class LeaderTerm:
 
     @property
     def epoch(self) -> int:
-        """Larger than that of any master before."""
+        """This term's fencing token, which is larger than that of every earlier master."""
         return self.core.context.incarnation
 
     def serve(self, call: IncomingCall) -> None:
-        """Decide about a request."""
+        """Pass a request to the master's core and execute the resulting effects."""
         self._tickets += 1
         self._calls[self._tickets] = call
         if self._is_traced and (received := master_report_fact(self.core.context, call.message)) is not None:

@@ -1,8 +1,8 @@
-"""Chunk leases: which replica of a chunk orders its writes (the primary), and until when (GFS, section 3.1).
+"""Chunk leases: which replica of a chunk orders its writes (the primary), and until when.
 
-There is at most one primary per chunk and version. A lease is granted only under a version that is durable and that
-every replica has taken. So a primary of an older version can no longer complete a write. Which replicas must take a
-version before a lease is granted, and when, is in :mod:`.chunk_requests`.
+See GFS, section 3.1. There is at most one primary per chunk and version. A lease is granted only under a version that is
+durable and that every replica has accepted. So a primary of an older version can no longer complete a write.
+:mod:`.chunk_requests` decides when the version is raised and which replicas must accept it.
 """
 
 from __future__ import annotations

@@ -16,7 +16,7 @@ _BYTES_PER_PIECE = 12
 
 @record
 class FileCreated:
-    """An empty file, and the directories above it, exist; ``token`` names the attempt that made it."""
+    """Log record: an empty file and its parent directories were created by the request with ``token``."""
 
     path: str
     token: str = ""
@@ -25,7 +25,7 @@ class FileCreated:
 
 @record
 class DirectoryMade:
-    """A directory, and those above it, exist; ``token`` names the attempt that made it."""
+    """Log record: a directory and its parents were created by the request with ``token``."""
 
     path: str
     token: str = ""
@@ -33,7 +33,7 @@ class DirectoryMade:
 
 @record
 class Deleted:
-    """A file or an empty directory is gone; ``token`` names the attempt that removed it."""
+    """Log record: a file or an empty directory was deleted by the request with ``token``."""
 
     path: str
     token: str = ""
@@ -41,7 +41,7 @@ class Deleted:
 
 @record
 class Renamed:
-    """A file has another path; ``token`` names the attempt that gave it."""
+    """Log record: a file was renamed to ``new_path`` by the request with ``token``."""
 
     path: str
     new_path: str
@@ -50,7 +50,7 @@ class Renamed:
 
 @record
 class Truncated:
-    """A file has only its first ``left_bytes``; ``token`` names the attempt that cut it."""
+    """Log record: a file was truncated to its first ``left_bytes`` bytes by the request with ``token``."""
 
     path: str
     left_bytes: int
@@ -59,7 +59,10 @@ class Truncated:
 
 @record
 class SnapshotMade:
-    """Another file has the chunks of a file, all of them sealed; ``token`` names the attempt that made it."""
+    """Log record: ``new_path`` was created as a snapshot of ``path`` by the request with ``token``.
+
+    The two files share their chunks, all of which are sealed.
+    """
 
     path: str
     new_path: str
@@ -68,7 +71,10 @@ class SnapshotMade:
 
 @record
 class WriterSet:
-    """A file lease: ``writer`` alone may write to the file; empty: any client may. ``token`` names its attempt."""
+    """Log record: ``writer`` was granted the file's write lease by the request with ``token``.
+
+    An empty ``writer`` releases the lease, so that any client may write.
+    """
 
     path: str
     writer: str
@@ -77,7 +83,7 @@ class WriterSet:
 
 @record
 class FileSealed:
-    """A log file is complete: nothing is added to it any more. ``token`` names the attempt that sealed it."""
+    """Log record: a log file was sealed against further appends by the request with ``token``."""
 
     path: str
     token: str = ""
@@ -93,7 +99,10 @@ class ChunkAdded:
 
 @record
 class ChunkSealed:
-    """A chunk ends: nothing is added to it any more. In a random access file, its blocks can be overwritten."""
+    """Log record: a chunk was sealed and can no longer grow.
+
+    In a random access file, its blocks can still be overwritten.
+    """
 
     chunk: int
     length_bytes: int
@@ -103,7 +112,7 @@ class ChunkSealed:
 
 @record
 class ChunkAbandoned:
-    """A chunk that holds nothing acknowledged is out of its file."""
+    """Log record: a chunk with no acknowledged data was removed from its file."""
 
     path: str
     chunk: int
@@ -111,9 +120,9 @@ class ChunkAbandoned:
 
 @record
 class VersionRaised:
-    """A chunk has a new version; replicas of older ones are stale.
+    """Log record: a chunk's version was raised, which makes replicas of older versions stale.
 
-    ``servers``: for a chunk of a random access file, the only ones whose replicas count from now on.
+    For a chunk of a random access file, only the replicas on ``servers`` are valid from now on.
     """
 
     chunk: int
@@ -123,14 +132,17 @@ class VersionRaised:
 
 @record
 class ChunksReserved:
-    """The numbers of chunks below ``count`` are taken: servers may store parities under the new ones."""
+    """Log record: chunk numbers below ``count`` are reserved, so servers may use the new ones for parities."""
 
     count: int
 
 
 @record
 class StripeAdded:
-    """Chunks and their parities are a stripe; each piece is synced on its server, and needs no other replica."""
+    """Log record: data and parity chunks now form a stripe.
+
+    Each piece is synced on its server and needs no other replica.
+    """
 
     chunks: tuple[int, ...]
     servers: tuple[int, ...]
@@ -138,9 +150,9 @@ class StripeAdded:
 
 @record
 class ServerModeSet:
-    """The operator, or a drain that ended, has changed the membership of a server.
+    """Log record: a server's membership mode was changed by the operator or by a completed drain.
 
-    ``token`` identifies the operator's command and the server in it.
+    ``token`` identifies the combination of the operator's command and this server.
     """
 
     server: int
@@ -169,7 +181,7 @@ Record = (
 
 
 def size_bytes(record: Record) -> int:
-    """Bytes of a record in the log: its paths and the name of a writer, or its pieces, beside a fixed part."""
+    """Return a record's size in the log: a fixed part plus its paths and writer name, or its stripe pieces."""
     if isinstance(record, StripeAdded):
         return _FIXED_BYTES + _BYTES_PER_PIECE * len(record.chunks)
     return _FIXED_BYTES + sum(len(getattr(record, name, "")) for name in ("path", "new_path", "writer"))

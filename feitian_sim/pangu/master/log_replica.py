@@ -1,8 +1,8 @@
-"""The state machine that the replicated log feeds on each master: the records, and the resulting state.
+"""The state machine that receives the records of the replicated log on each master.
 
-Every master, active or on standby, receives the records as they are chosen. A standby builds its state from them lazily,
-on request. The result is that of applying each record at its time, and the simulation is spared the work; the replicated
-log charges the simulated CPU for each record.
+Every master, active or standby, receives the records as they are committed. A standby builds its state from them lazily,
+on request. This saves simulation time and gives the same result as applying each record on arrival; the replicated log
+still charges simulated CPU time for each record.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from feitian_sim.pangu.master.replicated_state import MasterState
 
 
 class MasterLog:
-    """The records chosen so far on one master (a :class:`feitian_sim.replog.StateMachine`).
+    """The records committed so far on one master (a :class:`feitian_sim.replog.StateMachine`).
 
-    ``origin`` gives the state before the first record: the preloaded dataset.
+    ``origin`` returns the state before the first record: the preloaded dataset.
     """
 
     def __init__(
@@ -36,7 +36,7 @@ class MasterLog:
         self._on_record = on_record
 
     def apply(self, _: int, command: Any) -> None:
-        """Take the next records: those of one decision."""
+        """Append the records of one committed log entry."""
         for record in command:
             self._records.append(record)
             self._chunks += isinstance(record, ChunkAdded)
@@ -44,12 +44,12 @@ class MasterLog:
                 self._on_record(len(self._records), record)
 
     def image(self) -> tuple[Any, int]:
-        """The snapshot: the records, which represent the resulting state, and the size of that state in bytes."""
+        """Return a snapshot, represented by the records so far, and the size in bytes of the resulting state."""
         return (tuple(self._records), self._chunks), self.size_bytes
 
     @property
     def size_bytes(self) -> int:
-        """Size of the state that the records make."""
+        """Size in bytes of the state that results from applying the records."""
         return self._chunks * self._bytes_per_chunk
 
     def restore(self, image: Any) -> None:
@@ -65,11 +65,11 @@ class MasterLog:
 
     @property
     def count(self) -> int:
-        """Records so far."""
+        """The number of records committed so far."""
         return len(self._records)
 
     def state(self) -> MasterState:
-        """The state that the records make; read-only."""
+        """Return the state that results from applying all records; callers must not modify it."""
         if self._state is None:
             self._state = self._origin()
         for record in self._records[self._state.records_applied :]:
@@ -77,6 +77,6 @@ class MasterLog:
         return self._state
 
     def fresh_state(self) -> MasterState:
-        """Hand the state over to a master that starts its term and will modify it."""
+        """Return the state and transfer its ownership to a newly elected master, which will modify it."""
         state, self._state = self.state(), None
         return state

@@ -28,14 +28,17 @@ class LogRequests:
         self._chunks = chunks
 
     def create(self, ticket: int, request: CreateLog) -> list[Effect]:
-        """Create a log file for one writer, once."""
+        """Create a log file owned by one writer; a retry has no further effect."""
         made = self._files.made(request.path, request.client, "log")
         if not made:
             return [Reply(ticket, Done())]
         return made + self._context.log(WriterSet(request.path, request.client), Reply(ticket, Done()))
 
     def recover(self, ticket: int, request: RecoverLog, now_ns: int) -> list[Effect]:
-        """Hand a log to another writer, once. The open chunk is sealed first, which fences the previous writer."""
+        """Transfer a log to a new writer; a retry has no further effect.
+
+        The open chunk is sealed first, which fences the previous writer.
+        """
         if self._context.state.retries.knows(request.client):
             return [Reply(ticket, Done())]
         self._check(request.path)
@@ -45,13 +48,13 @@ class LogRequests:
         return self._context.log(WriterSet(request.path, request.client, request.client), Reply(ticket, Done()))
 
     def extend(self, ticket: int, request: ExtendLog, now_ns: int) -> list[Effect]:
-        """Seal the chunk that the writer leaves, and add a new one."""
+        """Seal the log's current chunk and add a new chunk."""
         self._check(request.path, request.client)
         waits, effects = self._leave(ticket, request, now_ns)
         return effects if waits else effects + self._chunks.place(ticket, request, now_ns)
 
     def seal(self, ticket: int, request: SealLog, now_ns: int) -> list[Effect]:
-        """Seal a log for good, once."""
+        """Seal a log permanently; a retry has no further effect."""
         token = f"{request.client}~sealed"
         if self._context.state.retries.knows(token):
             return [Reply(ticket, Done())]
@@ -60,10 +63,10 @@ class LogRequests:
         return effects if waits else effects + self._context.log(FileSealed(request.path, token), Reply(ticket, Done()))
 
     def _leave(self, ticket: int, request: ExtendLog | SealLog, now_ns: int) -> tuple[bool, list[Effect]]:
-        """Seal the open chunk of the file; also returns whether the request must wait for that.
+        """Seal the file's open chunk; return whether the request must wait for the seal, and the effects.
 
-        It waits if the chunk is not the one that the writer leaves, but one whose allocation reply was lost; or if the
-        chunk is being sealed for another reason.
+        The request waits if the open chunk is not ``request.finished`` (the reply that allocated it was lost), or if the
+        chunk is already being sealed for another reason.
         """
         chunk = self._chunks.open_chunk(request.path)
         if chunk is None:
@@ -73,7 +76,7 @@ class LogRequests:
         return True, self._chunks.close(ticket, request, now_ns) or []
 
     def _check(self, path: str, client: str = "") -> None:
-        """Raises :class:`NamespaceError` unless the log is there, is not sealed, and has this writer, if one is given."""
+        """Raise :class:`NamespaceError` unless ``path`` is an unsealed log, owned by ``client`` if given."""
         tree = self._context.state.namespace
         tree.chunks(path)
         if tree.kind(path) != "log":

@@ -1,9 +1,9 @@
-"""The master's core: every decision of Pangu's metadata server, as pure code without clock, disk or network.
+"""The master's core: the decision logic of Pangu's metadata server, without clock, disk or network.
 
-Requests, replies of chunk servers and the present time come in; effects come out
-(:mod:`feitian_sim.pangu.master.effects`). Each role is a class of its own: files, open chunks, replicas, repair, moves,
-coding, hot chunks and cluster membership. This class passes each input to its role and keeps the repair slots
-filled.
+Its inputs are requests, replies of chunk servers and the current time; its outputs are effects
+(:mod:`feitian_sim.pangu.master.effects`). Separate classes handle files, open chunks, replicas, repair, moves, coding,
+hot chunks and cluster membership. :class:`Master` dispatches each input to the responsible class and keeps the repair
+slots filled.
 """
 
 from __future__ import annotations
@@ -85,7 +85,7 @@ _CLONE_TIMEOUT = 10
 
 
 class Master:
-    """Master, in one incarnation. ``state`` is the replicated state that its log gave it."""
+    """The decision logic of one master incarnation. ``state`` is the state recovered from the log."""
 
     def __init__(
         self,
@@ -134,7 +134,7 @@ class Master:
     # Inputs
 
     def adopt(self, used_bytes: Sequence[int], runs: Sequence[bool]) -> None:
-        """Count every server that runs as registered (the preloaded cluster), without waiting for its report."""
+        """Register every running server of a preloaded cluster without waiting for its chunk report."""
         view = self.context.view
         view.used_bytes[:] = used_bytes
         for server in range(view.count):
@@ -144,11 +144,11 @@ class Master:
         self.context.settled = True
 
     def knows(self, report: Holdings) -> bool:
-        """Whether a periodic report would change nothing."""
+        """Return whether a periodic chunk report would leave the master's state unchanged."""
         return self._replicas.knows(report)
 
     def handle(self, ticket: int, message: Any, now_ns: int) -> list[Effect]:
-        """Handle a request. Its reply is among the effects, or among those of a later input."""
+        """Handle a request and return the effects. The reply may be deferred to the effects of a later input."""
         try:
             effects = self._handle(ticket, message, now_ns)
         except NamespaceError as error:
@@ -261,11 +261,11 @@ class Master:
         return []
 
     def record_contact(self, server: int, at_ns: int) -> None:
-        """An elided heartbeat arrived at ``at_ns``."""
+        """Record a heartbeat from ``server`` at ``at_ns`` that was not simulated as a message."""
         self.context.detector.record_contact(server, at_ns)
 
     def elide(self, server: int, elided: bool, now_ns: int) -> list[Effect]:
-        """Elide the heartbeats of a server from now on, or simulate them again."""
+        """Stop (``elided=True``) or resume simulating the heartbeats of ``server`` as messages."""
         self.context.detector.elide(server, elided)
         return [] if elided else self._advance([], now_ns)
 
@@ -289,7 +289,10 @@ class Master:
         return self._advance(effects, now_ns)
 
     def open_repairs(self) -> Iterator[Unfinished]:
-        """Under-replicated chunks, with since when; also those without a live replica, unless they are lost."""
+        """Yield the under-replicated chunks as unfinished repairs, grouped by start time.
+
+        Chunks without a live replica are included, unless they are lost.
+        """
         found = [*self._replicas.unavailable_since(), *self.context.repair.open_since()]
         found += ((chunk, since_ns) for _, chunk, since_ns in self._retries)
         repairs: dict[int, int] = {}
@@ -300,14 +303,17 @@ class Master:
             yield Unfinished(Repair.kind, "", "", since_ns, chunks)
 
     def repair_state(self) -> tuple[int, int]:
-        """The clones in progress, and what other chunks wait for (:attr:`.RepairPlanner.waits_for`)."""
+        """Return the number of running clones and the limit that holds back the queued repairs.
+
+        See :attr:`.RepairPlanner.waits_for`.
+        """
         running, waits_for = self.context.repair.running_count, self.context.repair.waits_for
         if self._retries and not running and waits_for == repair_limits.NONE:
             return 0, repair_limits.RETRIES
         return running, waits_for
 
     def open_moves(self) -> Iterator[Unfinished]:
-        """Moves, copies of hot chunks and stripes in progress, each with its start."""
+        """Yield the unfinished moves, hot-chunk copies and stripe encodings, each with its start time."""
         for moving in self._migration.moves.all():
             yield Unfinished(ReplicaMoved.kind, moving.reason, "", moving.started_ns, 1)
         for since_ns in self._hot.open_since():
@@ -353,7 +359,7 @@ class Master:
         return [*self._coder.coming_to(server), *self.context.repair.coming_to(server), *moved]
 
     def _copy_ended(self, requested: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
-        """A clone has arrived or failed, for a repair or a move; ``reply`` is None without an answer."""
+        """Handle the result of a clone for a repair or a move; ``reply`` is None if there was no answer."""
         if requested.moving:
             return self._migration.ended(requested, reply, now_ns)
         self._migration.slots_changed()
@@ -429,7 +435,10 @@ class Master:
             self.context.repair.add([chunk], now_ns)
 
     def _advance(self, effects: list[Effect], now_ns: int) -> list[Effect]:
-        """After every input: settle a new master, fill the repair slots, start moves, and set the next wake-up."""
+        """Start any repairs, moves and encodings that can run, and set the next wake-up; runs after every input.
+
+        A new master starts this work only once it is settled: every server has registered or been declared dead.
+        """
         if not self.context.settled:
             expected = self.context.view.count - self.context.state.roster.out_count
             if len(self.context.registered) + len(self._given_up) >= expected:
@@ -472,11 +481,14 @@ class Master:
         return effects
 
     def _is_changing(self, chunk: int, now_ns: int) -> bool:
-        """Whether a chunk cannot be cloned now: a client may be adding to it, or its replicas take a new version."""
+        """Return whether the chunk may be receiving writes or changing version, and so cannot be cloned now."""
         return self._blocks.is_busy(chunk) or self._chunks.is_being_written(chunk, now_ns)
 
     def _prepared(self, effect: Effect, now_ns: int) -> list[Effect]:
-        """The effect; before a clone of a chunk whose blocks are overwritten, its target must take new writes."""
+        """Return ``[effect]``, unless the effect clones a chunk of a random access file.
+
+        In that case, first start the version change that makes the clone's target receive new writes.
+        """
         if effect.__class__ is not Send or not isinstance(effect.message, CloneChunk):
             return [effect]
         has_blocks = effect.message.chunk in self.context.state.chunks.blocks

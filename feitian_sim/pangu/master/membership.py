@@ -24,7 +24,7 @@ _OUT = ("absent", "retired")
 
 
 class Roster:
-    """The servers that are not in service, each with its mode and since when."""
+    """Membership table: the mode of each server that is not in service, and the time the mode was set."""
 
     def __init__(self) -> None:
         self._modes: dict[int, tuple[Mode, int]] = {}
@@ -50,7 +50,7 @@ class Roster:
 
     @property
     def out_count(self) -> int:
-        """Servers that are absent on purpose."""
+        """The number of servers that are intentionally absent: not added yet, or retired."""
         return sum(mode in _OUT for mode, _ in self._modes.values())
 
     def leaving(self) -> list[int]:
@@ -58,7 +58,7 @@ class Roster:
         return [server for server, (mode, _) in self._modes.items() if mode in ("draining", "decommissioning")]
 
     def drained(self) -> list[int]:
-        """Servers that have been drained and stay on."""
+        """Return the servers that have been drained but remain switched on."""
         return [server for server, (mode, _) in self._modes.items() if mode == "drained"]
 
     def accepting(self, count: int) -> npt.NDArray[np.bool_]:

@@ -33,7 +33,10 @@ class RosterRequests:
         self._context = context
 
     def change(self, ticket: int, request: ChangeMembership, now_ns: int) -> list[Effect]:
-        """Apply a command to all its servers at once, once per token; the reply lists rejections with reasons."""
+        """Apply a membership change to all listed servers at once; a retry has no further effect.
+
+        The reply lists the servers for which the change was rejected, with the reasons.
+        """
         state = self._context.state
         effects: list[Effect] = []
         rejected = []

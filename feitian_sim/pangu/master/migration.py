@@ -33,7 +33,7 @@ _MAX_CHECKS = 8
 
 
 class Migration:
-    """All moves of one master."""
+    """Schedules and tracks one master's replica moves for rebalancing and drains."""
 
     def __init__(
         self,
@@ -61,14 +61,14 @@ class Migration:
         self.roster_changed()
 
     def roster_changed(self) -> None:
-        """The membership of servers has changed."""
+        """Update the drains and the set of servers that accept replicas after a membership change."""
         view = self._context.view
         view.accepting[:] = self._context.state.roster.accepting(view.count)
         self._drains.sync()
         self._changed = True
 
     def slots_changed(self) -> None:
-        """A repair has ended: its servers may take part in moves again."""
+        """Note that server slots may have been freed, so that waiting moves are checked again."""
         self._changed = True
 
     def _after(self, now_ns: int) -> int:
@@ -77,7 +77,10 @@ class Migration:
     # Starting moves
 
     def advance(self, now_ns: int) -> list[Effect]:
-        """After every input of a settled master: plan if due, start eligible moves, and set the next wake-up."""
+        """Run the rebalancer if it is due, start eligible moves, and set the next wake-up.
+
+        Called after every input once the master has settled after its election.
+        """
         effects: list[Effect] = []
         if self._plans_ns is None and not self._changed and not self._drains.any:
             return effects
@@ -98,7 +101,7 @@ class Migration:
         return effects
 
     def situation(self) -> Situation:
-        """View by which the rebalancer decides: the cluster as it will be when the moves in progress have ended."""
+        """Return the rebalancer's input: the cluster as it will be once the running moves have finished."""
         context = self._context
         ahead = context.view.copy()
         in_flight = [running.move for running in self.moves.all()]
@@ -120,7 +123,7 @@ class Migration:
         )
 
     def _movable(self) -> Callable[[int], Ints]:
-        """A function that gives the chunks that can leave a server; its first call finds those of all servers."""
+        """Return a function that lists the movable chunks of a server; its first call indexes all servers."""
         groups: list[Ints] = []
 
         def of(server: int) -> Ints:
@@ -233,7 +236,7 @@ class Migration:
     # Ending moves
 
     def ended(self, requested: CloneChunk, reply: object, now_ns: int) -> list[Effect]:
-        """The clone of a move has arrived, or has failed (``reply`` is None without an answer)."""
+        """Handle the result of a move's clone; ``reply`` is None if there was no answer."""
         running = self.moves.end(requested.chunk)
         if running is None:
             return []
@@ -287,7 +290,7 @@ class Migration:
         return [*effects, Emit(moved), context.drop(move.source, (move.chunk,))]
 
     def _substitutes_for(self, running: Running, reply: Cloned, copies: int, now_ns: int) -> list[Effect]:
-        """A replica was lost during the move: the clone replaces it, and the source keeps its own."""
+        """Use a move's clone to replace a replica that was lost during the move; the source keeps its replica."""
         move = running.move
         if move.target in self._context.locations.servers(move.chunk):
             return []

@@ -20,7 +20,7 @@ Reason = Literal["balance", "drain"]
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Limits of one kind of moves: how many at once, and how fast. Those of a server are in proportion to its disks."""
+    """Concurrency and bandwidth limits for one kind of move. Per-server limits scale with the disk count."""
 
     per_server: int
     per_cluster: int
@@ -68,28 +68,31 @@ class Moves:
         return list(self._running.values())
 
     def is_full(self, reason: Reason) -> bool:
-        """Whether the cluster runs as many moves of this kind as it may."""
+        """Return whether the cluster-wide limit on concurrent moves of this kind is reached."""
         return self._counts[reason] >= self.limits[reason].per_cluster
 
     def busy(self, reason: Reason) -> npt.NDArray[np.bool_]:
-        """For each server whether it can take part in no further move of this kind now."""
+        """Return a mask of the servers that are repairing or have reached their limit for this kind of move."""
         repairing = (self._view.clones_in + self._view.clones_out) > 0
         full: npt.NDArray[np.bool_] = repairing | (self._parts[reason] >= self._maximum[reason])
         return full
 
     def reader(self, reason: Reason, holders: tuple[int, ...], turn: int) -> int | None:
-        """The server to copy from: the live holder with the fewest moves, ties in turn; None if all are busy."""
+        """Return the live holder with the fewest moves, to copy from; None if all holders are busy.
+
+        Ties are broken round-robin by ``turn``.
+        """
         busy, parts, count = self.busy(reason), self._parts[reason], self._view.count
         free = [server for server in holders if self._view.alive[server] and not busy[server]]
         return min(free, key=lambda server: (int(parts[server]), (server + turn) % count), default=None)
 
     def start(self, running: Running) -> None:
-        """Take the slots of a move."""
+        """Register a move as running and reserve its slots."""
         self._running[running.move.chunk] = running
         self._change(running, 1)
 
     def end(self, chunk: int) -> Running | None:
-        """A move has succeeded or failed: free its slots."""
+        """Release the slots of the chunk's finished or failed move; return the move, or None if there is none."""
         running = self._running.pop(chunk, None)
         if running is not None:
             self._change(running, -1)

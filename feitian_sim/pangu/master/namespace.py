@@ -1,7 +1,8 @@
 """The namespace: files under absolute paths, directories that end in ``/``, and the chunks of each file.
 
-Pure data, part of the master's replicated state. The preloaded dataset is one directory whose files are rows of an
-array, since a hundred million of them would not fit into objects. A file of it that is changed becomes an ordinary one.
+Pure data, part of the master's replicated state. The preloaded dataset is one directory whose files are rows of an array,
+since a hundred million file objects would not fit in memory. A dataset file is converted to an ordinary file object when
+it is modified.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ class NamespaceError(SimulatedError):
 
 @dataclass(slots=True)
 class File:
-    """File: its chunks in order, and the attempt that made it."""
+    """A file: its chunks in order, and the token of the request that created it."""
 
     token: str = ""
     chunks: list[int] = field(default_factory=list)
@@ -67,7 +68,7 @@ class BulkFiles:
         return len(self.first_chunk) - 1
 
     def number(self, path: str) -> int | None:
-        """The row of ``path``; None when it is no file of the dataset."""
+        """Return the index of the dataset file at ``path``, or None if ``path`` is not a dataset file."""
         name = path[len(DATASET_DIRECTORY) :]
         if not path.startswith(DATASET_DIRECTORY) or len(name) != _NUMBER_WIDTH or not name.isdigit():
             return None
@@ -75,7 +76,7 @@ class BulkFiles:
         return number if number < len(self) else None
 
     def chunks(self, number: int) -> list[int]:
-        """Chunks of a row."""
+        """Return the chunks of dataset file ``number``."""
         return list(range(int(self.first_chunk[number]), int(self.first_chunk[number + 1])))
 
 
@@ -101,7 +102,7 @@ class Namespace:
 
     @property
     def file_count(self) -> int:
-        """Files in the tree."""
+        """The number of files in the namespace."""
         return len(self._files) + len(self._bulk) - len(self._moved)
 
     def is_file(self, path: str) -> bool:
@@ -120,32 +121,35 @@ class Namespace:
         return self._file(path).chunks
 
     def lengths(self, path: str, lengths: Ints) -> list[int]:
-        """Bytes of the file in each of its chunks, by the ``lengths`` of all chunks. Raises :class:`NamespaceError`."""
+        """Return how many bytes of each of its chunks belong to the file.
+
+        ``lengths`` holds the lengths of all chunks, by chunk number. Raises :class:`NamespaceError`.
+        """
         chunks, kept = self.chunks(path), self.kept(path)
         whole: list[int] = lengths[chunks].tolist() if chunks else []
         return [kept.get(chunk, length) for chunk, length in zip(chunks, whole, strict=True)] if kept else whole
 
     def kept(self, path: str) -> Mapping[int, int]:
-        """The bytes of a file in those of its chunks of which a truncation has left only a prefix."""
+        """Map each partly truncated chunk of the file to the number of its bytes that remain in the file."""
         file = self._files.get(path)
         return {} if file is None else file.kept
 
     def writer(self, path: str) -> str:
-        """The client that alone may write to a file; empty when any may, and when there is no such file."""
+        """Return the file's exclusive writer, or "" if it has none or the file does not exist."""
         file = self._files.get(path)
         return "" if file is None else file.writer
 
     def set_writer(self, path: str, writer: str) -> None:
-        """Set the only client that may write to a file; empty: any may. Raises :class:`NamespaceError`."""
+        """Set the file's exclusive writer; "" lets any client write. Raises :class:`NamespaceError`."""
         self._own(path).writer = writer
 
     def kind(self, path: str) -> FileKind:
-        """The kind of a file; empty when there is none of this path."""
+        """Return the kind of the file at ``path``; "" for an ordinary or missing file."""
         file = self._files.get(path)
         return "" if file is None else file.kind
 
     def is_sealed(self, path: str) -> bool:
-        """Whether the file is a log that is complete."""
+        """Return whether the file is a sealed log."""
         file = self._files.get(path)
         return file is not None and file.sealed
 
@@ -169,11 +173,11 @@ class Namespace:
         return tuple(sorted(names))
 
     def names_in_order(self, path: str) -> Iterable[str]:
-        """The names in a directory other than the dataset's, in insertion order."""
+        """Return the names in a directory in insertion order; preloaded dataset files are not included."""
         return self._directories.get(path, {})
 
     def made(self) -> Iterator[tuple[str, list[tuple[str, list[int]]]]]:
-        """Directories, each with the files in it and their chunks; those of the dataset are left out."""
+        """Yield each directory except the dataset's, with its files as (path, chunks) pairs."""
         for directory, names in self._directories.items():
             if directory != DATASET_DIRECTORY:
                 here = [directory + name for name in names if not name.endswith("/")]
@@ -188,14 +192,14 @@ class Namespace:
         self._files[path] = File(token, kind=kind)
 
     def check_free(self, path: str) -> None:
-        """Raises :class:`NamespaceError` unless a file can be made here."""
+        """Raise :class:`NamespaceError` unless a file can be created at ``path``."""
         parent, _ = split(path)
         if self.is_file(path) or f"{path}/" in self._directories:
             raise NamespaceError(f"{path} is already there", "exists")
         self.check_directory_free(parent)
 
     def check_directory_free(self, path: str) -> None:
-        """Raises :class:`NamespaceError` unless there is this directory, or it can be made."""
+        """Raise :class:`NamespaceError` unless the directory ``path`` exists or can be created."""
         check_directory(path)
         while path not in self._directories:
             if self.is_file(path[:-1]):
@@ -238,14 +242,17 @@ class Namespace:
         del self._directories[parent][name]
 
     def snapshot(self, path: str, new_path: str) -> list[int]:
-        """Make another file of the same chunks, which are returned. Raises :class:`NamespaceError`."""
+        """Create a file at ``new_path`` that shares the chunks of ``path``, and return those chunks.
+
+        Raises :class:`NamespaceError`.
+        """
         chunks = list(self.chunks(path))
         self.create(new_path, "")
         self._files[new_path] = File("", chunks, dict(self.kept(path)))
         return chunks
 
     def truncate(self, path: str, size_bytes: int, lengths: Ints) -> list[int]:
-        """Keep the first ``size_bytes`` of a file; returns the chunks that it loses. Raises :class:`NamespaceError`."""
+        """Truncate a file to ``size_bytes`` and return the removed chunks. Raises :class:`NamespaceError`."""
         file, left = self._own(path), size_bytes
         keep = 0
         for chunk, length in zip(file.chunks, self.lengths(path, lengths), strict=True):
@@ -282,7 +289,7 @@ class Namespace:
         return file
 
     def _own(self, path: str) -> File:
-        """The file as an object; a file of the dataset becomes one here."""
+        """Return the mutable :class:`File` at ``path``, converting a dataset file to an object if necessary."""
         row = self._row(path)
         if row is not None:
             self._moved[row] = None
@@ -301,6 +308,6 @@ def split(path: str) -> tuple[str, str]:
 
 
 def check_directory(path: str) -> None:
-    """Raises :class:`NamespaceError` unless ``path`` is that of a directory."""
+    """Raise :class:`NamespaceError` unless ``path`` is a well-formed absolute directory path."""
     if not path.startswith("/") or not path.endswith("/") or "//" in path:
         raise NamespaceError(f"{path!r} is not the absolute path of a directory: write /directory/")

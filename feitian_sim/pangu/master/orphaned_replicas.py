@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable
 
 
 class OrphanedReplicas:
-    """The chunks of which each server may hold an orphaned replica. Pure."""
+    """Tracks, per server, the chunks that may have an orphaned replica there. Performs no I/O."""
 
     def __init__(self, retry_ns: int) -> None:
         self._retry_ns = retry_ns
@@ -31,7 +31,7 @@ class OrphanedReplicas:
             self._due_ns = now_ns + self._retry_ns
 
     def gone(self, server: int, chunks: Iterable[int] | None = None) -> None:
-        """The server holds none of these any more; None: it has reported all that it holds."""
+        """Stop tracking the orphans of ``chunks`` on ``server``; None clears them all, after a full report."""
         left = self._by_server.get(server, {})
         for chunk in tuple(left) if chunks is None else chunks:
             left.pop(chunk, None)
@@ -39,7 +39,10 @@ class OrphanedReplicas:
             self._by_server.pop(server, None)
 
     def due(self, now_ns: int, verdict: Callable[[int, int], str]) -> list[tuple[int, tuple[int, ...]]]:
-        """The due drop commands, as (server, chunks). ``verdict(server, chunk)``: "drop", "wait" or "forget"."""
+        """Return the drop commands that are due, as (server, chunks) pairs.
+
+        ``verdict(server, chunk)`` decides for each orphan and returns "drop", "wait" or "forget".
+        """
         if self._due_ns is None or now_ns < self._due_ns:
             return []
         orders: list[tuple[int, tuple[int, ...]]] = []

@@ -1,14 +1,16 @@
-"""The repair planner: which missing replica is restored next, from where, to where, and how many at once.
+"""The repair planner: chooses the next replica to restore, and its source and target, within limits.
 
-Chunks wait in queues by copies left, the fewest first (or in one queue, first come). Repair may be lazy: then a chunk
-waits for a second loss. It may also be delayed, since most servers come back. A clone takes a slot of its source (out),
-of its target (in) and of the cluster until its result is in. By default the source is the least loaded server with a good
-replica. The target is what the placement policy would choose beside the remaining replicas, so that restored chunks obey
-the same rules as new ones (racks, power domains, disk use). After a failed clone, other servers are tried: the master
-does not see which of the two was at fault, and a flapping server is the emptiest each time.
+Chunks wait in queues by number of remaining copies, fewest first (or in a single FIFO queue). With lazy repair, a chunk
+waits for a second loss. Repair may also be delayed, since most servers come back. Until its result arrives, a clone
+occupies an outbound slot of its source, an inbound slot of its target, and a cluster-wide slot. By default the source is
+the least loaded server with a good replica. The placement policy chooses the target given the remaining replicas, so that
+restored chunks obey the same rules as new ones (racks, power domains, disk use). After a failed clone, other servers are
+tried: the master cannot tell whether the source or the target was at fault, and a flapping server would be chosen each
+time as the emptiest.
 
-Drawn at random, the targets of a recovery get unequal numbers of clones, and the busiest ends last. ``spread`` compares
-how many clones each server has had in the current recovery, that is, since there was last nothing to repair.
+Randomly chosen targets get unequal numbers of clones, and the busiest target finishes last. The ``spread`` option
+compares how many clones each server has received in the current recovery, that is, since the last time there was nothing
+to repair.
 
 A missing piece of a stripe waits in the same queues, ranked by the fewest further losses that destroy data of its stripe.
 Its repair takes a slot of every server that it reads from, and ``source`` does not apply. While it waits for these slots,
@@ -17,7 +19,7 @@ they are withheld from less urgent repairs, which would otherwise starve it. Eac
 A chunk for which no server has room, or that is on every live server already, is *blocked*. It leaves its queue, and
 returns when a server joins, comes back or gains space.
 
-Pure: the master calls :meth:`RepairPlanner.next_clone` until it gets None.
+The planner performs no I/O: the master calls :meth:`RepairPlanner.next_clone` until it gets None.
 """
 
 from __future__ import annotations
@@ -122,22 +124,25 @@ class RepairPlanner:
 
     @property
     def queued_count(self) -> int:
-        """Chunks that wait for repair."""
+        """The number of chunks waiting for repair."""
         return len(self._waiting)
 
     @property
     def has_queued(self) -> bool:
-        """Whether any queue has an entry, be it delayed, blocked or out of date: otherwise no clone can start."""
+        """Whether any repair is queued, delayed or blocked, counting stale entries. If not, no clone can start."""
         return any(self._queues) or bool(self._delayed) or bool(self._blocked)
 
     @property
     def running_count(self) -> int:
-        """Clones in progress."""
+        """The number of clones in progress."""
         return len(self._running)
 
     @property
     def waits_for(self) -> int:
-        """What chunks wait for once no more clones can start: one of :mod:`..repair_limits`, or its ``NONE``."""
+        """The limit that holds back the waiting chunks: a constant of :mod:`..repair_limits`, or ``NONE``.
+
+        Valid once no more clones can start.
+        """
         if not self._waiting:
             return repair_limits.NONE
         is_queued = any(self._queues)
@@ -161,7 +166,7 @@ class RepairPlanner:
         return self._waiting.keys()
 
     def open_since(self) -> Iterator[tuple[int, int]]:
-        """The chunks that wait or are being cloned, each with since when."""
+        """Yield (chunk, time queued) for each chunk that is waiting for repair or being cloned."""
         yield from self._waiting.items()
         for clone in self._running.values():
             yield clone.chunk, clone.queued_ns
@@ -178,7 +183,7 @@ class RepairPlanner:
 
     @property
     def limit(self) -> int:
-        """Clones that the cluster may run at once."""
+        """The maximum number of concurrent clones in the cluster."""
         if self._config.per_cluster is not None:
             return self._config.per_cluster
         living = int(np.count_nonzero(self._view.alive))
@@ -213,13 +218,19 @@ class RepairPlanner:
             self._release_blocked()
 
     def _usable_room(self) -> Ints:
-        """Free bytes of each server, as far as a blocked chunk needs them; -1 if it takes none, -2 if it is dead."""
+        """Return each server's free bytes, capped at the size of the largest blocked chunk.
+
+        The value is -1 for a server that accepts no replicas, and -2 for a dead server.
+        """
         view = self._view
         room = np.clip(view.capacity_bytes - view.used_bytes, 0, self._blocked_bytes)
         return np.where(view.alive, np.where(view.accepting, room, -1), -2)
 
     def _block(self, chunk: int, holders: tuple[int, ...]) -> bool:
-        """Block the chunk if no server beside ``holders`` can take it, busy or not. Returns whether it is blocked."""
+        """Mark the chunk as blocked if no server outside ``holders`` can store it; return whether it is blocked.
+
+        A server that is merely busy still counts as able to store it.
+        """
         length_bytes = int(self._chunks.lengths[chunk])
         if self._view.usable(holders, length_bytes).any():
             return False
@@ -248,7 +259,7 @@ class RepairPlanner:
         return chunk in self._running
 
     def next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
-        """The clone to start now, its slots taken; None when nothing can start."""
+        """Return the next clone to start, with its slots reserved, or None if no clone can start now."""
         self._ripen(now_ns)
         if not any(self._queues) or len(self._running) >= self.limit:
             return None
@@ -276,7 +287,10 @@ class RepairPlanner:
         return None
 
     def done(self, chunk: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
-        """The clone of a chunk has succeeded or failed: free its slots. ``at_fault``: sources of a piece that failed."""
+        """Release the slots of the chunk's finished or failed clone, and return the clone.
+
+        ``at_fault`` lists the source servers that failed while a stripe piece was rebuilt.
+        """
         clone = self._running.pop(chunk, None)
         if clone is not None:
             for source in clone.sources:
@@ -291,7 +305,7 @@ class RepairPlanner:
         return clone
 
     def avoid(self, chunk: int, servers: Iterable[int]) -> None:
-        """Clone the chunk from and to other servers than these, as long as there are others."""
+        """Avoid ``servers`` as sources and targets of this chunk's clones, as long as there are alternatives."""
         self._tried.setdefault(chunk, {}).update(dict.fromkeys(servers))
 
     def _place(self, chunk: int) -> int:
@@ -300,14 +314,16 @@ class RepairPlanner:
         return min(self._left(chunk), len(self._queues) - 1)
 
     def _left(self, chunk: int) -> int:
-        """The fewest further losses that destroy the chunk, or data of its stripe."""
+        """Return the minimum number of further losses that would destroy the chunk, or data of its stripe."""
         if self._stripes is not None and self._chunks.is_coded(chunk):
             return self._stripes.losses_left(chunk)
         return self._locations.copies(chunk)
 
     def _still_waits(self, chunk: int, left: int) -> bool:
-        """Whether a queue entry is up to date. An outdated one is dropped: a newer one was made when the chunk
-        changed."""
+        """Return whether the chunk still needs repair and belongs in queue ``left``.
+
+        If not, the caller discards the entry; a chunk whose priority has changed is queued again.
+        """
         if chunk not in self._waiting:
             return False
         stripes = self._stripes if self._chunks.is_coded(chunk) else None
@@ -387,9 +403,11 @@ class RepairPlanner:
         )
 
     def _on_taken_racks(self, chunk: int, holders: tuple[int, ...], length_bytes: int) -> npt.NDArray[np.bool_]:
-        """Mask of the servers on the racks of a stripe, if the policy keeps pieces apart and another rack has room.
+        """Return a mask of the servers to exclude as targets because their rack holds a piece of the stripe.
 
-        Beside a wide stripe few racks are left. When their servers are busy the piece waits, and takes no worse place.
+        Servers are excluded only if the policy keeps pieces on separate racks and another rack has room. A wide stripe
+        leaves few racks unused. If the servers on those racks are busy, the piece waits rather than take a worse
+        placement.
         """
         view = self._view
         racks = np.zeros(int(view.rack.max()) + 1, dtype=np.bool_)
@@ -422,7 +440,7 @@ class RepairPlanner:
         busy: npt.NDArray[np.bool_],
         length_bytes: int,
     ) -> int:
-        """The server on which the replica is restored: one that has not failed yet, if there is one.
+        """Choose the target of a repair, preferring servers that have not already failed to clone this chunk.
 
         Raises PlacementImpossible.
         """
@@ -441,7 +459,7 @@ class RepairPlanner:
     def _target(
         self, policy: PlacementPolicy, holders: tuple[int, ...], busy: npt.NDArray[np.bool_], length_bytes: int
     ) -> int:
-        """A server that is not ``busy`` and takes the replica. Raises PlacementImpossible."""
+        """Choose a server that is not ``busy`` and can store the replica. Raises PlacementImpossible."""
         view = self._view
         if self._config.target == "same-rack":
             free = view.candidates(holders, length_bytes)
@@ -475,7 +493,10 @@ class RepairPlanner:
     def _least_used(
         self, policy: PlacementPolicy, holders: tuple[int, ...], busy: npt.NDArray[np.bool_], length_bytes: int
     ) -> int | None:
-        """The emptiest of the allowed servers with the fewest clones of this recovery; None if none is found soon."""
+        """Choose the allowed server that has received the fewest clones in the current recovery.
+
+        Ties go to the emptiest server. Return None if none of the first few candidates satisfies the policy.
+        """
         free = (self._view.usable(holders, length_bytes) & ~busy).nonzero()[0]
         if not len(free):
             return None
@@ -525,7 +546,7 @@ class RepairPlanner:
 
 
 def _emptiest(servers: Ints, used: npt.NDArray[np.float64]) -> list[int]:
-    """The first of ``servers`` in the order of ``used``; only those are sorted."""
+    """Return the ``_MAX_CHECKS`` servers with the lowest ``used``, in order, without sorting the rest."""
     first = used <= np.partition(used, _MAX_CHECKS - 1)[_MAX_CHECKS - 1]
     order = np.argsort(used[first], kind="stable")[:_MAX_CHECKS]
     found: list[int] = servers[first][order].tolist()

@@ -50,7 +50,7 @@ class ReplicaTracker:
     # Reports of chunk servers
 
     def holdings(self, ticket: int, report: Holdings, now_ns: int) -> list[Effect]:
-        """The chunk report of a server: of all its replicas when it registers, and later of those that have changed."""
+        """Handle a server's chunk report, which lists all replicas at registration and only changes later."""
         context, server = self._context, report.server
         view = context.view
         if context.state.roster.is_out(server):
@@ -117,7 +117,10 @@ class ReplicaTracker:
         return [*effects, Reply(ticket, HoldingsRead(drop, context.incarnation, read))]
 
     def _may_have_grown(self, report: Holdings, good: npt.NDArray[np.bool_], now_ns: int) -> npt.NDArray[np.bool_]:
-        """Mask of the reported replicas that are only too short, of chunks that have changed within a call's deadline."""
+        """Return a mask of the reported replicas that are too short but may have grown since the report.
+
+        These are the replicas with a current version whose chunk changed within the last call deadline.
+        """
         context, found = self._context, np.zeros(len(good), dtype=np.bool_)
         table, since_ns = context.state.chunks, now_ns - context.config.client.call_deadline
         places = np.flatnonzero(~good)
@@ -127,9 +130,10 @@ class ReplicaTracker:
         return found
 
     def _without_coming(self, report: Holdings) -> Holdings:
-        """The report without the copies whose arrival the master still waits for; they are to be reported again.
+        """Return the report without the copies that the master has ordered but not yet seen confirmed.
 
-        Such a copy would look like one too many, and may be the only one of its piece a moment later.
+        The server will report these copies again. Such a copy would look like a surplus replica, yet may be the only copy
+        of its stripe piece a moment later.
         """
         context = self._context
         coming = [
@@ -144,25 +148,26 @@ class ReplicaTracker:
         return replace(report, chunks=chunks, versions=versions, lengths=lengths, changes=0)
 
     def knows(self, report: Holdings) -> bool:
-        """Whether a periodic report would change nothing: all its replicas count, and are known to be there."""
+        """Return whether a periodic report contains only valid replicas that the master already knows about."""
         context = self._context
         if len(report.gone) or report.server not in context.registered or context.state.roster.is_out(report.server):
             return False
         return bool(self._good(report).all() and context.locations.are_on(report.chunks, report.server).all())
 
     def gone(self, ticket: int, message: ReplicasGone, now_ns: int) -> list[Effect]:
-        """A server has lost replicas for good."""
+        """Handle a server's report that it has permanently lost replicas."""
         self._context.doubt(message.server)
         chunks = np.unique(message.chunks)
         known = chunks[chunks < self._context.state.chunks.count]
         return [*self._gone(message.server, known, message.cause, now_ns), Reply(ticket, Done())]
 
     def bad(self, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
-        """A replica is damaged: it is dropped, unless it is the last, and replaced.
+        """Handle a report of a damaged replica: schedule a replacement, and drop it unless it is the last one.
 
-        One that only a reader reports may be good, and its server at fault. It stays until there are enough others.
-        A piece of a stripe then stays for good: readers decode it, and its server finds real damage itself.
-        The same holds for a chunk that has just changed: a clone may have replaced the damaged replica meanwhile.
+        If only a reader reports the damage, the replica may be intact and its server at fault, so it is kept until there
+        are enough other replicas. A stripe piece is then kept permanently: readers can decode it, and its server detects
+        real damage itself. The same applies if the chunk has just changed, because a clone may have replaced the damaged
+        replica meanwhile.
         """
         context, chunks = self._context, np.array([message.chunk], dtype=np.int64)
         is_quiet = context.locations.untouched_since(chunks, now_ns - context.config.client.call_deadline).all()
@@ -173,7 +178,7 @@ class ReplicaTracker:
         return [*effects, Reply(ticket, Done())]
 
     def damaged(self, chunk: int, server: int, by: str, now_ns: int, *, is_certain: bool = True) -> list[Effect]:
-        """As :meth:`bad`, without a request to answer."""
+        """Handle a damaged replica as :meth:`bad` does, but without replying to a request."""
         context = self._context
         name = context.view.names[server]
         context.doubt(server)
@@ -192,7 +197,7 @@ class ReplicaTracker:
         return effects + self._short(hit, now_ns)
 
     def sealed(self, chunk: int, now_ns: int) -> list[Effect]:
-        """A chunk was sealed: its absent replicas now count as missing, and are repaired."""
+        """Count the missing replicas of a newly sealed chunk, and queue the chunk for repair if needed."""
         context = self._context
         if not context.state.chunks.knows(chunk):
             return []
@@ -205,11 +210,11 @@ class ReplicaTracker:
         return [lost, *self._short(np.array([chunk], dtype=np.int64), now_ns)]
 
     def left_out(self, server: int, chunk: int, now_ns: int) -> list[Effect]:
-        """A random access file continues without a replica, which misses the next writes."""
+        """Treat a replica as lost because the writer of a random access file has excluded it from further writes."""
         return self._gone(server, np.array([chunk], dtype=np.int64), "left out by its writer", now_ns)
 
     def restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
-        """A clone has arrived at ``server``, and counts from now on."""
+        """Record a completed clone on ``server`` as a valid replica of the chunk."""
         context = self._context
         copies = context.locations.copies(chunk)
         context.locations.add(chunk, server)
@@ -227,7 +232,7 @@ class ReplicaTracker:
     # Silent servers
 
     def dead(self, server: int, now_ns: int) -> list[Effect]:
-        """Declare a server dead that has been silent for too long."""
+        """Declare an unresponsive server dead, and queue its chunks for repair."""
         context = self._context
         context.view.alive[server] = False
         context.registered.pop(server, None)
@@ -267,7 +272,7 @@ class ReplicaTracker:
         return effects
 
     def unavailable_since(self) -> Iterable[tuple[int, int]]:
-        """The chunks without a known replica, lost ones included, each with since when."""
+        """Return (chunk, time it became unavailable) for each chunk without a known replica, including lost ones."""
         return self._unavailable.items()
 
     def is_lost(self, chunk: int) -> bool:
@@ -277,9 +282,9 @@ class ReplicaTracker:
     # What follows for redundancy
 
     def _good(self, report: Holdings) -> npt.NDArray[np.bool_]:
-        """Mask of the reported replicas that count: not of an older version, and long enough.
+        """Return a mask of the reported replicas that are valid: not of an older version, and long enough.
 
-        A replica that is ahead took a version that was never logged, so no lease was granted under it
+        A replica with a newer version is valid too: that version was never logged, so no lease was granted under it
         (:mod:`.chunk_requests`).
         """
         table = self._context.state.chunks
@@ -297,12 +302,12 @@ class ReplicaTracker:
         return result
 
     def _counted(self, chunks: Ints, server: int) -> Ints:
-        """Those of ``chunks``, which a server has reported, of which it is known to hold a good replica."""
+        """Return the subset of ``chunks`` for which the master lists a good replica on ``server``."""
         known = chunks[chunks < self._context.state.chunks.count]
         return known[self._context.locations.are_on(known, server)]
 
     def _missing_in(self, known: Ints, server: int) -> Ints:
-        """Replicas that ``server`` should have beside the ``known`` ones that it has reported.
+        """Return the chunks that the master lists on ``server`` but that are not among the reported ``known``.
 
         A replica whose creation command is still in flight does not count as missing.
         """
@@ -322,9 +327,10 @@ class ReplicaTracker:
         return self._available(chunks.tolist() if self._unavailable else ()) + self._evaluate_stripes(chunks, now_ns)
 
     def _exchange(self, surplus: Ints, server: int) -> dict[int, int]:
-        """Exchanges in which a surplus replica repairs the placement: chunk -> server whose replica is dropped instead.
+        """Swap in surplus replicas on ``server`` where that improves placement; return the replicas to drop.
 
-        A master that restarts in the middle of a move may first get reports from a source and a target in one rack.
+        The result maps each chunk to the server whose replica is dropped instead. This is needed because a master that
+        restarts during a move may first get reports from a source and a target in the same rack.
         """
         context, view = self._context, self._context.view
         exchanged: dict[int, int] = {}
@@ -348,10 +354,11 @@ class ReplicaTracker:
         return exchanged
 
     def _is_better_place(self, chunk: int, server: int, holder: int) -> bool:
-        """Whether the copy of a piece on ``server`` should replace that on ``holder``.
+        """Return whether the copy of a stripe piece on ``server`` should replace the copy on ``holder``.
 
-        A new master may first learn of a replica that the last one had no time to drop. Until all servers have reported,
-        it follows the log. Later it keeps the copy that shares less with the other pieces.
+        A new master may first learn of a replica that the previous master had no time to drop. Until all servers have
+        reported, it prefers the server named in the log. After that, it prefers the copy that does not share a server or
+        rack with the other pieces.
         """
         context, rack = self._context, self._context.view.rack
         assert context.stripes is not None, f"chunk {chunk} is coded in a cell without a code"
@@ -371,7 +378,10 @@ class ReplicaTracker:
         return [*self._missing(context.view.names[server], cause, here), *self._short(here, now_ns)]
 
     def _missing(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
-        """The fact that replicas are missing. Open chunks count only once sealed: a writer may abandon them."""
+        """Account for replicas lost on ``server``, and emit :class:`ReplicasLost` for the sealed chunks.
+
+        Open chunks count only once they are sealed, because a writer may abandon them.
+        """
         context = self._context
         context.missing_balance += int((context.state.chunks.complete(chunks) & (context.missing(chunks) > 0)).sum())
         count = int(context.state.chunks.sealed[chunks].sum())
@@ -412,7 +422,10 @@ class ReplicaTracker:
         return effects
 
     def _spread(self, members: tuple[int, ...], now_ns: int) -> list[Effect]:
-        """Where a whole stripe has two pieces on one server, have one rebuilt elsewhere; its copy stays until then."""
+        """If a complete stripe has two pieces on one server, schedule one of them to be rebuilt elsewhere.
+
+        The old copy is kept until the piece is rebuilt.
+        """
         seen: dict[int, None] = {}
         for chunk in members:
             for server in self._context.locations.servers(chunk) if chunk != NONE else ():

@@ -55,7 +55,7 @@ class RetryCache:
         self._tokens: OrderedDict[str, None] = OrderedDict()
 
     def note(self, token: str) -> None:
-        """Note that the attempt with this token has made its change."""
+        """Record that the request with this token has been applied."""
         if not token:
             return
         self._tokens[token] = None
@@ -63,7 +63,7 @@ class RetryCache:
             self._tokens.popitem(last=False)
 
     def knows(self, token: str) -> bool:
-        """Whether the attempt with this token has made its change."""
+        """Return whether the request with this token has already been applied."""
         return token in self._tokens
 
 
@@ -80,7 +80,7 @@ class MasterState:
         self.before_change: Callable[[], object] | None = None
 
     def apply(self, record: Record) -> tuple[int, ...]:
-        """Apply one record; returns the chunks that no file has any more."""
+        """Apply one record, and return the chunks that it leaves unreferenced."""
         if self.before_change is not None:
             self.before_change()
         self.records_applied += 1

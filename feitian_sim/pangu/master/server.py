@@ -87,11 +87,11 @@ REQUESTS: dict[type, Need] = {
 
 @dataclass(frozen=True, slots=True)
 class MasterContext:
-    """Context that the masters of a cell share.
+    """Configuration and callbacks shared by the masters of a cell.
 
-    ``origin``: the state before the first record. ``core_of(config, state, epoch, now)`` makes a deciding core.
-    ``on_turn()`` is called when a term has started or ended, ``before_decision()`` before each request,
-    ``after_decision()`` after each input of the core and at the end of a term.
+    ``origin()`` returns the state before the first record. ``core_of(config, state, epoch, now)`` creates the core, which
+    holds a master's decision logic. ``on_turn()`` is called when a term has started or ended, ``before_decision()``
+    before each request, and ``after_decision()`` after each input of the core and at the end of a term.
     """
 
     config: PanguConfig
@@ -143,7 +143,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
 
     @property
     def earlier_records(self) -> MasterLog | None:
-        """The longest log that an earlier incarnation has applied; None if there was none, or the disk was lost since."""
+        """The longest log applied before the last restart; None if there is none or the disk was lost since."""
         return self._earlier_records if self._disk_incarnation == self.disk.incarnation else None
 
     def _open_log(self) -> None:
@@ -197,7 +197,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
     # From the election to the term
 
     def elected(self) -> None:
-        """Lead the log, then serve."""
+        """Handle winning the election: become leader of the replicated log, then start serving."""
         if self._log.is_leader:
             self._leads(self._log.epoch)
         else:
@@ -242,7 +242,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         parts.on_turn()
 
     def _follows(self) -> None:
-        """The log has another leader, or may have: the term is over. If this master is still elected, it tries again."""
+        """End the term because the log may have another leader; campaign again if this master is still elected."""
         self.end_term()
         if self._elected_ns >= 0 and self._campaign is None and self.process.alive:
             self._elected_ns = self._sim.now

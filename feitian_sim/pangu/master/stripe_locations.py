@@ -1,4 +1,4 @@
-"""The known locations of the pieces of stripes, and what follows from them: risk, and the reads of a repair."""
+"""Known locations of stripe pieces, used to assess a stripe's risk and to choose the reads of a repair."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 
 
 class StripeLocations:
-    """A view of the chunk table and the locations by stripe. Every ``chunk`` here is a coded one."""
+    """A per-stripe view of chunks and replica locations. Every ``chunk`` argument must be erasure-coded."""
 
     def __init__(self, chunks: ChunkTable, table: StripeTable, locations: Locations) -> None:
         self._chunks = chunks
@@ -34,9 +34,9 @@ class StripeLocations:
         return self.table.missing(stripe, self._locations.live(self._chunks.count))
 
     def losses_left(self, chunk: int) -> int:
-        """The fewest further losses that destroy data of the stripe without this piece; 0 if it cannot be rebuilt.
+        """Return how many more losses could destroy data of the stripe, given that this piece is missing.
 
-        It corresponds to the number of copies of a replicated chunk.
+        Return 0 if the piece cannot be rebuilt. The value corresponds to the number of copies of a replicated chunk.
         """
         stripe, piece = self.table.place_of(chunk)
         missing = self.missing(stripe) | 1 << piece
@@ -56,10 +56,11 @@ class StripeLocations:
     def reads(
         self, chunk: int, stripe: StripePlace, load: npt.NDArray[np.int32], full: Collection[int], tried: Collection[int]
     ) -> tuple[int, ...] | None:
-        """The pieces from which to rebuild one now; None if it must wait for servers that are ``full``.
+        """Choose the pieces to read to rebuild ``chunk``; return None if it must wait for ``full`` servers.
 
-        It prefers waiting to reading more: a local group is used if it is whole. Servers that were ``tried`` are excluded
-        if others suffice. Among the rest, those with the least ``load`` are used, ties in turn.
+        Waiting is preferred to reading more pieces, so a local group is used whenever it is complete. Servers in
+        ``tried`` are excluded if the others suffice. Among the rest, the servers with the least ``load`` are used, with
+        ties broken round-robin.
         """
         piece, missing = stripe.chunks.index(chunk), stripe.missing
         suspect = stripe.on(tried)

@@ -1,8 +1,8 @@
 """The stripe table: which chunks form which stripe. Part of the master's replicated state.
 
-Every piece is a chunk of the chunk table with one replica; a parity is a chunk that no file has. The stripes of the
-preloaded dataset follow from a rule and take no memory: k consecutive chunks each, with the parities numbered after the
-last chunk. A chunk that its files have lost stays as long as a file has another chunk of its stripe.
+Every piece is a chunk of the chunk table with one replica; a parity is a chunk that belongs to no file. The stripes of
+the preloaded dataset are computed and take no memory: k consecutive chunks each, with the parities numbered after the
+last chunk. A deleted chunk is kept as long as a file references another chunk of its stripe.
 """
 
 from __future__ import annotations
@@ -39,12 +39,12 @@ class StripeTable:
 
     @property
     def count(self) -> int:
-        """Stripes, removed ones included."""
+        """The number of stripes, including removed ones."""
         return self._dataset_stripes + len(self._members)
 
     @property
     def coded_later(self) -> range:
-        """The stripes that are not of the dataset."""
+        """The numbers of the stripes that were encoded during the run, rather than preloaded."""
         return range(self._dataset_stripes, self.count)
 
     def load(self, chunks: int) -> None:
@@ -58,7 +58,10 @@ class StripeTable:
         self._homes.append(servers)
 
     def delete(self, chunk: int) -> list[int]:
-        """No file has a coded chunk any more. Returns all chunks of its stripe if it was the last, else none."""
+        """Mark an erasure-coded chunk as deleted, and return the chunks that can now be removed.
+
+        These are all chunks of the stripe if no file references the stripe any more, otherwise none.
+        """
         self.deleted[chunk] = None
         stripe, _ = self.place_of(chunk)
         if self.of_files(stripe):
@@ -67,7 +70,7 @@ class StripeTable:
         return [member for member in self.members(stripe) if member != NONE]
 
     def place_of(self, chunk: int) -> tuple[int, int]:
-        """The stripe of a coded chunk, and its piece in it."""
+        """Return the stripe number of an erasure-coded chunk, and the chunk's index in that stripe."""
         if chunk in self._places:
             return self._places[chunk]
         if chunk < self._dataset_chunks:
@@ -76,11 +79,11 @@ class StripeTable:
         return stripe, self.code.data_count + parity
 
     def stripes_of(self, chunks: Collection[int]) -> list[int]:
-        """The stripes of coded chunks, each once."""
+        """Return the distinct stripes that contain these erasure-coded chunks."""
         return list(dict.fromkeys([self.place_of(chunk)[0] for chunk in chunks]))
 
     def members(self, stripe: int) -> tuple[int, ...]:
-        """The chunk of each piece; ``NONE`` where the last stripe of the dataset is short."""
+        """Return the chunk of each piece of the stripe; ``NONE`` pads the dataset's incomplete last stripe."""
         if stripe >= self._dataset_stripes:
             return self._members[stripe - self._dataset_stripes]
         first, parity = stripe * self.code.data_count, self._dataset_chunks + stripe * self._parities
@@ -88,23 +91,23 @@ class StripeTable:
         return (*data, *[NONE] * (self.code.data_count - len(data)), *range(parity, parity + self._parities))
 
     def home(self, chunk: int) -> int:
-        """The server that a coded chunk got when it was coded; ``NONE`` for one of the dataset."""
+        """Return the server assigned to the chunk when its stripe was encoded; ``NONE`` for a dataset chunk."""
         stripe, piece = self.place_of(chunk)
         return self._homes[stripe - self._dataset_stripes][piece] if stripe >= self._dataset_stripes else NONE
 
     def of_files(self, stripe: int) -> dict[int, int]:
-        """The chunks of a stripe that a file has, by piece."""
+        """Return the stripe's data chunks that still belong to a file, keyed by piece index."""
         data = self.members(stripe)[: self.code.data_count]
         return {piece: chunk for piece, chunk in enumerate(data) if chunk != NONE and chunk not in self.deleted}
 
     def without_file(self) -> Ints:
-        """The coded chunks that no file has: parities, and deleted chunks."""
+        """Return the erasure-coded chunks that belong to no file: parities and deleted chunks."""
         later = [chunk for members in self._members for chunk in members[self.code.data_count :]]
         dataset = self._dataset_chunks + np.arange(self._dataset_stripes * self._parities)
         return np.concatenate([dataset, np.array([*later, *self.deleted], dtype=np.int64)])
 
     def missing(self, stripe: int, copies: npt.NDArray[np.int8]) -> int:
-        """The mask of the pieces that have no copy, by the ``copies`` of all chunks."""
+        """Return a bitmask of the stripe's pieces that have no copy; ``copies`` is indexed by chunk."""
         mask = 0
         for piece, chunk in enumerate(self.members(stripe)):
             if chunk != NONE and copies.item(chunk) <= 0:
@@ -112,7 +115,7 @@ class StripeTable:
         return mask
 
     def unreadable(self, stripe: int, missing: int) -> list[int]:
-        """The chunks of files that are among the ``missing`` pieces and cannot be decoded."""
+        """Return the stripe's file chunks that are in the bitmask ``missing`` and cannot be decoded."""
         if not self.code.is_fatal(missing):
             return []
         hit = [(piece, chunk) for piece, chunk in self.of_files(stripe).items() if missing >> piece & 1]

@@ -32,7 +32,7 @@ from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard
 
 
 def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
-    """A record of the log as a fact."""
+    """Convert a committed log record to a trace fact."""
     match record:
         case FileCreated():
             reported = ("create", record.path, "", -1, -1)
@@ -68,7 +68,7 @@ def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
 
 
 def tree_fact(member: str, state: MasterState, reason: str) -> TreeTold:
-    """A hash of a master's state as a fact."""
+    """Return a trace fact with a hash of a master's namespace and chunks."""
     total, chunks = 0, state.chunks
     for directory, files in state.namespace.made():
         total ^= _hash(f"d {directory}")
@@ -113,9 +113,10 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
 
 
 def _instead(context: MasterContext, command: CloneChunk, copies: int, target: int) -> int:
-    """A waiting chunk with fewer copies that could have taken exactly these slots; -1 if there is none.
+    """Return a waiting chunk with fewer copies that could have used this source and target, or -1 if none.
 
-    Chunks of random access files do not count: their replicas take a new version between the plan and the command.
+    Chunks of random access files are ignored, because their version changes between planning a clone and sending its
+    command.
     """
     table, source = context.state.chunks, command.source
     if command.chunk in table.blocks:
@@ -136,11 +137,10 @@ def _instead(context: MasterContext, command: CloneChunk, copies: int, target: i
 def drops_ordered(
     context: MasterContext, server: int, chunks: Iterable[int], cause: Send | None
 ) -> Iterator[DropOrdered]:
-    """A drop command as facts, for the sealed chunks that a file needs.
+    """Yield a trace fact for each sealed, still needed chunk in a drop command.
 
-    A retired server is skipped: it may be switched off at any time, so its replicas do not count.
-
-    ``cause``: the command whose answer led to the drop command; None if there is none.
+    A retired server is skipped: it may be switched off at any time, so its replicas do not count. ``cause`` is the
+    command whose answer led to the drop command, or None.
     """
     table, view = context.state.chunks, context.view
     for chunk in () if context.state.roster.is_out(server) else chunks:
@@ -162,7 +162,7 @@ def drops_ordered(
 
 
 def _copies_of(sent: Send) -> list[tuple[int, int]]:
-    """The copies that a command to a server makes: chunks with their servers."""
+    """Return the (chunk, server) pairs of the copies that the command ``sent`` creates."""
     match command := sent.message:
         case CloneChunk() | RebuildPiece():
             return [(command.chunk, sent.server)]

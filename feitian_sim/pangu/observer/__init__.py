@@ -1,1 +1,4 @@
-"""Observers of the whole simulation: the ground truth that metrics and checks read. No server may import them."""
+"""Observers of the whole simulation, which supply ground truth to metrics and checks.
+
+Server code must not import them.
+"""

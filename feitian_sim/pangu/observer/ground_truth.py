@@ -1,5 +1,6 @@
-"""Ground truth: what the disks really hold, whatever the processes of the cell know. For probes, metrics and checks
-only.
+"""Ground truth: the actual contents of the disks, regardless of what the cell's processes believe.
+
+For probes, metrics and checks only.
 """
 
 from __future__ import annotations
@@ -108,7 +109,7 @@ class GroundTruth:
         self._risk.load()
 
     def intact_replicas(self, state: MasterState) -> Counts:
-        """Undamaged replicas of the right version on machines that are up, by chunk."""
+        """Return each chunk's number of undamaged, current replicas on machines that are up."""
         return self._up.refreshed(state)
 
     def shortfall(self) -> Shortfall:
@@ -118,7 +119,7 @@ class GroundTruth:
     # Probes
 
     def sample(self) -> None:
-        """Publish redundancy, the repair queue, what is missing, and how full the servers are."""
+        """Publish a sample of redundancy, repair queue length, missing replicas and disk use."""
         facts = self._sim.facts
         core = self._masters.core
         if facts.wants(Redundancy):
@@ -161,7 +162,7 @@ class GroundTruth:
     # What was acknowledged
 
     def account(self) -> None:
-        """Publish whether what was stored and what was acknowledged is still there, at the end."""
+        """Publish, at the end of the run, whether all stored chunks and acknowledged writes have survived."""
         if self._sim.facts.wants(Survival):
             self._sim.emit(self.survival())
         if self._sim.facts.wants(Promises):
@@ -170,7 +171,10 @@ class GroundTruth:
             self._sim.emit(self.space())
 
     def space(self) -> Space:
-        """The bytes of the files, and those stored for them; a replica or a piece that is missing counts as stored."""
+        """Return the logical size of the files and the raw bytes stored for them.
+
+        A missing replica or piece counts as stored.
+        """
         state = self.state()
         table = state.chunks
         lengths = table.lengths.astype(np.int64) * table.complete()
@@ -179,7 +183,7 @@ class GroundTruth:
         return Space(int(lengths.sum()), int(lengths[table.coded].sum()), stored_bytes)
 
     def survival(self) -> Survival:
-        """Search for a good replica of every chunk, on machines that are up and on those that are down."""
+        """Count the lost and the under-replicated chunks; a replica on a machine that is down is not lost."""
         state = self.state()
         shortfall = self._up.shortfall(state)
         chunks = sum(shortfall.by_level) if state.chunks.stripes is None else int(_of_files(state.chunks).sum())
@@ -194,12 +198,12 @@ class GroundTruth:
         return Survival(chunks, everywhere.unreadable, shortfall.under_replicated)
 
     def state(self) -> MasterState:
-        """The state of the active master, or while there is none the state that a new one would recover."""
+        """Return the active master's state or, if no master is active, the state a new master would recover."""
         core = self._masters.core
         return core.context.state if core is not None else self._durable.state()
 
     def promises(self) -> Promises:
-        """Check that everything acknowledged is on the disks and in the durable log."""
+        """Count the files whose acknowledged data is missing from the disks or from the durable log."""
         files = self._acknowledged.files
         if not files:
             return Promises(0, 0, 0)
@@ -268,7 +272,7 @@ class GroundTruth:
                 self._sim.emit(SpaceTold(replicas.machine.name, used_bytes, int(replicas.store.holdings()[2].sum())))
 
     def _emit_removed(self, _time_ns: int, fact: MachineSwitchedOff) -> None:
-        """Everything on a machine that leaves for good is dropped with it."""
+        """Publish the replicas of a permanently switched-off machine as dropped."""
         for server, replicas in self._local_replicas.items():
             if replicas.machine.name == fact.machine:
                 self._emit_dropped(server, replicas.store.holdings()[0])
@@ -348,7 +352,7 @@ class DurableState:
 
 
 def _of_files(table: ChunkTable) -> npt.NDArray[np.bool_]:
-    """Mask of the sealed chunks that a file has."""
+    """Return a mask of the sealed chunks that belong to a file."""
     found = table.complete()
     if table.stripes is not None:
         found[table.stripes.without_file()] = False
@@ -369,7 +373,7 @@ def _is_in(state: MasterState, file: AcknowledgedFile) -> bool:
 
 
 def _alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:
-    """See :class:`ChunkTold`."""
+    """Return the ``alternatives`` field of :class:`ChunkTold`: servers that could fix the chunk's placement."""
     view, servers = context.view, context.locations.servers(chunk)
     if not servers or context.policy.satisfied(view, servers):
         return ""

@@ -18,9 +18,10 @@ Part = npt.NDArray[np.int64] | list[int]
 
 
 class IntactCount:
-    """The number of good replicas of each chunk on the servers that count, and the under-replicated chunks.
+    """Tracks the number of good replicas of each chunk on eligible servers, and the under-replicated chunks.
 
-    ``counts``: whether a server counts. :meth:`note` must be called whenever that, or one of its replicas, changes.
+    ``counts`` returns whether a server is eligible. Call :meth:`note` whenever a server's eligibility or one of its
+    replicas changes.
     """
 
     def __init__(
@@ -51,12 +52,12 @@ class IntactCount:
         self._noted[server] = None
 
     def refreshed(self, state: MasterState) -> Counts:
-        """The present count, one entry per chunk; read-only."""
+        """Return the current number of good replicas of each chunk; callers must not modify the array."""
         self.shortfall(state)
         return self._found[: state.chunks.count]
 
     def shortfall(self, state: MasterState) -> Shortfall:
-        """Number of sealed chunks that are under-replicated now."""
+        """Refresh the counts and return the :class:`Shortfall` of the sealed chunks."""
         table = state.chunks
         if self._shortfall is None or state is not self._state:
             self._state, self._raises_seen = state, 0
@@ -84,7 +85,10 @@ class IntactCount:
 
 
 class ServerShare:
-    """Part of the count that one server adds: its rows as an array, its other replicas one by one."""
+    """One server's contribution to the replica counts.
+
+    Replicas stored as array rows are counted in bulk, and the others individually.
+    """
 
     def __init__(self, replicas: LocalReplicas) -> None:
         self.replicas = replicas
@@ -96,19 +100,19 @@ class ServerShare:
         self._unknown: list[int] = []
 
     def load(self) -> None:
-        """All its replicas are rows, and are counted already."""
+        """Initialize for a preloaded dataset, whose replicas are all stored as array rows and already counted."""
         self._counts = True
         self._rows, self._rows_revision = self.replicas.store.rows()[0], self.replicas.store.rows_revision
 
     @property
     def waits(self) -> bool:
-        """Whether it has replicas of chunks that the state does not know yet."""
+        """Whether the server holds replicas of chunks that are not yet in the master's state."""
         return bool(self._unknown)
 
     def refresh(self, found: Counts, state: MasterState, raised: list[int], *, counts: bool) -> list[Part]:
-        """Bring ``found`` up to date, and return the chunks whose number has changed, in parts.
+        """Update the replica counts in ``found`` for this server; return the changed chunks, in batches.
 
-        ``raised``: chunks whose version has gone up since the last time.
+        ``raised`` lists the chunks whose version has been raised since the last call.
         """
         if not counts:
             return self._leave(found)

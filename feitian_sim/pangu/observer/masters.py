@@ -1,6 +1,6 @@
-"""The masters of a cell, as the simulation itself sees them: for probes, and for heartbeats that are elided.
+"""The simulator's global view of a cell's masters, for probes and for heartbeats that are not simulated.
 
-No process of the platform uses this: it finds the active master through Nuwa.
+Platform processes do not use this module; they find the active master through Nuwa.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.pangu.messages import Holdings
 
 
 class Masters:
-    """All masters. ``term`` is that of the active one; if several believe they are active, of the newest."""
+    """All masters of a cell. If several believe they are active, the one with the highest epoch counts."""
 
     def __init__(self, servers: Sequence[MasterServer]) -> None:
         self.servers = tuple(servers)
@@ -34,7 +34,7 @@ class Masters:
 
     @property
     def recovering_since_ns(self) -> int | None:
-        """Since when an elected master has been recovering its state; None if there is none."""
+        """The time at which an elected master began recovering its state; None if no master is recovering."""
         return next((since_ns for server in self.servers if (since_ns := server.recovering_since_ns) is not None), None)
 
     @property
@@ -56,10 +56,10 @@ class Masters:
         return active.machine if active is not None else None
 
     def durable_records(self) -> Sequence[Record]:
-        """The records that are chosen and still on a quorum of the masters' disks: what a next master would recover.
+        """Return the committed records still on a quorum of the masters' disks, which a new master would recover.
 
-        A record is chosen once a quorum has it durably, so the longest log that any master has applied shows which are.
-        They count as lost unless the disks of more than half of the masters still work.
+        A record is committed once a quorum has stored it durably, so the longest log that any master has applied contains
+        the committed records. They count as lost unless the disks of more than half of the masters still work.
         """
         logs = [server.records for server in self.servers if server.records is not None]
         if self.active is None:

@@ -1,7 +1,7 @@
-"""Open work of a cell when the run ends (:mod:`feitian_sim.kernel.unfinished`), as the whole simulation sees it.
+"""Reports a cell's unfinished work at the end of the run (:mod:`feitian_sim.kernel.unfinished`).
 
-A master knows its repairs and moves, but it may be down at the end, or another one may have taken over that does not
-know them. So this observer keeps what the last master had in progress.
+A master knows its own repairs and moves, but by the end it may be down, or replaced by a master that does not know them.
+So this observer remembers the work that the last master had in progress.
 """
 
 from __future__ import annotations
@@ -22,10 +22,11 @@ _TRANSFERS = {Repair.kind: "repair", ServerDrained.kind: "drain", StripeCoded.ki
 
 
 def with_open_traffic(work: Iterable[Unfinished], undetected_ns: int | None) -> Iterator[Unfinished]:
-    """The unfinished work, and one ``hardware.traffic`` entry for each activity that still has data to transfer.
+    """Yield ``work``, plus a ``hardware.traffic`` entry for each activity that still has data to transfer.
 
-    The activities are repair, drain, balance and coding. Totals of their traffic are lower bounds. ``undetected_ns``:
-    a time at which chunks were at risk from a failure that the master had yet to detect; their repair is still to come.
+    The activities are repair, drain, balance and coding; their traffic totals are lower bounds. If ``undetected_ns`` is
+    not None, chunks were at risk at that time from a failure that the master had not yet detected, so repair also counts
+    as unfinished.
     """
     starts_ns = {} if undetected_ns is None else {"repair": undetected_ns}
     for entry in work:
@@ -77,7 +78,7 @@ class OpenWork:
         self._silent.pop(fact.server if isinstance(fact, ServerDead) else fact.machine, None)
 
     def _note_moves(self, _time_ns: int, _fact: MasterReady | MasterStopped) -> None:
-        """The active master has changed: keep what the one before had in progress."""
+        """On a change of the active master, save the moves that the previous master had in progress."""
         core, before = self._masters.core, self._core
         if before is not None and before is not core and before.context.settled:
             self._left_moves = list(before.open_moves())
@@ -97,17 +98,17 @@ class OpenWork:
                 self._sim.emit(entry)
 
     def _has_undetected_failure(self) -> bool:
-        """Whether chunks are at risk, and the master is absent or still counts on a server that does not serve."""
+        """Return whether chunks are at risk while no master is ready or a registered server is not serving."""
         core = self._masters.core
         if not self._risk.at_risk:
             return False
         return core is None or not core.context.settled or not all(map(self._risk.is_serving, core.context.registered))
 
     def _of_masters(self) -> Iterator[Unfinished]:
-        """Failures that were not detected yet, failovers, drains, repairs and moves.
+        """Yield the undetected failures and the unfinished failovers, drains, repairs and moves.
 
-        Only a settled master knows the repairs and has moves. Without one, missing replicas are yet to be queued, and the
-        moves of the last settled master count.
+        A master knows the repairs and runs moves only once it has settled after its election. If no master has, the
+        missing replicas count as repairs yet to be queued, and the moves are those of the last settled master.
         """
         for since_ns in self._silent.values():
             yield Unfinished(ServerDead.kind, "", "", since_ns, 1)
@@ -126,9 +127,9 @@ class OpenWork:
         yield from self._left_moves
 
     def _open_corruptions(self) -> Iterator[Unfinished]:
-        """Corrupt replicas that were found, as far as their chunks are still under-replicated.
+        """Yield the detected corrupt replicas whose chunks are still under-replicated.
 
-        After a failover the new master does not know which they were, and reports no repair.
+        After a failover, the new master does not know which replicas were corrupt, and does not report their repair.
         """
         if not self._corrupt:
             return

@@ -1,7 +1,8 @@
-"""Measures which limit binds repair in the explicit model, by the rule of :mod:`..repair_limits`.
+"""Measures which limit constrains repair in the explicit model, as defined in :mod:`..repair_limits`.
 
-The master's decisions give the time in which repairs run with no chunk waiting, or with chunks waiting for slots of the
-cluster or of servers. Each of these three times is divided by the verdicts on the transfers that ran in it.
+The master's decisions split the time in which repairs run into three states: no chunk is waiting, chunks wait for cluster
+slots, or chunks wait for server slots. The time in each state is then divided among the bottlenecks of the transfers that
+ran in that state.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ class RepairLimitMonitor:
         self._sim.final_probes.append(self._emit)
 
     def update(self) -> None:
-        """Call after each decision of a master, and when a term has started or ended."""
+        """Record the current repair state. Call after each master decision and when a term starts or ends."""
         self._account()
         core = self._masters.core
         self._running, self._waits_for = (0, limits.NONE) if core is None else core.repair_state()
@@ -63,7 +64,11 @@ class RepairLimitMonitor:
             self._idle_ns[self._waits_for] += span_ns
 
     def started(self, flow: Flow) -> None:
-        """A background transfer has started. It is a repair if its target receives one: such a server joins no move."""
+        """Start tracking a background transfer if it is a repair.
+
+        A transfer counts as a repair if its target is receiving a repair clone, because such a server takes part in no
+        move.
+        """
         core = self._masters.core if self._running else None
         if core is None or not core.context.view.clones_in[flow.machines[-1].index]:
             return
@@ -74,7 +79,7 @@ class RepairLimitMonitor:
             self._in_flight_bytes[link] += flow.size_bytes
 
     def ended(self, flow: Flow) -> None:
-        """A background transfer is about to end."""
+        """Record the bottleneck of a tracked transfer that is about to end."""
         if flow not in self._flows:
             return
         self._account()
@@ -84,7 +89,7 @@ class RepairLimitMonitor:
         self._evaluate(flow, each_ns, busy_s)
 
     def _evaluate(self, flow: Flow, each_ns: dict[int, float], busy_s: dict[int, float]) -> None:
-        """Add the verdict on a transfer. One that has not delivered all its bytes is extrapolated."""
+        """Attribute a transfer's time to the limit that constrained it; extrapolate an incomplete transfer."""
         links, carried_bytes, cap = self._network.links, flow.carried_bytes, flow.cap_bytes_per_s
         if not carried_bytes:
             return

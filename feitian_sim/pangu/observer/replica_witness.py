@@ -1,7 +1,7 @@
-"""The replica witness: publishes what the disks hold, so that checkers can compare it with what clients were promised.
+"""Publishes the contents of the disks, so that checkers can compare them with the acknowledged writes.
 
-It reads the disks when a chunk is sealed, a replica is copied, a drop is commanded, a random access file is flushed, and
-at the end. It recomputes the checksums instead of trusting the servers. Without a checker it does nothing.
+The witness reads the disks when a chunk is sealed, a replica is copied, a drop is commanded, a random access file is
+flushed, and at the end. It recomputes the checksums instead of trusting the servers. Without a checker it does nothing.
 """
 
 from __future__ import annotations
@@ -31,7 +31,10 @@ from feitian_sim.pangu.trace_facts import (
 
 
 class ReplicaWitness:
-    """The replica witness of one cell. It subscribes after the checkers, so they see a cause before its survey."""
+    """Publishes the replica contents of one cell for checkers.
+
+    It subscribes after the checkers, so that they see an event before the disk survey that the event triggers.
+    """
 
     def __init__(self, sim: Simulation, local_replicas: dict[int, LocalReplicas], masters: Masters) -> None:
         self._sim = sim

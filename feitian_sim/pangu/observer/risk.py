@@ -2,9 +2,9 @@
 
 A replica counts while it is intact and its chunk server runs, is not paused and can reach the masters.
 
-The observer schedules no event, so it cannot change a run. It is notified before each change. The first notification of
-an instant evaluates the state that the previous instant with changes left behind, and the facts carry that earlier time
-as ``since_ns``. The results therefore do not depend on the sampling period.
+The observer schedules no event, so it cannot change a run. It is notified before each change. On the first notification
+at a new simulated time, it evaluates the state left by the previous changes, and the facts carry the time of those
+changes as ``since_ns``. The results therefore do not depend on the sampling period.
 """
 
 from __future__ import annotations
@@ -65,19 +65,19 @@ class RiskObserver:
             self._count.load(self._state())
 
     def before_change(self) -> None:
-        """Call before each change of the metadata."""
+        """Evaluate the changes made at an earlier time, if any. Call before each change of the metadata."""
         if self._changed_ns != self._sim.now:
             self.evaluate()
             self._changed_ns = self._sim.now
 
     def note(self, server: int) -> None:
-        """Call before each change of a server's replicas, and when its process starts or stops."""
+        """Mark ``server`` as changed. Call before its replicas change, and when its process starts or stops."""
         self.before_change()
         self._serving[server] = self._stores[server].served and self._responsive[server]
         self._count.note(server)
 
     def is_serving(self, server: int) -> bool:
-        """Whether the replicas of a server count now."""
+        """Return whether ``server`` is running, not paused, and able to reach the masters."""
         return self._serving[server]
 
     def _note_machine(self, changed: Machine | None) -> None:

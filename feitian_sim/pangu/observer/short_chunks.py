@@ -16,7 +16,7 @@ from feitian_sim.pangu.observer.ground_truth import GroundTruth
 
 
 class ShortChunkSampling:
-    """Samples the servers that one of ``patterns`` names."""
+    """Samples the number of under-replicated chunks on each server that matches one of ``patterns``."""
 
     def __init__(
         self, sim: Simulation, truth: GroundTruth, local_replicas: Iterable[LocalReplicas], patterns: Sequence[str]
@@ -31,7 +31,7 @@ class ShortChunkSampling:
         self._reported: dict[str, int] = {}
 
     def sample(self) -> None:
-        """Publish the count of each server for which it has changed."""
+        """Publish the number of under-replicated chunks of each server whose number has changed."""
         if not self._sim.facts.wants(ShortChunks):
             return
         shortfall = self._truth.shortfall()

@@ -19,7 +19,7 @@ _FEW = 64
 
 
 class Shortfall:
-    """The sealed chunks of one table, by how many of their ``replicas`` are missing.
+    """Counts the sealed chunks of one table by the number of replicas that they are missing.
 
     A stripe counts as one chunk, and its pieces as replicas.
     """
@@ -45,12 +45,12 @@ class Shortfall:
 
     @property
     def unreadable(self) -> int:
-        """Chunks of files that have no replica, and cannot be decoded."""
+        """The number of file chunks that have no replica and cannot be decoded."""
         return self._chunks[self._replicas] + (0 if self._stripes is None else self._stripes.unreadable)
 
     @property
     def critical(self) -> int:
-        """Degraded chunks and stripes that one further loss may destroy."""
+        """The number of degraded chunks and stripes that one further loss may destroy."""
         chunks = sum(self._chunks[max(1, self._replicas - 1) : -1])
         return chunks + (0 if self._stripes is None else self._stripes.critical)
 
@@ -61,7 +61,7 @@ class Shortfall:
 
     @property
     def under_replicated(self) -> int:
-        """Chunks of files that are missing a replica, or whose stripe is missing a piece."""
+        """The number of file chunks that are missing a replica, or whose stripe is missing a piece."""
         return sum(self._chunks[1:-1]) + (0 if self._stripes is None else self._stripes.under_replicated)
 
     def short_among(self, chunks: Ints) -> int:
@@ -71,7 +71,10 @@ class Shortfall:
         return pieces + int(((missing > 0) & (missing <= self._replicas)).sum())
 
     def update(self, good: Counts, changed: Sequence[Sequence[int] | Ints]) -> None:
-        """``good``: the good replicas of each chunk; ``changed``: the chunks whose number may have changed, in parts."""
+        """Update the counts from ``good``, the number of good replicas of each chunk.
+
+        ``changed`` lists, in batches, the chunks whose number may have changed.
+        """
         table, known = self._table, self._known
         settled = table.settled[self._settled_seen :]
         self._settled_seen += len(settled)
@@ -150,7 +153,7 @@ class StripeShortfall:
 
     @property
     def under_replicated(self) -> int:
-        """Chunks of files whose stripe is missing a piece."""
+        """The number of file chunks whose stripe is missing a piece."""
         return sum(len(self._stripes.of_files(stripe)) for stripe in self._short)
 
     def short_among(self, chunks: Ints) -> int:

@@ -45,7 +45,7 @@ class StripeOnDisks:
         return self._place.missing
 
     def rebuilt(self, piece: int) -> Sequence[Extent] | None:
-        """The result of repairing a piece from the others; None when they are too few."""
+        """Return the contents of ``piece`` as decoded from the other pieces, or None if too few remain."""
         reads = self._place.reads(self._code, piece, self.missing)
         if reads is None:
             return None
@@ -53,7 +53,7 @@ class StripeOnDisks:
         return decoded(self._code, self._place, piece, read)
 
     def told(self, locations: Locations, names: Sequence[str]) -> StripeTold:
-        """The stripe as a fact, beside the ``locations`` that the master knows."""
+        """Return a trace fact that compares the stripe's pieces on disk with the master's ``locations``."""
         chunks = self._place.chunks
         listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}
         listed_up = {

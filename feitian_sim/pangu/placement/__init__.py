@@ -1,11 +1,11 @@
-"""Placement policies: one file each, and the table of those that come with Pangu.
+"""The built-in placement policies, one per module, and their registry.
 
-Where servers have different capacities, policies differ in what they even out. ``crush`` and ``rendezvous`` weigh servers
-by capacity. ``pangu``, ``two-choices`` and ``available-space`` compare shares of each server's own capacity. The others
-assume equal servers, as their sources do: each server gets as many chunks, the small ones are full first, and a
-rebalancer (``pangu.rebalance``) evens the shares out.
+If servers have different capacities, the policies differ in what they balance. ``crush`` and ``rendezvous`` weigh servers
+by capacity. ``pangu``, ``two-choices`` and ``available-space`` compare the fraction of each server's capacity that is
+used. The others assume equal servers, as their published designs do: every server gets the same number of chunks, small
+servers fill up first, and a rebalancer (``pangu.rebalance``) evens out the utilization.
 
-A user's own is ``file.py:Class``, a subclass of :class:`PlacementPolicy`, which the scenario loads.
+A scenario can load a custom policy as ``file.py:Class``, a subclass of :class:`PlacementPolicy`.
 """
 
 from __future__ import annotations
@@ -50,5 +50,5 @@ POLICIES: Mapping[str, type[PlacementPolicy]] = MappingProxyType(
 
 
 def placement_from(value: str | Mapping[str, Any] | PlacementPolicy) -> PlacementPolicy:
-    """The policy named by an id, described by ``{kind: id, ...options}``, or given. Raises ValueError."""
+    """Return the policy for an id, a ``{kind: id, ...options}`` mapping or an instance. Raises ValueError."""
     return policy_from(value, POLICIES, "placement policy")

@@ -1,4 +1,4 @@
-"""``available-space``: of two servers, more often the less used."""
+"""The ``available-space`` policy: samples two servers and favors the one with lower disk use."""
 
 from __future__ import annotations
 
@@ -24,13 +24,14 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class AvailableSpacePlacement(PlacementPolicy):
-    """Distinct racks, on each the less used of two servers with a probability of 0.6 (HDFS-8131, HDFS-15288).
+    """Places replicas on distinct racks, picking the emptier of two servers with probability 0.6.
 
-    The rule of AvailableSpaceRackFaultTolerantBlockPlacementPolicy: the first of the two drawn where their shares of
-    used space differ by less than ``tolerance`` (HDFS-16277), else the less used with probability ``preference``. An
-    empty server among full ones gets 1.2 times the mean of new replicas with a preference of 0.6, and twice with 1:
-    new servers fill up gently and are not flooded with writes, but usage evens out slowly, and below the tolerance
-    the spread is that of ``rack-spread``. Scatter width, losses in bursts and repair are those of ``rack-spread``.
+    Follows AvailableSpaceRackFaultTolerantBlockPlacementPolicy (HDFS-8131, HDFS-15288). If the utilizations of the two
+    sampled servers differ by less than ``tolerance`` (HDFS-16277), the first is chosen; otherwise the emptier one is
+    chosen with probability ``preference``. An empty server among full ones receives 1.2 times the mean number of new
+    replicas with a preference of 0.6, and twice the mean with a preference of 1. So new servers are not flooded with
+    writes, but usage evens out slowly, and below the tolerance the spread equals that of ``rack-spread``. Scatter width,
+    losses in failure bursts, and repair are also the same as for ``rack-spread``.
     """
 
     kind: Literal["available-space"] = "available-space"
@@ -59,7 +60,7 @@ class AvailableSpacePlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Server on another rack: of two, the less used more often."""
+        """Sample two servers on racks that the chunk does not use yet, and return one, favoring the emptier."""
         free = free_servers(view, chosen, exclude, size_bytes)
         free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
         first, second = (int(stream.choice(free)) for _ in range(2))
@@ -72,14 +73,14 @@ class AvailableSpacePlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Chunk after chunk, each choice made on the space that is used at that moment."""
+        """Place the chunks one at a time, so that each choice sees the space used by the earlier chunks."""
         # Compiled by numba, so imported only where chunks are placed in bulk.
         from feitian_sim.pangu.placement.in_turn import place_in_turn
 
         return place_in_turn(self, view, replicas, stream, sizes, 2, self.preference, self.tolerance)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ."""
+        """Return whether all ``servers`` are on different racks."""
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:

@@ -1,10 +1,10 @@
-"""Bulk placement: servers for millions of chunks by the rule of ``next_server``, a column at a time, in blocks of
-chunks.
+"""Bulk placement: a vectorized equivalent of ``next_server`` for millions of chunks.
 
-A column has one replica of each chunk. Each row's server is drawn until it fits beside those chosen already, which is
-the same as a uniform draw among those that fit. Rows that find none in a few tries (a rack of one among racks of a
-thousand) go through ``next_server``, so that both ways agree on what is possible. Space is counted after each block. So
-the use that a policy sees lags by one block at most, and no server is filled beyond its capacity.
+Chunks are placed in blocks, one column at a time; a row is a chunk, and a column holds one replica of each chunk. Each
+row's server is redrawn until it is compatible with the servers already chosen, which equals a uniform draw among the
+compatible servers. Rows that find none in a few tries (a one-server rack among racks of a thousand) fall back to
+``next_server``, so that both methods agree on what is possible. Disk use is updated after each block. So the use that a
+policy sees lags by at most one block, and no server is filled beyond its capacity.
 """
 
 from __future__ import annotations
@@ -38,7 +38,10 @@ def place_in_blocks(
     column: Column,
     block_rows: int = 1 << 16,
 ) -> Servers:
-    """``place_many`` for a policy with a way to draw a column. Raises :class:`PlacementImpossible`."""
+    """Implement ``place_many`` using ``column``, which draws one more server for each chunk of a block.
+
+    Raises :class:`PlacementImpossible`.
+    """
 
     def draw(view: ClusterView, count: int, size_bytes: int) -> Ints:
         free = view.candidates((), size_bytes)
@@ -63,7 +66,7 @@ def fill_in_blocks(
     draw: Callable[[ClusterView, int, int], Ints],
     block_rows: int = 1 << 16,
 ) -> Servers:
-    """Rows of servers for chunks of ``sizes`` bytes, from ``draw(view, count, size)``, as far as they fit.
+    """Return a row of servers for each chunk size in ``sizes``, drawn with ``draw(view, count, size)``.
 
     Rows that overfill a server are drawn again. If ``draw`` finds no room for the largest chunk, ``place`` is called for
     each chunk in turn. Raises :class:`PlacementImpossible`.
@@ -91,15 +94,18 @@ def fill_in_blocks(
 
 
 def draw_fitting(free: Ints, chosen: Ints, stream: Stream, fits: Fits) -> Ints:
-    """For each row of ``chosen`` a uniform draw from ``free`` that fits; -1 where a few tries found none."""
+    """Draw a server from ``free`` uniformly for each row of ``chosen``, retrying until ``fits`` accepts it.
+
+    The result is -1 for a row where a few tries all failed.
+    """
     return draw_again_until(lambda rows: free[_below(stream, len(rows), len(free))], chosen, fits)
 
 
 def draw_apart(view: ClusterView, free: Ints, chosen: Ints, stream: Stream, draws: int) -> Ints:
-    """Uniform draws from ``free`` on other racks than each row of ``chosen``; if possible in other power domains.
+    """For each row of ``chosen``, draw servers uniformly from ``free`` on racks that the row does not use.
 
-    Returns int64[draws, rows], with -1 where no rack is left. Nothing is drawn twice, so it serves wide rows, beside
-    which few racks are left.
+    Unused power domains are preferred. Returns int64[draws, rows], with -1 where no rack is left. No draw is rejected and
+    retried, so this suits wide rows, which leave few racks unused.
     """
     ordered = free[np.lexsort((view.power_domain[free], view.rack[free]))]
     rack, domain = view.rack[ordered], view.power_domain[ordered]
@@ -123,7 +129,10 @@ def draw_apart(view: ClusterView, free: Ints, chosen: Ints, stream: Stream, draw
 
 
 def draw_again_until(propose: Callable[[Ints], Ints], chosen: Ints, fits: Fits) -> Ints:
-    """For each row of ``chosen`` the first of a few proposals (made for row numbers) that fits; -1 where none did."""
+    """Return, for each row of ``chosen``, the first proposed server that ``fits``, or -1 after a few tries.
+
+    ``propose`` takes row numbers and returns one candidate server per row.
+    """
     drawn = propose(np.arange(len(chosen)))
     left = np.flatnonzero(~fits(drawn, chosen))
     for _ in range(1, _TRIES if chosen.shape[1] < WIDE else _TRIES * chosen.shape[1]):
@@ -138,12 +147,12 @@ def draw_again_until(propose: Callable[[Ints], Ints], chosen: Ints, fits: Fits) 
 
 
 def apart(domain: npt.NDArray[np.integer]) -> Fits:
-    """The rule that no two servers of a row share a domain."""
+    """Return a predicate that accepts a server only if no server chosen for its row is in the same domain."""
     return lambda servers, chosen: _differs(domain[servers], (domain[column] for column in chosen.T))
 
 
 def not_taken(servers: Ints, chosen: Ints) -> npt.NDArray[np.bool_]:
-    """The rule that no server is twice in a row."""
+    """Return a mask of the ``servers`` that are not already in their row of ``chosen``."""
     return _differs(servers, chosen.T)
 
 

@@ -1,4 +1,4 @@
-"""``cell``: all replicas of a chunk in one of many small clusters."""
+"""The ``cell`` policy: keeps all replicas of a chunk within one small, fixed group of servers."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class CellPlacement(PlacementPolicy):
-    """Servers cut into disjoint cells that span many racks; a chunk lies in one cell, on distinct racks.
+    """Partitions the servers into cells that span many racks, and keeps each chunk in one cell.
 
-    This is how storage is partitioned in practice: MinIO's erasure sets, the cells of Amazon ("Reducing the scope of
-    impact with cell-based architecture", AWS Well-Architected, 2023), partitioned clusters in the terms of Cidon et al.
-    (Copysets, ATC 2013). Nothing is lost unless a burst takes as many servers of one cell as there are replicas: of N
-    servers in cells of c at most ``N / c * C(c, R)`` copysets are used, and the scatter width is c - 1. A server is
-    rebuilt from the c - 1 others of its cell only, so repair is slow, and a cell that fails loses much at once. Within a
-    cell load is even if servers are equal, which the policy assumes; small ones fill first. A cluster that grows gets
-    whole cells, and no existing data moves.
+    The replicas of a chunk are on distinct racks. This is how storage is partitioned in practice: MinIO's erasure sets,
+    the cells of Amazon ("Reducing the scope of impact with cell-based architecture", AWS Well-Architected, 2023),
+    partitioned clusters in the terms of Cidon et al. (Copysets, ATC 2013). Data is lost only if R servers of one cell
+    fail together, where R is the number of replicas. N servers in cells of size c use at most ``N / c * C(c, R)``
+    copysets, and the scatter width is c - 1. A server is rebuilt only from the c - 1 others of its cell, so repair is
+    slow, and a cell that fails loses much data at once. Within a cell, load is even if servers are equal, which the
+    policy assumes; small servers fill first. A cluster grows by whole cells, and no existing data moves.
 
-    Cells have at most ``cell_size`` servers, but no fewer than replicas, and differ in size by at most one. A repair that
-    finds no room in the chunk's cell goes outside it.
+    Cells have at most ``cell_size`` servers, but no fewer than R, and differ in size by at most one. A repair that finds
+    no room in the chunk's cell uses a server outside it.
     """
 
     kind: Literal["cell"] = "cell"
@@ -52,7 +52,7 @@ class CellPlacement(PlacementPolicy):
     _replicas: int = PrivateAttr(default=1)
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """Assign the servers to cells, rack after rack, so that a cell has few of each rack."""
+        """Assign the servers to cells round-robin, rack by rack, so that each cell spans many racks."""
         self._replicas = replicas
         with_disks = np.flatnonzero(view.capacity_bytes > 0)
         count = max(1, min(-(-len(with_disks) // self.cell_size), len(with_disks) // max(1, replicas)))
@@ -71,7 +71,7 @@ class CellPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Any free server of a cell that can take the chunk, then others of that cell on other racks."""
+        """Choose the first replica in any cell with room, and later replicas on other racks of the same cell."""
         free = free_servers(view, chosen, exclude, size_bytes)
         if not len(chosen):
             whole = self._in_whole_cells(view, free)
@@ -95,11 +95,11 @@ class CellPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Columns of servers: the first anywhere, the others drawn from its cell until their racks differ."""
+        """Place chunks in bulk: the first replica anywhere, the others on different racks of the same cell."""
         return place_in_blocks(self, view, replicas, stream, sizes, self._column)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ and the cell is the same."""
+        """Return whether all ``servers`` are on different racks and in the same cell."""
         return distinct(view, servers, view.rack) and len(np.unique(self.cells[list(servers)])) <= 1
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
@@ -109,7 +109,7 @@ class CellPlacement(PlacementPolicy):
         return all_differ(view.rack[rows]) & together
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """Any free server of the cell, on another rack."""
+        """Draw a repair target for each row of ``holders``: a free server of the same cell, on another rack."""
         drawn = np.full(len(holders), -1)
         has_room = np.isin(self.cells[holders[:, 0]], self.cells[free])
         drawn[has_room] = self._column(view, free, holders[has_room], stream)
@@ -138,7 +138,7 @@ class CellPlacement(PlacementPolicy):
         return draw_again_until(propose, chosen, apart(view.rack))
 
     def _in_whole_cells(self, view: ClusterView, free: Ints) -> Ints:
-        """Those of ``free`` whose cell has free servers on as many racks as there are replicas."""
+        """Return the servers in ``free`` whose cell has free servers on enough racks for all replicas."""
         cell, rack = self.cells[free], view.rack[free]
         has_rack = np.zeros((int(self.cells.max(initial=0)) + 1, int(view.rack.max(initial=0)) + 1), dtype=np.bool_)
         has_rack[cell, rack] = True

@@ -1,4 +1,4 @@
-"""The cluster map of hashed placement: servers, racks and weights, and the servers of every group."""
+"""The cluster map for hash-based placement: servers, racks, weights, and each placement group's servers."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ Mask = npt.NDArray[np.bool_]
 
 
 class GroupTable:
-    """The servers of every group, int64[groups, replicas] with -1 for none, and the groups of every server."""
+    """Maps placement groups to their servers, and servers to their placement groups.
+
+    ``rows`` is int64[groups, replicas], with -1 where a replica has no server.
+    """
 
     def __init__(self, rows: Ints) -> None:
         self.rows = rows
@@ -23,7 +26,10 @@ class GroupTable:
 
     @property
     def ranks(self) -> Ints:
-        """The rank of each group among the groups of each of its servers: int64[groups, replicas]."""
+        """For each group and each of its servers, the group's index among that server's groups.
+
+        Shape: int64[groups, replicas].
+        """
         ranks = np.empty(self.rows.size, dtype=np.int64)
         ranks[self._by_server] = np.arange(self.rows.size) - np.searchsorted(self._servers, self._servers)
         return ranks.reshape(self.rows.shape)
@@ -38,7 +44,7 @@ class GroupTable:
 
 
 class ClusterMap:
-    """The servers of a cluster, dead or alive, and the groups that follow from them."""
+    """The servers of a cluster, dead or alive, and the placement groups computed from them."""
 
     def __init__(self, view: ClusterView) -> None:
         self.rack = view.rack.copy()
@@ -62,16 +68,17 @@ class ClusterMap:
         return has
 
     def is_of(self, view: ClusterView) -> bool:
-        """Whether the view has the same servers. Their weights were fixed when the map was made."""
+        """Return whether ``view`` has the same servers and racks as this map; weights are not compared."""
         return np.array_equal(self.rack, view.rack)
 
 
 def best_on_other_racks(
     lengths: npt.NDArray[np.float64], servers: Ints, rack: npt.NDArray[np.int32], racks: Ints
 ) -> Ints:
-    """For each row the server with the longest straw on a rack that is not among the row's ``racks``; -1 for none.
+    """Return each row's highest-scoring server outside that row's ``racks``, or -1 if there is none.
 
-    ``lengths``: float64[n, servers], minus infinity for servers that cannot be used. Overwritten for excluded racks.
+    ``lengths`` holds the scores (CRUSH straw lengths) as float64[n, servers], with minus infinity for servers that cannot
+    be used. The scores of the excluded racks are overwritten.
     """
     if not len(servers):
         return np.full(len(lengths), -1)

@@ -1,4 +1,4 @@
-"""The cluster view of placement and repair: the chunk servers as far as the master knows them, one row each."""
+"""The master's view of the chunk servers, used for placement and repair; one row per server."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _FEW = 8
 
 
 class ClusterView:
-    """Columns by server index. A server is ``alive`` once it has registered."""
+    """Server attributes as arrays indexed by server number. A server is ``alive`` once it has registered."""
 
     def __init__(
         self,
@@ -41,7 +41,7 @@ class ClusterView:
 
     @property
     def count(self) -> int:
-        """Servers, dead ones included."""
+        """The number of servers, including dead ones."""
         return len(self.names)
 
     def copy(self) -> ClusterView:
@@ -59,10 +59,10 @@ class ClusterView:
         return self.used_bytes[servers] / np.maximum(self.capacity_bytes[servers], 1)
 
     def by_disks(self, amount: int) -> Ints:
-        """Per-server limits in proportion to disks: ``amount`` for the mean number of disks, and at least 1.
+        """Scale the limit ``amount`` for each server in proportion to its number of disks.
 
-        They are equal if all servers have as many disks. A limit protects disks, so it scales with them, as Ceph's
-        osd_max_backfills does.
+        A server with the mean number of disks gets ``amount``, and every server gets at least 1. A limit protects disks,
+        so it scales with them, as Ceph's osd_max_backfills does.
         """
         with_disks = max(1, int(np.count_nonzero(self.disks)))
         total = max(1, int(self.disks.sum()))
@@ -72,9 +72,10 @@ class ClusterView:
         return np.array(limits, dtype=np.int64)[places]
 
     def candidates(self, exclude: Sequence[int] = (), size_bytes: int = 0, apart_from: Sequence[int] = ()) -> Ints:
-        """Live servers that accept replicas and have ``size_bytes`` free, ascending, without ``exclude``.
+        """Return the live servers that accept replicas and have ``size_bytes`` free, in ascending order.
 
-        ``apart_from``: servers with which they must share neither rack nor power domain.
+        Servers in ``exclude`` are left out, as are servers that share a rack or power domain with a server in
+        ``apart_from``.
         """
         return self.usable(exclude, size_bytes, apart_from).nonzero()[0]
 

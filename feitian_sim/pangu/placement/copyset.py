@@ -1,4 +1,4 @@
-"""``copyset``: all chunks of a server share a few fixed groups of servers."""
+"""The ``copyset`` policy: places chunks only on a few fixed groups of servers."""
 
 from __future__ import annotations
 
@@ -14,12 +14,13 @@ from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
 
 
 class CopysetPlacement(FixedGroupsPlacement):
-    """Replicas on one of the copysets of a random server (Cidon et al., Copysets, ATC 2013).
+    """Places a chunk's replicas on one of the copysets of a random server.
 
-    ``ceil(scatter_width / (replicas - 1))`` permutations of the servers are cut into groups, no two of a group on one
-    rack. Fewer groups are ever used, so a burst of failures hits one more rarely, and then loses more at once; a
-    server's chunks are rebuilt from ``scatter_width`` others only. Assumes equal servers, as the paper: a copyset with a
-    full member gets no more chunks, so that small servers limit the large ones beside them.
+    See Cidon et al., Copysets, ATC 2013. ``ceil(scatter_width / (replicas - 1))`` permutations of the servers are split
+    into groups whose members are on distinct racks. Because few groups are used, a burst of failures rarely destroys a
+    whole group, but loses more data when it does. A server's chunks are rebuilt from only ``scatter_width`` other
+    servers. Like the paper, the policy assumes equal servers: a copyset with a full member gets no more chunks, so small
+    servers limit the large servers in their copysets.
     """
 
     kind: Literal["copyset"] = "copyset"
@@ -33,7 +34,10 @@ class CopysetPlacement(FixedGroupsPlacement):
 
 
 def _one_round(view: ClusterView, replicas: int, stream: Stream) -> list[list[int]]:
-    """Cut one permutation into groups; a server whose rack the open group has already waits for the next one."""
+    """Split one random permutation of the servers into copysets.
+
+    A server whose rack is already in the current group is deferred to the next group.
+    """
     with_disks = np.flatnonzero(view.capacity_bytes > 0)
     waiting = deque(with_disks[stream.permutation(len(with_disks))].tolist())
     enough_racks = len(np.unique(view.rack[with_disks])) >= replicas

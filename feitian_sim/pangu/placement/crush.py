@@ -15,17 +15,17 @@ from feitian_sim.pangu.placement.policy import Ints
 
 
 class CrushPlacement(HashedGroupsPlacement):
-    """A chunk's placement group is hashed to distinct racks, then to a server of each (CRUSH; Weil et al., SC 2006).
+    """Hashes a chunk's placement group to distinct racks, then to one server in each rack.
 
-    Both steps draw straws weighted by capacity (straw2). A rack that the group has already, or whose server for the group
-    cannot be used, is rejected, and the replica's next attempt starts again at the racks: the groups of a dead server go
-    to servers of the whole cluster, not of its rack. Which server of a rack a group has does not depend on the attempt
-    (Ceph's chooseleaf_stable), so that a replica that merely changes its rank does not move.
+    This is CRUSH (Weil et al., SC 2006). Both steps draw straws weighted by capacity (straw2). A rack is rejected if the
+    group already uses it, or if the group's server in it is unusable. The next attempt starts again by choosing a rack,
+    so the groups of a dead server spread over the whole cluster, not just its rack. A group's server within a rack does
+    not depend on the attempt (Ceph's chooseleaf_stable), so a replica that merely changes its rank does not move.
 
-    With g replicas of groups on a server its load deviates by ``1 / sqrt(g)`` (10 % by default; Ceph evens it out with a
-    balancer, which is left out here). When a rack joins N equal ones, little more than ``1 / (N + 1)`` of the replicas
-    move, all but a few of them to it. There are as many copysets as groups, so a burst loses data less often than with
-    ``rack-spread``, and the scatter width is at most 2 g for three replicas. All repair crosses racks.
+    With g group replicas per server, a server's load deviates by ``1 / sqrt(g)`` (10 % by default; Ceph evens this out
+    with a balancer, which is not modeled). When a rack joins N equal racks, little more than ``1 / (N + 1)`` of the
+    replicas move, almost all to the new rack. There are as many copysets as groups, so a burst loses data less often than
+    with ``rack-spread``, and the scatter width is at most 2 g for three replicas. All repair crosses racks.
     """
 
     kind: Literal["crush"] = "crush"
@@ -38,7 +38,7 @@ class CrushPlacement(HashedGroupsPlacement):
     )
 
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
-        """For each replica the first attempt that leads to a usable server on another rack."""
+        """Choose ``count`` servers per group, rehashing until each replica has a usable server on an unused rack."""
         keys = mixed(self._seed, groups)
         rows = np.full((len(groups), count), -1, dtype=np.int64)
         racks = np.full((len(groups), count), -1, dtype=np.int64)
@@ -70,7 +70,7 @@ class CrushPlacement(HashedGroupsPlacement):
 
     @staticmethod
     def _leaves_for(cluster: ClusterMap, keys: npt.NDArray[np.uint64], racks: Ints) -> Ints:
-        """The server that each group has on its rack, dead or alive."""
+        """Return the server that each group hashes to within its rack, whether that server is alive or dead."""
         members = cluster.members[racks]
         weights = np.where(members < 0, 0.0, cluster.weight[members])
         best = np.argmax(straws(mixed(keys[:, np.newaxis], members), weights), axis=1)

@@ -1,12 +1,12 @@
-"""The disk of a preloaded piece within its server. The explicit and the batched model share this rule.
+"""Assigns each preloaded piece to a disk of its server, in both the explicit and the batched model.
 
-A server fills its disks in rounds of one piece for each disk, and starts every round after the first at a drawn position.
+A server fills its disks in rounds of one piece per disk, and starts every round after the first at a pseudo-random disk.
 Disks therefore fill evenly (in proportion to their capacity), and the disks of one chunk on different servers are
-independent. Plain round robin would put a chunk on the same disk number of every server where servers fill at the same
-rate, and far fewer sets of disks would share data than in a real cluster.
+independent. If servers fill at the same rate, plain round robin would put a chunk on the same disk number of every
+server, and far fewer sets of disks would share data than in a real cluster.
 
-A piece's *rank* is its position in that sequence. Under a policy with placement groups it is the rank of its group on the
-server, so all chunks of a group share their disks, as in Ceph.
+A piece's *rank* is its position in the server's fill order. Under a policy with placement groups it is the rank of its
+group on the server, so all chunks of a group share their disks, as in Ceph.
 """
 
 from __future__ import annotations
@@ -19,10 +19,11 @@ import numpy.typing as npt
 
 
 def position(server: Any, rank: Any, disks: Any) -> Any:
-    """Position in [0, 1) of the piece of this rank within the capacity of a server with ``disks`` disks.
+    """Map the ``rank``-th piece of a server to a point in [0, 1) across the capacity of its ``disks`` disks.
 
-    Takes integers or int64 arrays. The draw is a 32-bit hash whose products stay below 2**63, so numpy, numba and Python
-    give the same result. ``batched/loops.py`` compiles this function: touch that file after a change, for numba's cache.
+    Takes integers or int64 arrays. The randomness comes from a 32-bit hash whose products stay below 2**63, so numpy,
+    numba and Python give the same result. ``batched/loops.py`` compiles this function: touch that file after a change, to
+    invalidate numba's cache.
     """
     round_number = rank // disks
     word = (server * 0x3C6EF35F + round_number) & 0xFFFFFFFF

@@ -45,7 +45,7 @@ class FixedGroupsPlacement(PlacementPolicy):
         existing: Sequence[int] = (),
         size_bytes: int = 0,
     ) -> tuple[int, ...]:
-        """Members of a copyset that holds ``existing``; of a random one when there is none."""
+        """Choose servers from a random copyset; if ``existing`` is given, from a copyset that contains it."""
         usable = np.zeros(view.count, dtype=np.bool_)
         usable[free_servers(view, existing, exclude, size_bytes)] = True
         sets = self.copysets
@@ -72,7 +72,7 @@ class FixedGroupsPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Any free server on another rack, as of ``rack-spread``."""
+        """Choose a random free server on a rack that the chunk does not use yet, as ``rack-spread`` does."""
         free = free_servers(view, chosen, exclude, size_bytes)
         return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
 
@@ -96,7 +96,7 @@ class FixedGroupsPlacement(PlacementPolicy):
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ."""
+        """Return whether all ``servers`` are on different racks."""
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:

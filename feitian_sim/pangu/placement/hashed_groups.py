@@ -1,5 +1,7 @@
-"""Hashed placement: a chunk belongs to a group, and a group is hashed to servers. Base of ``crush`` and
-``rendezvous``."""
+"""Hash-based placement: each chunk belongs to a placement group, which is hashed to servers.
+
+Base of ``crush`` and ``rendezvous``.
+"""
 
 from __future__ import annotations
 
@@ -34,11 +36,11 @@ _PAIRS_AT_ONCE = 1 << 21
 
 
 class HashedGroupsPlacement(PlacementPolicy):
-    """A chunk's group is drawn uniformly, a group's servers are a function of the group; see the subclasses.
+    """Assigns each chunk to a uniformly random placement group, whose servers are computed by hashing.
 
-    A subclass says in :meth:`choose` which usable servers a group has. Servers that a group does not have must not
-    matter to it, so that only the groups of a lost server are chosen again. In the preloaded dataset a group has one disk
-    on each of its servers, as Ceph's placement groups have.
+    A subclass implements :meth:`choose` to select a group's servers among the usable ones. The result must not change
+    when a server outside the group becomes unusable, so that only the groups of a lost server are recomputed. In the
+    preloaded dataset a group uses one disk on each of its servers, like Ceph's placement groups.
     """
 
     computes: ClassVar[bool] = True
@@ -60,10 +62,13 @@ class HashedGroupsPlacement(PlacementPolicy):
 
     @abstractmethod
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
-        """The first usable servers of these groups on distinct racks: int64[n, count], -1 where there are no more."""
+        """Return ``count`` usable servers on distinct racks for each of ``groups``.
+
+        The result is int64[n, count], padded with -1 if there are too few.
+        """
 
     def default_groups(self, servers: int, replicas: int) -> int:
-        """Number of groups when the option is not given."""
+        """Return the number of placement groups to use when the ``groups`` option is not set."""
         wanted = max(1.0, _GROUPS_PER_SERVER * servers / max(1, replicas))
         return 1 << round(float(np.log2(wanted)))
 
@@ -85,7 +90,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         existing: Sequence[int] = (),
         size_bytes: int = 0,
     ) -> tuple[int, ...]:
-        """The servers of a group that holds ``existing``, of a random one when there is none.
+        """Choose servers from a random placement group; if ``existing`` is given, from a group that contains it.
 
         Servers that cannot be used are replaced as if they were dead.
         """
@@ -107,7 +112,7 @@ class HashedGroupsPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """A group for each chunk, drawn uniformly; servers without room are replaced as dead ones are."""
+        """Assign each chunk to a uniformly random placement group, replacing full servers as if they were dead."""
         cluster = self._map_of(view)
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
@@ -121,7 +126,11 @@ class HashedGroupsPlacement(PlacementPolicy):
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
 
     def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers:
-        """The group is found by its servers. Of several groups with the same servers, a chunk is hashed to one."""
+        """Return the rank of each row's placement group on each of its servers; -1 for a row in no group.
+
+        A row's group is identified by its servers. If several groups have the same servers, a hash of the chunk picks
+        one.
+        """
         table = self._table(self._map_of(view), view.alive)
         hashes, wanted = row_hashes(table.rows[:, : rows.shape[1]]), row_hashes(rows)
         order = np.argsort(hashes, kind="stable")
@@ -133,7 +142,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         return ranks
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ."""
+        """Return whether all ``servers`` are on different racks."""
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
@@ -142,18 +151,18 @@ class HashedGroupsPlacement(PlacementPolicy):
 
     @property
     def copysets(self) -> Ints:
-        """The groups with every server alive: int64[groups, replicas], -1 where racks are too few."""
+        """Each group's servers when all servers are alive: int64[groups, replicas], -1 if racks are too few."""
         return self._prepared().home.rows
 
     def lengths(self, cluster: ClusterMap, groups: Ints, servers: Ints) -> npt.NDArray[np.float64]:
-        """The straws of these servers for these groups: float64[groups, servers]."""
+        """Return the hash score (straw length) of each server for each group: float64[groups, servers]."""
         keys = mixed(self._seed, groups)[:, np.newaxis]
         return straws(mixed(keys, servers[np.newaxis, :]), cluster.weight[servers])
 
     def _group_of(
         self, cluster: ClusterMap, view: ClusterView, existing: Sequence[int], stream: Stream
     ) -> tuple[int, Ints]:
-        """A group, and its servers as of now."""
+        """Pick a placement group, containing ``existing`` if possible; return it with its current servers."""
         now = self._table(cluster, view.alive)
         if existing:
             # The servers of a chunk placed before the last failure are those of the whole cluster.
@@ -166,7 +175,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         return group, now.rows[group] if not existing else np.zeros(0, dtype=np.int64)
 
     def _map_of(self, view: ClusterView) -> ClusterMap:
-        """The map of these servers: that of ``prepare``, or of a cluster that has grown or shrunk since."""
+        """Return the cluster map for ``view``, building a new one if the servers changed since ``prepare``."""
         own = self._prepared()
         if own.is_of(view):
             return own
@@ -180,7 +189,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         return cluster
 
     def _table(self, cluster: ClusterMap, usable: Mask) -> GroupTable:
-        """The groups when only these servers are usable; cached for the last set of servers."""
+        """Return each group's servers when only the ``usable`` servers count; the last result is cached."""
         usable = usable & cluster.with_disks
         if (usable == cluster.with_disks).all():
             return cluster.home

@@ -23,11 +23,12 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class HdfsPlacement(PlacementPolicy):
-    """The writer's machine (or any), then another rack, then another machine of that second rack, then any.
+    """Places one replica on the writer's machine, two on one other rack, and any further ones anywhere.
 
-    Source: Shvachko et al., HDFS, MSST 2010, section 3.3 (BlockPlacementPolicyDefault, which accepts fewer racks rather
-    than fail). One hop between racks per write; the loss of two racks can lose a chunk. Assumes equal servers: small ones
-    fill first, until HDFS's Balancer evens the shares out.
+    If the writer's machine cannot take the first replica, any server does. Source: Shvachko et al., HDFS, MSST 2010,
+    section 3.3 (BlockPlacementPolicyDefault, which accepts fewer racks rather than fail). Each write crosses racks once,
+    and the loss of two racks can lose a chunk. Assumes equal servers: small ones fill first, until HDFS's Balancer evens
+    out the utilization.
     """
 
     kind: Literal["hdfs"] = "hdfs"
@@ -42,7 +43,7 @@ class HdfsPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """The server that completes the pattern: two racks, the second with two."""
+        """Choose the next server of the HDFS pattern: one replica on the first rack, two on a second rack."""
         free = free_servers(view, chosen, exclude, size_bytes)
         if not len(chosen):
             return writer if writer is not None and writer in free else int(stream.choice(free))
@@ -58,11 +59,11 @@ class HdfsPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """The same pattern by columns, writers everywhere."""
+        """Place chunks in bulk by the HDFS pattern, with the first replica on a random server."""
         return place_in_blocks(self, view, replicas, stream, sizes, self._column)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether they are on two racks at least."""
+        """Return whether ``servers`` are distinct and, if there are several, span at least two racks."""
         return super().satisfied(view, servers) and (len(servers) < 2 or len(np.unique(view.rack[list(servers)])) > 1)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:

@@ -1,7 +1,7 @@
-"""Placement of millions of chunks one after another, each replica by how full a few candidates are at that moment.
+"""Sequential placement of millions of chunks, choosing each replica by the current fill of a few servers.
 
-Plain loops over arrays: numba compiles them (no fast-math, so the bits are those of the uncompiled form, which
-``NUMBA_DISABLE_JIT=1`` runs). Import this module only where chunks are placed in bulk.
+These are plain loops over arrays, which numba compiles. Fast-math is off, so the results are bit-identical to the
+uncompiled code that ``NUMBA_DISABLE_JIT=1`` runs. Import this module only where chunks are placed in bulk.
 """
 
 from __future__ import annotations
@@ -31,12 +31,13 @@ def place_in_turn(
     tolerance: float = 0.0,
     domain: Servers | None = None,
 ) -> Servers:
-    """Rows of servers on distinct racks for chunks of ``sizes`` bytes, each taking its space before the next is placed.
+    """Place chunks of ``sizes`` bytes one at a time on distinct racks; return a row of servers per chunk.
 
-    For a replica ``choices`` servers are drawn, uniformly with repetition, among those with room on the other racks. Of
-    the one kept so far and the next, the less full is kept with probability ``preference``, and the former if their
-    shares of used space differ by less than ``tolerance``. If there are too few racks, it falls back to ``policy.place``,
-    which may raise :class:`PlacementImpossible`. ``domain``: by server, the failure domain to use instead of its rack.
+    Each chunk's space is counted before the next is placed. For each replica, ``choices`` candidates are drawn uniformly,
+    with replacement, from the servers with room on unused racks. Each candidate is compared with the best so far: the
+    less full one wins with probability ``preference``, but the earlier one is kept if their utilizations differ by less
+    than ``tolerance``. If there are too few racks, this falls back to ``policy.place``, which may raise
+    :class:`PlacementImpossible`. ``domain`` maps each server to a failure domain to use instead of its rack.
     """
     filling = view.copy()
     rack = view.rack if domain is None else domain
@@ -114,7 +115,7 @@ def _fill(
 
 @njit(cache=True)
 def _skipping(number: int, taken: Ints, count: int, starts: Ints) -> int:
-    """The index, among all servers ordered by rack, of server ``number`` of those outside the taken racks."""
+    """Convert ``number``, an index that skips the ``taken`` racks, to an index into all servers sorted by rack."""
     for position in range(count):
         start = starts[taken[position]]
         if number < start:
@@ -125,7 +126,7 @@ def _skipping(number: int, taken: Ints, count: int, starts: Ints) -> int:
 
 @njit(cache=True)
 def _bar(rack: int, taken: Ints, count: int, starts: Ints) -> int:
-    """Add a rack to the taken ones, which stay ascending; returns how many servers it excludes."""
+    """Insert ``rack`` into the sorted array ``taken``; return the number of servers in that rack."""
     position = count
     while position > 0 and taken[position - 1] > rack:
         taken[position] = taken[position - 1]

@@ -1,4 +1,4 @@
-"""Hash functions for policies that compute a place instead of drawing it."""
+"""Hash functions for placement policies that compute locations instead of choosing them at random."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ _SHIFTS = (np.uint64(30), np.uint64(27), np.uint64(31))
 
 
 def mixed(key: npt.NDArray[np.integer] | Words, part: npt.NDArray[np.integer]) -> Words:
-    """64 bits for each pair of a key and a part, which broadcast: a step of SplitMix64 (Steele et al., OOPSLA 2014).
+    """Hash each pair of ``key`` and ``part`` to 64 bits; the two arrays are broadcast together.
 
-    Chained, it hashes tuples: ``mixed(mixed(seed, group), server)``. Both are arrays, for numpy warns of the wanted
-    overflow in scalars.
+    This is one step of SplitMix64 (Steele et al., OOPSLA 2014). Chain calls to hash tuples: ``mixed(mixed(seed, group),
+    server)``. Both arguments must be arrays, because numpy warns about the intended overflow for scalars.
     """
     word: Words = key.astype(np.uint64) ^ part.astype(np.uint64)
     word += _GAMMA
@@ -30,7 +30,7 @@ def mixed(key: npt.NDArray[np.integer] | Words, part: npt.NDArray[np.integer]) -
 
 
 def row_hashes(rows: npt.NDArray[np.integer]) -> Words:
-    """64 bits for each row of a table. The order of the columns matters."""
+    """Return a 64-bit hash of each row of a table. The order of the columns matters."""
     hashes = np.zeros(len(rows), dtype=np.uint64)
     for column in rows.T:
         hashes = mixed(hashes, column)
@@ -38,12 +38,12 @@ def row_hashes(rows: npt.NDArray[np.integer]) -> Words:
 
 
 def straws(hashes: Words, weights: Floats) -> Floats:
-    """The length of each straw. The longest wins, with a probability proportional to its weight.
+    """Convert hashes to scores ("straws"), each of which is highest with a probability proportional to weight.
 
-    ``ln(u) / weight`` for u uniform in (0, 1) is straw2 of CRUSH and, since ``-weight / ln(u)`` has the same order,
-    weighted rendezvous hashing too: a server that is added or gets heavier takes from the others, and moves nothing
-    between them. With equal weights the order of u is the same, so u is used instead. A weight of 0 gives minus
-    infinity.
+    The score is ``ln(u) / weight`` for u uniform in (0, 1). This is straw2 of CRUSH, and also weighted rendezvous
+    hashing, since ``-weight / ln(u)`` gives the same order. A server that is added or gains weight takes data from the
+    others, and no data moves among the others. With equal weights, u gives the same order and is used instead. A weight
+    of 0 gives minus infinity.
     """
     uniform = (hashes >> np.uint64(11)).astype(np.float64) + 0.5
     some = weights[weights > 0]

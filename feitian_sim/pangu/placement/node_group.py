@@ -25,18 +25,18 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class NodeGroupPlacement(PlacementPolicy):
-    """A first server anywhere, the others on distinct racks among the next few of a ring of all servers (HDFS-1094).
+    """Places the first replica anywhere, and the others among the next few servers of a ring (HDFS-1094).
 
-    The rule that Facebook ran, as Cidon et al. (Copysets, ATC 2013) count it: with R replicas and a window of S
-    servers a ring of N > 2 S has ``N * C(S, R - 1)`` copysets where every server is a rack of its own (275,000 for
-    N = 5,000, R = 3, S = 11), and fewer where the window holds two of one rack. That is far fewer than the
-    ``C(N, R)`` of random placement, and more than the minimal copysets of the same scatter width, which is 2 S: a
-    server's chunks are on its S neighbours on each side, from which it is rebuilt. Load is even, as every server is
-    drawn first equally often.
+    All replicas are on distinct racks. This is the rule that Facebook used, as analyzed by Cidon et al. (Copysets, ATC
+    2013). With R replicas and a window of S servers, a ring of N > 2 S servers has ``N * C(S, R - 1)`` copysets if every
+    server is its own rack (275,000 for N = 5,000, R = 3, S = 11), and fewer if a window holds two servers of one rack.
+    That is far fewer than the ``C(N, R)`` of random placement, but more than the minimum for the same scatter width. The
+    scatter width is 2 S: a server shares chunks with, and is rebuilt from, its S neighbours on each side. Load is even,
+    as every server is drawn first equally often.
 
-    It assumes equal servers: small ones fill first. The published code keeps a second window, of racks. Here the ring
-    takes the racks in turn instead, each rack's servers evenly spaced, so that the next servers are on other racks.
-    Where nothing in the window fits, the next server after it does.
+    The policy assumes equal servers: small ones fill first. The published code keeps a second window, of racks. Here the
+    ring interleaves the racks instead, with each rack's servers evenly spaced, so that the next servers are on other
+    racks. If no server in the window fits, the first suitable server after the window is used.
     """
 
     kind: Literal["node-group"] = "node-group"
@@ -52,7 +52,7 @@ class NodeGroupPlacement(PlacementPolicy):
     _position: Ints | None = PrivateAttr(default=None)
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """Order the servers: racks in turn, those of an uneven rack evenly spaced."""
+        """Arrange the servers in a ring that interleaves the racks, spacing each rack's servers evenly."""
         by_rack = np.argsort(view.rack, kind="stable")
         _, first, sizes = np.unique(view.rack[by_rack], return_index=True, return_counts=True)
         within = np.arange(view.count) - np.repeat(first, sizes)
@@ -60,7 +60,7 @@ class NodeGroupPlacement(PlacementPolicy):
         self._position = np.argsort(self._ring, kind="stable")
 
     def rejection_reason(self, width: int) -> str:
-        """The window must hold all pieces but the first."""
+        """Return an error message if the window is smaller than ``width - 1`` servers, otherwise ""."""
         if self.machine_window >= width - 1:
             return ""
         remedy = f"write {{kind: node-group, machine_window: {2 * width}}}"
@@ -76,7 +76,10 @@ class NodeGroupPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Any server first, then one of the window; in a repair one that leaves all within a window."""
+        """Choose the first replica anywhere, and later replicas from the window that follows it on the ring.
+
+        A repair chooses a server that keeps all replicas within one window.
+        """
         free = free_servers(view, chosen, exclude, size_bytes)
         if not len(chosen):
             return int(stream.choice(free))
@@ -93,11 +96,11 @@ class NodeGroupPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Columns of servers: the first anywhere, the others drawn from its window until their racks differ."""
+        """Place chunks in bulk: the first replica anywhere, the others on different racks within its window."""
         return place_in_blocks(self, view, replicas, stream, sizes, self._column)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ and one window holds all servers."""
+        """Return whether all ``servers`` are on different racks and within one window of the ring."""
         return distinct(view, servers, view.rack) and bool(
             self._spans(np.array([servers], dtype=np.int64))[0] <= self.machine_window
         )
@@ -107,7 +110,7 @@ class NodeGroupPlacement(PlacementPolicy):
         return all_differ(view.rack[rows]) & (self._spans(rows) <= self.machine_window)
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """Any free server on another rack that leaves all within a window."""
+        """Draw a repair target for each row: a free server on another rack that keeps the row in one window."""
         ring, position = self._order()
         usable = np.zeros(view.count, dtype=np.bool_)
         usable[free] = True
@@ -148,7 +151,7 @@ class NodeGroupPlacement(PlacementPolicy):
         return steps
 
     def _spans(self, rows: Ints) -> Ints:
-        """The steps of the ring that each row of servers covers."""
+        """Return the length of the shortest arc of the ring that covers each row of servers."""
         ring, position = self._order()
         ordered = np.sort(position[rows], axis=1)
         # The longest way between neighbours, around the end too, is what the row leaves out.

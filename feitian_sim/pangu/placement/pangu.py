@@ -1,4 +1,4 @@
-"""``pangu``: other racks and power domains, then the emptier of a few."""
+"""The ``pangu`` policy: spreads replicas over racks and power domains, and favors emptier servers."""
 
 from __future__ import annotations
 
@@ -29,12 +29,13 @@ _COMPILED_FROM = 3_000_000
 
 
 class PanguPlacement(PlacementPolicy):
-    """Distinct racks and, where there are enough, power domains; among those the least full of ``sample`` drawn.
+    """Places each replica on the least full of ``sample`` random servers on unused racks.
 
-    Source: Alibaba Cloud help document 35108 ("chunk server disk usage, distribution across racks, power
-    distribution conditions, node workloads"). Drawing a few and taking the emptiest balances as well as taking the
-    emptiest of all, without sending everything to one new server (Mitzenmacher, IEEE TPDS 2001). Servers of different
-    sizes fill to equal shares, unless one is larger than ``sample`` times the mean: it is not drawn often enough.
+    Power domains are distinct too, if there are enough. Source: Alibaba Cloud help document 35108 ("chunk server disk
+    usage, distribution across racks, power distribution conditions, node workloads"). Taking the emptiest of a few
+    samples balances as well as taking the emptiest of all, without sending everything to one new server (Mitzenmacher,
+    IEEE TPDS 2001). Servers of different sizes reach equal utilization, except that a server larger than ``sample`` times
+    the mean is not sampled often enough.
     """
 
     kind: Literal["pangu"] = "pangu"
@@ -50,7 +51,7 @@ class PanguPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """The least full of a few on another rack and power domain."""
+        """Draw a repair target for each row: the least full of a few servers on unused racks and power domains."""
         free = view.candidates(exclude, size_bytes, apart_from=chosen)
         if not len(free):
             free = free_servers(view, chosen, exclude, size_bytes)
@@ -62,9 +63,10 @@ class PanguPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Columns of servers, each the emptiest of its ``sample``; the use seen lags by a few chunks per server.
+        """Place chunks in bulk, choosing each replica as the emptiest of ``sample`` random servers.
 
-        A million chunks or more are placed one after the other by a compiled loop, whose start-up cost pays off there.
+        The disk use that is compared lags by a few chunks per server. A million chunks or more are instead placed one at
+        a time by a compiled loop, whose start-up cost pays off at that size.
         """
         if count * replicas >= _COMPILED_FROM and len(np.unique(view.power_domain[view.candidates()])) >= replicas:
             from feitian_sim.pangu.placement.in_turn import place_in_turn
@@ -77,7 +79,7 @@ class PanguPlacement(PlacementPolicy):
         return place_in_blocks(self, view, replicas, stream, sizes, column, block_rows)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks and power domains differ."""
+        """Return whether all ``servers`` are on different racks and in different power domains."""
         return distinct(view, servers, view.rack) and distinct(view, servers, view.power_domain)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
@@ -85,7 +87,7 @@ class PanguPlacement(PlacementPolicy):
         return all_differ(view.rack[rows]) & all_differ(view.power_domain[rows])
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """The least full of a few on another rack and power domain."""
+        """Draw a repair target for each row: the least full of a few servers on unused racks and power domains."""
         return self._column(view, free, holders, stream)
 
     def _column(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:

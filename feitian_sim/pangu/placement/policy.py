@@ -1,11 +1,11 @@
-"""The contract of placement policies: which servers get the replicas of a chunk.
+"""The interface of placement policies, which choose the servers for the replicas of a chunk.
 
-A policy sees the servers (:class:`ClusterView`), the existing replicas, and a stream of draws. New chunks and repaired
-ones obey the same rule. If fewer racks are left than the rule wants, a repair takes as many distinct ones as there are
-rather than leave a chunk at risk; ``satisfied`` returns whether the rule holds in full.
+A policy sees the servers (:class:`ClusterView`), the existing replicas, and a stream of random numbers. New chunks and
+repaired ones obey the same rule. If fewer racks are left than the rule requires, a repair uses as many distinct racks as
+there are rather than leave a chunk at risk; ``satisfied`` returns whether the rule holds in full.
 
-Under an erasure code a second instance of the policy places stripes. It is called as for a chunk with as many replicas as
-a stripe has pieces.
+Under an erasure code a second instance of the policy places stripes. It treats a stripe as a chunk with one replica per
+piece.
 
 A policy may come from the user, so its answers are checked before they are used (:func:`chosen`). A duplicate, unknown or
 dead server would otherwise cause an error much later and somewhere else.
@@ -34,10 +34,11 @@ class PlacementImpossible(SimulatedError):
 
 
 class PlacementPolicy(StrictModel):
-    """The base class of placement policies; its fields are the options. Check yours with ``feitian_sim.testing``.
+    """The base class of placement policies; its fields are the options.
 
-    Define ``next_server``, or ``place`` when the replicas of a chunk are not chosen one by one. ``place_many`` follows
-    from either; a vectorised one is worth it where datasets are large (see ``placement.bulk``).
+    Define ``next_server``, or ``place`` if the replicas of a chunk are not chosen one by one. The default ``place_many``
+    works with either; a vectorised version pays off for large datasets (see ``placement.bulk``). Test a custom policy
+    with ``feitian_sim.testing``.
     """
 
     #: Whether the place of a chunk is computed from the present servers (hashing), so that chunks move when these
@@ -62,9 +63,10 @@ class PlacementPolicy(StrictModel):
         existing: Sequence[int] = (),
         size_bytes: int = 0,
     ) -> tuple[int, ...]:
-        """``replicas`` more servers for a chunk that is on ``existing``. Raises :class:`PlacementImpossible`.
+        """Choose ``replicas`` more servers for a chunk that already has replicas on ``existing``.
 
-        ``writer``: machine of the client. ``exclude``: servers not to take. ``size_bytes``: space that each needs.
+        ``writer`` is the client's machine. ``exclude`` lists servers to avoid. ``size_bytes`` is the free space that each
+        server needs. Raises :class:`PlacementImpossible`.
         """
         chosen = list(existing)
         for _ in range(replicas):
@@ -81,15 +83,19 @@ class PlacementPolicy(StrictModel):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Server to add to ``chosen``. ``relaxed``: for a repair, which accepts a worse place rather than none."""
+        """Return one more server for a chunk whose replicas so far are on ``chosen``.
+
+        ``relaxed`` is set for repairs, which accept a worse placement rather than none.
+        """
         raise PlacementImpossible(f"{type(self).__name__} does not say where replicas go")
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Servers of ``count`` new chunks of the given sizes (bytes): int32[count, replicas], in order of the chunks.
+        """Choose the servers for ``count`` new chunks of ``sizes`` bytes: int32[count, replicas], in chunk order.
 
-        Each takes its space before the next is placed; the view is left as it is. Raises :class:`PlacementImpossible`.
+        Each chunk's space is counted before the next is placed; ``view`` is not modified. Raises
+        :class:`PlacementImpossible`.
         """
         filling = view.copy()
         rows = np.empty((count, replicas), dtype=np.int32)
@@ -99,10 +105,11 @@ class PlacementPolicy(StrictModel):
         return rows
 
     def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers | None:
-        """For ``rows`` of :meth:`place_many`, the rank of each row's placement group on each of its servers.
+        """Return the rank of each row's placement group on each of its servers, or -1 for a row in no group.
 
-        Pieces of one rank share a disk (:mod:`.disks`); -1 for a row that is in no group. ``first``: the number of the
-        first row. Optional: None where chunks are not in groups, and each piece gets a disk of its own.
+        ``rows`` comes from :meth:`place_many`, and ``first`` is the number of its first row. Pieces of equal rank share a
+        disk (:mod:`.disks`). Optional: the default returns None, meaning that chunks are not grouped and each piece is
+        assigned a disk independently.
         """
         return None
 
@@ -115,7 +122,7 @@ class PlacementPolicy(StrictModel):
         return all_differ(rows)
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """For each row of ``holders`` one more of the ``free`` servers, drawn as ``place`` would draw it: int64[n].
+        """Draw one repair target from ``free`` for each row of ``holders``, as ``place`` would: int64[n].
 
         Optional, for batched repair. ``place`` is called for the rows that get -1.
         """
@@ -123,7 +130,10 @@ class PlacementPolicy(StrictModel):
 
 
 def free_servers(view: ClusterView, chosen: Sequence[int], exclude: Sequence[int], size_bytes: int) -> Ints:
-    """Candidates without those chosen and excluded. Raises :class:`PlacementImpossible` when there are none."""
+    """Return the servers with room for ``size_bytes`` that are in neither ``chosen`` nor ``exclude``.
+
+    Raises :class:`PlacementImpossible` if there are none.
+    """
     free = view.candidates((*chosen, *exclude), size_bytes)
     if not len(free):
         raise PlacementImpossible(
@@ -135,9 +145,9 @@ def free_servers(view: ClusterView, chosen: Sequence[int], exclude: Sequence[int
 def on_other_domains(
     view: ClusterView, free: Ints, chosen: Sequence[int], domain: npt.NDArray[np.int32], what: str, relaxed: bool
 ) -> Ints:
-    """Those of ``free`` that share their domain with no chosen server.
+    """Return the servers in ``free`` that share their failure domain with no server in ``chosen``.
 
-    Raises :class:`PlacementImpossible` when there are none, unless ``relaxed``: then all of ``free``.
+    If there are none, return all of ``free`` when ``relaxed``, and otherwise raise :class:`PlacementImpossible`.
     """
     if not len(chosen):
         return free
@@ -162,7 +172,7 @@ def distinct(view: ClusterView, servers: Sequence[int], domain: npt.NDArray[np.i
 
 
 def all_differ(rows: npt.NDArray[np.integer]) -> Mask:
-    """Mask of the rows in which no value is twice. Column by column, since rows are short."""
+    """Return a mask of the rows without duplicate values. Compares column by column, since rows are short."""
     differ = np.ones(len(rows), dtype=np.bool_)
     for place in range(1, rows.shape[1]):
         for before in range(place):
@@ -171,14 +181,20 @@ def all_differ(rows: npt.NDArray[np.integer]) -> Mask:
 
 
 def obeying(policy: PlacementPolicy, view: ClusterView, rows: Ints) -> Mask:
-    """Mask of the rows of servers that obey the policy's rule; row by row where ``satisfied_many`` does not know it."""
+    """Return a mask of the rows of servers that obey the policy's rule.
+
+    Rows are checked one by one if the policy overrides ``satisfied`` but not ``satisfied_many``.
+    """
     if is_vectorised(policy, "satisfied_many", "satisfied"):
         return policy.satisfied_many(view, rows)
     return np.array([policy.satisfied(view, row) for row in rows.tolist()], dtype=np.bool_)
 
 
 def is_vectorised(policy: PlacementPolicy, many: str, *single: str) -> bool:
-    """Whether the method ``many`` can replace the ``single`` ones: no subclass overrides one of them without it."""
+    """Return whether the bulk method named ``many`` can replace the per-item methods named in ``single``.
+
+    It cannot if a subclass overrides one of the per-item methods without also overriding ``many``.
+    """
     last = next(kind for kind in type(policy).__mro__ if any(name in vars(kind) for name in (many, *single)))
     return many in vars(last)
 
@@ -186,9 +202,9 @@ def is_vectorised(policy: PlacementPolicy, many: str, *single: str) -> bool:
 def chosen(
     policy: PlacementPolicy, view: ClusterView, replicas: int, stream: Stream, **requested: Any
 ) -> tuple[int, ...]:
-    """The checked answer of ``policy.place``: ``replicas`` live servers, all different and none of ``existing``.
+    """Call ``policy.place`` and check that it returns ``replicas`` distinct live servers not in ``existing``.
 
-    Raises PlacementImpossible as the policy does, ScenarioError for a wrong answer.
+    Propagates PlacementImpossible from the policy, and raises ScenarioError for an invalid result.
     """
     servers = policy.place(view, replicas, stream, **requested)
     existing: Sequence[int] = requested.get("existing", ())
@@ -212,9 +228,9 @@ def chosen_many(
     stream: Stream,
     sizes: npt.NDArray[np.int64],
 ) -> Servers:
-    """The checked answer of ``policy.place_many``: a row of different live servers for each chunk.
+    """Call ``policy.place_many`` and check that it returns a row of distinct live servers for each chunk.
 
-    Raises PlacementImpossible as the policy does, ScenarioError for a wrong answer.
+    Propagates PlacementImpossible from the policy, and raises ScenarioError for an invalid result.
     """
     rows = policy.place_many(view, count, replicas, stream, sizes)
     if rows.shape != (count, replicas):
@@ -234,7 +250,7 @@ def chosen_many(
 
 
 def _mistake(policy: PlacementPolicy, text: str) -> ScenarioError:
-    """The error that names the policy's own method, by file and line."""
+    """Build an error for a policy's invalid result, citing the file and line of the policy's method."""
     own = next((vars(type(policy))[rule] for rule in _RULES if rule in vars(type(policy))), None)
     code = getattr(own, "__code__", None)
     where = f"{code.co_filename}:{code.co_firstlineno}: in {code.co_name}: " if code is not None else ""

@@ -24,10 +24,11 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class RackSpreadPlacement(PlacementPolicy):
-    """Distinct racks, any server in each (HDFS-7891, BlockPlacementPolicyRackFaultTolerant).
+    """Places each replica on a random server of a different rack.
 
-    No loss of fewer racks than replicas loses a chunk; all repair crosses racks. Assumes equal servers, as HDFS does:
-    small ones fill first, until HDFS's Balancer evens the shares out.
+    Follows BlockPlacementPolicyRackFaultTolerant (HDFS-7891). A chunk survives the loss of fewer racks than it has
+    replicas; all repair crosses racks. Assumes equal servers, as HDFS does: small ones fill first, until HDFS's Balancer
+    evens out the utilization.
     """
 
     kind: Literal["rack-spread"] = "rack-spread"
@@ -42,14 +43,14 @@ class RackSpreadPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Any free server on another rack."""
+        """Draw a repair target for each row of ``holders``: a random free server on another rack."""
         free = free_servers(view, chosen, exclude, size_bytes)
         return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Columns of servers; one whose rack is in the row already is drawn again."""
+        """Place chunks in bulk, redrawing any server whose rack the chunk already uses."""
         other_rack = apart(view.rack)
         return place_in_blocks(
             self,
@@ -61,7 +62,7 @@ class RackSpreadPlacement(PlacementPolicy):
         )
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ."""
+        """Return whether all ``servers`` are on different racks."""
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
@@ -69,5 +70,5 @@ class RackSpreadPlacement(PlacementPolicy):
         return all_differ(view.rack[rows])
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """Any free server on another rack."""
+        """Draw a repair target for each row of ``holders``: a random free server on another rack."""
         return draw_fitting(free, holders, stream, apart(view.rack))

@@ -15,11 +15,11 @@ from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers, f
 
 
 class RandomPlacement(PlacementPolicy):
-    """Distinct servers, uniformly, whatever their rack: the baseline of every study.
+    """Places replicas on distinct, uniformly random servers, ignoring racks; the baseline for comparisons.
 
-    Assumes equal servers: small ones fill first, full ones get nothing more. Fastest to rebuild, since every server
-    shares chunks with every other; for the same reason any burst of as many failures as there are replicas loses
-    something (Cidon et al., Copysets, ATC 2013).
+    Assumes equal servers: small ones fill first, and full ones get nothing more. It is the fastest to rebuild, since
+    every server shares chunks with every other. For the same reason, data is lost whenever as many servers fail at once
+    as a chunk has replicas (Cidon et al., Copysets, ATC 2013).
     """
 
     kind: Literal["random"] = "random"
@@ -34,13 +34,13 @@ class RandomPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Any free server."""
+        """Draw a repair target for each row of ``holders``: a random free server that is not in the row."""
         return int(stream.choice(free_servers(view, chosen, exclude, size_bytes)))
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Columns of servers; one that is in the row already is drawn again."""
+        """Place chunks in bulk, redrawing any server that the chunk already uses."""
         return place_in_blocks(
             self,
             view,
@@ -51,5 +51,5 @@ class RandomPlacement(PlacementPolicy):
         )
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """Any free server."""
+        """Draw a repair target for each row of ``holders``: a random free server that is not in the row."""
         return draw_fitting(free, holders, stream, not_taken)

@@ -1,4 +1,4 @@
-"""``rendezvous``: the servers with the highest random weights for a group of chunks."""
+"""The ``rendezvous`` policy: places each group of chunks on the servers with the highest hash scores."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ _MAX_GROUPS = 1 << 16
 
 
 class RendezvousPlacement(HashedGroupsPlacement):
-    """Highest random weight, on distinct racks (Thaler and Ravishankar, IEEE/ACM ToN 1998).
+    """Rendezvous (highest random weight) hashing, with replicas on distinct racks.
 
-    Every server is hashed with the group; the best servers of each rack are ranked, and the top ones get the replicas.
-    Weighted by capacity w, the score is ``-w / ln(u)`` (Schindelhauer and Schomaker, SPAA 2005). A server that leaves
-    moves only its own replicas, one that joins takes only its share, with distinct racks too: the minimum, and evenly
-    from all. ``crush`` moves about as little and hashes racks first, so per group it scores one rack's servers instead of
-    all.
+    See Thaler and Ravishankar, IEEE/ACM ToN 1998. Every server is hashed with the placement group; the best servers of
+    the racks are ranked, and the top ones get the replicas. Weighted by capacity w, the score is ``-w / ln(u)``
+    (Schindelhauer and Schomaker, SPAA 2005). Data movement is minimal, even with distinct racks: a server that leaves
+    moves only its own replicas, and a server that joins takes only its share, evenly from all others. ``crush`` moves
+    about as little, but hashes racks first, so per group it scores one rack's servers instead of all servers.
 
-    Chunks are hashed by group, since 10^7 chunks times 1,000 servers would be 10^10 hashes. With g replicas of groups on
-    a server its load deviates by ``1 / sqrt(g)`` (10 % by default, where a hash for each chunk would be as even as
+    Chunks are hashed by group, since 10^7 chunks times 1,000 servers would be 10^10 hashes. With g group replicas per
+    server, a server's load deviates by ``1 / sqrt(g)`` (10 % by default; hashing each chunk would be as even as
     ``rack-spread``). There are as many copysets as groups, so a burst loses data less often than with ``rack-spread``,
     and the scatter width is at most 2 g for three replicas. By default there are no more than 65,536 groups.
     """
@@ -32,11 +32,11 @@ class RendezvousPlacement(HashedGroupsPlacement):
     kind: Literal["rendezvous"] = "rendezvous"
 
     def default_groups(self, servers: int, replicas: int) -> int:
-        """About 100 replicas of groups on a server, up to a bound."""
+        """Return a number of groups that puts about 100 group replicas on each server, but at most 65,536."""
         return min(super().default_groups(servers, replicas), _MAX_GROUPS)
 
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
-        """The best usable servers of the best racks."""
+        """Return, for each group, the ``count`` highest-scoring usable servers on distinct racks."""
         servers = np.flatnonzero(usable)
         lengths = self.lengths(cluster, groups, servers)
         rows = np.full((len(groups), count), -1, dtype=np.int64)

@@ -18,18 +18,19 @@ Mask = npt.NDArray[np.bool_]
 
 
 class TieredPlacement(FixedGroupsPlacement):
-    """All replicas but the last in a primary tier, the last in a backup tier (Cidon et al., ATC 2015).
+    """Places the last replica in a backup tier and all others in a primary tier (Cidon et al., ATC 2015).
 
-    Copysets are built greedily: a server that shares chunks with fewer than ``scatter_width`` others gets a copyset with
-    servers on other racks that are not its neighbours yet and have the fewest neighbours. So there are about ``N *
-    scatter_width / (R (R - 1))`` copysets, the fewest for that width, and a burst of failures in one tier, from a bad
-    kernel or a power feed, loses nothing while the other tier survives. Racks of a power domain go to the backup tier
-    together. A server is rebuilt from about ``scatter_width`` others; all repair crosses racks.
+    Copysets are built greedily. A server with fewer than ``scatter_width`` neighbours (servers with which it shares
+    chunks) gets a new copyset; the other members are on other racks, are not yet its neighbours, and have the fewest
+    neighbours. With N servers and R replicas this gives about ``N * scatter_width / (R (R - 1))`` copysets, the fewest
+    for that width. A burst of failures in one tier, from a bad kernel or a power feed, loses nothing while the other tier
+    survives. Racks of a power domain go to the backup tier together. A server is rebuilt from about ``scatter_width``
+    others; all repair crosses racks.
 
-    Load is even when the backup tier has one R-th of the servers, as it has by default with three replicas; servers in
-    one copyset more than the rest hold that much more, up to a fifth with a width of ten. It assumes equal servers: a
-    copyset with a full member gets no more chunks. A single replica has no tier. If a tier has no room, the other is
-    used.
+    Load is even when the backup tier has 1/R of the servers, which is the default for three replicas. A server that is in
+    one more copyset than the rest holds correspondingly more data, up to a fifth more with a width of ten. The policy
+    assumes equal servers: a copyset with a full member gets no more chunks. With a single replica there are no tiers. If
+    a tier has no room, the other tier is used.
     """
 
     kind: Literal["tiered"] = "tiered"
@@ -76,7 +77,10 @@ class TieredPlacement(FixedGroupsPlacement):
         return int(stream.choice(tier if len(tier) else free))
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ, one server at most is in the backup tier, and all but one at most in the other."""
+        """Return whether ``servers`` are on different racks and split correctly between the tiers.
+
+        At most one replica may be in the backup tier, and at most all but one in the primary tier.
+        """
         backups = int(self._backup[list(servers)].sum())
         primaries = len(servers) - backups
         return distinct(view, servers, view.rack) and backups <= 1 and primaries <= max(1, self._replicas - 1)
@@ -88,7 +92,7 @@ class TieredPlacement(FixedGroupsPlacement):
         return all_differ(view.rack[rows]) & by_tier
 
     def in_order(self, members: Ints) -> Ints:
-        """Those of the primary tier first."""
+        """Return ``members`` with the servers of the primary tier first."""
         return members[np.argsort(self._backup[members], kind="stable")]
 
     @property
@@ -98,7 +102,11 @@ class TieredPlacement(FixedGroupsPlacement):
 
 
 def _backup_tier(view: ClusterView, replicas: int, share: float, stream: Stream) -> Mask:
-    """Whole racks, power domain by power domain in random order, that leave a rack for every other replica."""
+    """Return a mask of the servers in the backup tier, which consists of whole racks.
+
+    Racks are taken one power domain at a time, in random order. The primary tier keeps at least one rack for each
+    remaining replica.
+    """
     with_disks = view.capacity_bytes > 0
     racks, first = np.unique(view.rack[with_disks], return_index=True)
     domains, domain = np.unique(view.power_domain[with_disks][first], return_inverse=True)
@@ -124,7 +132,10 @@ class _Copysets:
         self._uses = np.zeros(view.count, dtype=np.int64)
 
     def built(self, scatter_width: int) -> list[list[int]]:
-        """Copysets until every server has the width, or cannot get more. Members in the backup tier come last in them."""
+        """Build copysets until every server reaches ``scatter_width`` or can gain no more neighbours.
+
+        Within a copyset, members of the backup tier come last.
+        """
         if self._replicas == 1:
             return [[server] for server in self._servers.tolist()]
         wanted = min(scatter_width, len(self._servers) - 1)

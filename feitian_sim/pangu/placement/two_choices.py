@@ -1,4 +1,4 @@
-"""``two-choices``: of two servers, the less full."""
+"""The ``two-choices`` policy: samples two servers and picks the less full."""
 
 from __future__ import annotations
 
@@ -24,15 +24,16 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class TwoChoicesPlacement(PlacementPolicy):
-    """Distinct racks, on each the less full of two servers drawn (Mitzenmacher, IEEE TPDS 2001).
+    """Places each replica on the less full of two random servers, on distinct racks.
 
-    With ``choices`` d of n servers the fullest exceeds the mean by about ``ln ln n / ln d`` chunks however many there
-    are (Berenbrink et al., SIAM J. Comput. 2006); with a single choice it is ``sqrt(2 k ln n)`` for a mean of k. In all
-    else it is ``rack-spread``: any servers of distinct racks may share a chunk, so the scatter width is the whole
-    cluster, repair is as parallel as can be and all of it crosses racks, and a burst of as many failures as there are
-    replicas loses something once chunks are many. Servers that are added draw new chunks until they are as full as the
-    rest; nothing that is there moves. Servers of different sizes fill to equal shares, unless one is larger than
-    ``choices`` times the mean: it is not drawn often enough.
+    See Mitzenmacher, IEEE TPDS 2001. With d = ``choices`` and n servers, the fullest server exceeds the mean by about
+    ``ln ln n / ln d`` chunks, regardless of the number of chunks (Berenbrink et al., SIAM J. Comput. 2006); with a single
+    choice the excess is ``sqrt(2 k ln n)`` for a mean of k. Otherwise the policy behaves like ``rack-spread``. Any
+    servers of distinct racks may share a chunk, so the scatter width is the whole cluster, and repair is fully parallel
+    and always crosses racks. With many chunks, data is lost whenever as many servers fail at once as a chunk has
+    replicas. Added servers attract new chunks until they are as full as the rest; existing data does not move. Servers of
+    different sizes reach equal utilization, except that a server larger than ``choices`` times the mean is not sampled
+    often enough.
     """
 
     kind: Literal["two-choices"] = "two-choices"
@@ -54,7 +55,7 @@ class TwoChoicesPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """The less full of a few on another rack."""
+        """Choose the least full of ``choices`` random servers on racks that the chunk does not use yet."""
         free = free_servers(view, chosen, exclude, size_bytes)
         free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
         drawn = free[(stream.uniforms(self.choices) * len(free)).astype(np.int64)]
@@ -64,14 +65,14 @@ class TwoChoicesPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Chunk after chunk, each choice made on the space that is used at that moment."""
+        """Place the chunks one at a time, so that each choice sees the space used by the earlier chunks."""
         # Compiled by numba, so imported only where chunks are placed in bulk.
         from feitian_sim.pangu.placement.in_turn import place_in_turn
 
         return place_in_turn(self, view, replicas, stream, sizes, self.choices)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether all racks differ."""
+        """Return whether all ``servers`` are on different racks."""
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:

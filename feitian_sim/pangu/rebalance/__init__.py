@@ -1,6 +1,6 @@
-"""Rebalancers: one file each, and the table of those that come with Pangu.
+"""The built-in rebalancers, one per module, and their registry.
 
-A user's own is ``file.py:Class``, a subclass of :class:`Rebalancer`, which the scenario loads.
+A scenario can load a custom rebalancer as ``file.py:Class``, a subclass of :class:`Rebalancer`.
 """
 
 from __future__ import annotations
@@ -31,5 +31,8 @@ REBALANCERS: Mapping[str, type[Rebalancer]] = MappingProxyType(
 
 
 def rebalancer_from(value: str | Mapping[str, Any] | Rebalancer) -> Rebalancer:
-    """The policy named by an id, described by ``{kind: id, ...options}``, or given. Raises ValueError."""
+    """Return the rebalancer for an id, a ``{kind: id, ...options}`` mapping or an instance.
+
+    Raises ValueError.
+    """
     return policy_from(value, REBALANCERS, "rebalancer")

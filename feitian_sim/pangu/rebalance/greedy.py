@@ -1,4 +1,4 @@
-"""``greedy``: always the best single move, from the fullest to the emptiest, as Ceph's balancer in upmap mode."""
+"""The ``greedy`` rebalancer: moves replicas from the fullest to the emptiest server, like Ceph's upmap."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class GreedyRebalance(Rebalancer):
     )
 
     def plan(self, situation: Situation) -> list[Move]:
-        """The best move, and the best after it, and so on."""
+        """Plan moves by repeatedly picking the best remaining move; plan none while chunks are under-replicated."""
         if situation.degraded:
             return []
         plan = Plan(situation, self.budget_bytes(situation))
@@ -75,7 +75,7 @@ class GreedyRebalance(Rebalancer):
 
 
 def _max_bytes(plan: Plan, source: int, target: int) -> float:
-    """The largest move after which the target is not fuller than the source: no server gets further from the mean."""
+    """Return the most bytes that can move without making ``target`` fuller than ``source``."""
     ratios, capacity = plan.ratios(), plan.view.capacity_bytes.astype(np.float64)
     difference = float(ratios[source] - ratios[target])
     return difference / (1 / float(capacity[source]) + 1 / float(capacity[target]))

@@ -36,7 +36,7 @@ class LazyRebalance(Rebalancer):
         return []
 
     def placement(self, policy: PlacementPolicy) -> PlacementPolicy:
-        """The scenario's policy, restricted to the emptier servers first."""
+        """Wrap ``policy`` so that it tries the emptier servers first."""
         return EmptierFirst.over(policy, self.margin)
 
     @property
@@ -46,7 +46,7 @@ class LazyRebalance(Rebalancer):
 
 
 class EmptierFirst(PlacementPolicy):
-    """Another policy, restricted to the emptier servers wherever they can satisfy it."""
+    """Wraps a placement policy, restricting it to the emptier servers whenever they can satisfy its rule."""
 
     margin: float = 0.05
     _inner: PlacementPolicy = PrivateAttr()
@@ -110,7 +110,7 @@ class EmptierFirst(PlacementPolicy):
         return obeying(self._inner, view, rows)
 
     def _fuller(self, view: ClusterView) -> list[int]:
-        """Servers that are not preferred; none when no server would be left."""
+        """Return the servers that are not at least ``margin`` emptier than the mean; [] if that is all servers."""
         members = view.alive & view.accepting & (view.capacity_bytes > 0)
         mean = int(view.used_bytes[members].sum()) / max(1, int(view.capacity_bytes[members].sum()))
         emptier = members & (view.used_ratio() < mean - self.margin)

@@ -1,4 +1,4 @@
-"""A plan under construction: the use of the servers after the moves chosen so far, and which moves still fit."""
+"""Builder of a rebalancing plan: tracks the projected disk use and finds moves that still fit."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _MAX_CHECKS = 64
 
 
 class Plan:
-    """Moves, each checked for the placement rule, room, and what its two servers can start in one interval."""
+    """Collects moves, checking each against the placement rule, free space and per-server transfer budgets."""
 
     def __init__(self, situation: Situation, budget_bytes: int) -> None:
         self._situation = situation
@@ -32,16 +32,16 @@ class Plan:
 
     @property
     def mean(self) -> float:
-        """Use of space of the members together: no move changes it."""
+        """The overall disk utilization of the participating servers, which no move changes."""
         capacity_bytes = int(self.view.capacity_bytes[self.members].sum())
         return int(self.view.used_bytes[self.members].sum()) / max(1, capacity_bytes)
 
     def ratios(self) -> Floats:
-        """Use of space that each server would have; by server, not by member."""
+        """Return each server's disk utilization after the planned moves, indexed by server number."""
         return self.view.used_ratio()
 
     def by_ratio(self) -> list[int]:
-        """Members, the emptiest first; equally full ones by index."""
+        """Return the participating servers, emptiest first, with ties in index order."""
         order: list[int] = self.members[np.argsort(self.ratios()[self.members], kind="stable")].tolist()
         return order
 
@@ -62,7 +62,7 @@ class Plan:
         return found
 
     def find(self, source: int, target: int, max_bytes: float = np.inf) -> Move | None:
-        """A move from ``source`` to ``target`` of at most ``max_bytes``."""
+        """Return an allowed move of at most ``max_bytes`` from ``source`` to ``target``; None if none is found."""
         if max_bytes < self._smallest_bytes or not (self.can_donate(source) and self.can_donate(target)):
             return None
         checked = 0

@@ -1,8 +1,8 @@
-"""The contract of rebalancers: which replicas go from fuller servers to emptier ones.
+"""The interface of rebalancers, which choose replicas to move from fuller servers to emptier ones.
 
 A rebalancer gets a :class:`Situation` and returns moves; it has no clock and never waits. The master calls it at every
-``interval``, starts its moves as slots become free, and discards those that have not started by the next call. Moves have
-slots and a bandwidth of their own, and no server takes part in one while it repairs, so that repair goes first.
+``interval``, starts its moves as slots become free, and discards the moves that have not started by the next call. Moves
+have their own slots and bandwidth limit. A server that is repairing takes part in no move, so that repair goes first.
 """
 
 from __future__ import annotations
@@ -80,8 +80,10 @@ class DiskBalance(StrictModel):
 
 
 class Rebalancer(StrictModel):
-    """The base class of rebalancers; its fields are the options. Define ``plan``; ``feitian_sim.testing`` checks
-    yours."""
+    """The base class of rebalancers; its fields are the options.
+
+    Subclasses define ``plan``. Test a custom rebalancer with ``feitian_sim.testing``.
+    """
 
     interval: Duration = Field(
         default=written("1m"),
@@ -114,7 +116,7 @@ class Rebalancer(StrictModel):
         """The moves to start, the most useful first. The same situation and draws give the same moves."""
 
     def placement(self, policy: PlacementPolicy) -> PlacementPolicy:
-        """The policy by which new and repaired replicas are placed; the scenario's own unless redefined."""
+        """Return the placement policy for new and repaired replicas; by default ``policy`` unchanged."""
         return policy
 
     @property
@@ -123,7 +125,7 @@ class Rebalancer(StrictModel):
         return True
 
     def budget_bytes(self, situation: Situation) -> int:
-        """Bytes of the moves that one server can start within an interval: more need not be planned.
+        """Return the maximum bytes of moves that one server can start within an interval.
 
         These are the bytes that its bandwidth carries in an interval, plus one move per slot that continues into later
         intervals. The budget only bounds the size of a plan; the slots and their rate enforce the bandwidth.
@@ -133,7 +135,10 @@ class Rebalancer(StrictModel):
 
 
 def keeps_rule(policy: PlacementPolicy, view: ClusterView, before: Sequence[int], after: Sequence[int]) -> bool:
-    """Whether ``after`` obeys the placement rule, or is spread no worse than ``before`` if that breaks it too."""
+    """Return whether changing a chunk's servers from ``before`` to ``after`` is an acceptable placement.
+
+    ``after`` must obey the placement rule or, if ``before`` breaks it too, span at least as many racks and power domains.
+    """
     if policy.satisfied(view, after):
         return True
     if policy.satisfied(view, before):

@@ -1,4 +1,4 @@
-"""``threshold``: from servers above a band around the mean to those below it, as the balancer of HDFS."""
+"""The ``threshold`` rebalancer: brings disk use within a band around the mean, like the HDFS balancer."""
 
 from __future__ import annotations
 
@@ -12,12 +12,14 @@ from feitian_sim.pangu.rebalance.rebalancer import Move, Rebalancer, Situation
 
 
 class ThresholdRebalance(Rebalancer):
-    """Servers above mean + threshold give to those below mean - threshold, then to all below the mean; those above the
-    mean then give to those below the band. The fullest gives first, and no server goes beyond the mean.
+    """Moves replicas until every server's disk use is within ``threshold`` of the mean.
+
+    Servers above that band give first to servers below the band, then to all servers below the mean. After that, servers
+    above the mean give to servers below the band. The fullest server gives first, and no server crosses the mean.
 
     Source: the Balancer of HDFS (hadoop.apache.org, "HDFS User Guide", and HDFS-14904 for the order). Expected: it ends
-    with every server within the band, having moved at most what perfect balance would take, n / (N + n) of the data
-    when n servers join N: it ends early, and takes no server past the mean.
+    with every server within the band. Because it stops early and takes no server past the mean, it moves at most as much
+    as perfect balance would need: n / (N + n) of the data when n servers join N.
     """
 
     kind: Literal["threshold"] = "threshold"
@@ -29,7 +31,7 @@ class ThresholdRebalance(Rebalancer):
     )
 
     def plan(self, situation: Situation) -> list[Move]:
-        """Pairs of servers in HDFS's order, each with as many chunks as bring one of them to the mean."""
+        """Pair up servers in HDFS's order, and plan moves for each pair until one of the two reaches the mean."""
         plan = Plan(situation, self.budget_bytes(situation))
         mean, ratios = plan.mean, plan.ratios()
         ascending = plan.by_ratio()

@@ -34,7 +34,7 @@ class TwoChoicesRebalance(Rebalancer):
     )
 
     def plan(self, situation: Situation) -> list[Move]:
-        """Draw until no server is over-full, or nothing was found for some time."""
+        """Plan random moves until no server is over-full, or too many consecutive attempts find no move."""
         plan = Plan(situation, self.budget_bytes(situation))
         level, failures = plan.mean + self.threshold, 0
         while failures < _TRIES:

@@ -31,7 +31,7 @@ __all__ = [
 
 @cache
 def redundancy_from(name: str) -> Redundancy:
-    """The scheme with this short form. Raises ValueError, which says what would be right."""
+    """Parse a scheme name such as ``rs-6-3``. Raises ValueError with a description of the valid forms."""
     found = re.fullmatch(r"([a-z]+)((?:-[0-9]{1,6})+)", name)
     match (found[1], *map(int, found[2][1:].split("-"))) if found else ():
         case ("replicas", int(copies)):

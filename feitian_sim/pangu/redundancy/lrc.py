@@ -1,9 +1,9 @@
 """Local reconstruction codes (Huang et al., "Erasure Coding in Windows Azure Storage", ATC 2012).
 
-The k chunks form l local groups, each with one local parity; r global parities cover all chunks. A single loss in a
-local group is rebuilt from that group alone. The code is *maximally recoverable*, as in the paper: each local parity
-makes up for one loss in its group, and each global parity for one more loss anywhere. For r > 2 such a code needs a large
-field; a library that works on bytes may decode fewer sets.
+The k chunks form l local groups, each with one local parity; r global parities cover all chunks. A single loss in a local
+group is rebuilt from that group alone. The code is *maximally recoverable*, as in the paper: each local parity makes up
+for one loss in its group, and each global parity for one more loss anywhere. For r > 2 such a code needs a large finite
+field, so a library that works on bytes may decode fewer loss patterns.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from feitian_sim.pangu.redundancy.scheme import Masks, Redundancy, counted, mask
 
 @dataclass(frozen=True)
 class LocalReconstruction(Redundancy):
-    """LRC(k, l, r). Raises ValueError."""
+    """A local reconstruction code with ``k`` data chunks. Raises ValueError for invalid parameters."""
 
     k: int
     local_count: int
@@ -39,22 +39,22 @@ class LocalReconstruction(Redundancy):
 
     @property
     def name(self) -> str:
-        """The short form."""
+        """The scheme's name in a scenario, such as ``lrc-12-2-2``."""
         return f"lrc-{self.k}-{self.local_count}-{self.global_count}"
 
     @property
     def width(self) -> int:
-        """Pieces of a group."""
+        """The number of pieces in a stripe: data chunks plus parities."""
         return self.k + self.local_count + self.global_count
 
     @property
     def data_count(self) -> int:
-        """Chunks of data in a group."""
+        """The number of data chunks in a stripe."""
         return self.k
 
     @property
     def group_size(self) -> int:
-        """Chunks of data in a local group."""
+        """The number of data chunks in a local group."""
         return self.k // self.local_count
 
     @cached_property
@@ -71,7 +71,7 @@ class LocalReconstruction(Redundancy):
         return tuple(sum(group for group in self.local_groups if group >> piece & 1) for piece in range(self.width))
 
     def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
-        """Further losses that each group certainly survives; -1 if it has lost data."""
+        """Return, for each mask of missing pieces, how many more losses are always survivable; -1 if data is lost."""
         wide = missing.astype(np.int64)
         # Global parities that are present and not needed yet.
         spare = self.global_count - counted(wide)
@@ -96,11 +96,14 @@ class LocalReconstruction(Redundancy):
         return {}
 
     def fatal_sets(self, losses: int) -> int:
-        """The number of fatal sets of ``losses`` pieces."""
+        """Return the number of combinations of ``losses`` missing pieces that lose data."""
         return self._fatal_sets(losses, self.local_count)
 
     def losing_sets(self, losses: int) -> int:
-        """The number of sets of ``losses`` pieces that lose one given chunk: fatal, and hitting its group twice."""
+        """Return the number of combinations of ``losses`` missing pieces that lose one given data chunk.
+
+        Such a combination is fatal, and includes the chunk and at least one more piece of its local group.
+        """
         return sum(
             comb(self.group_size, more) * self._fatal_sets(losses - 1 - more, self.local_count - 1, used=more)
             for more in range(1, min(self.group_size, losses - 1) + 1)
@@ -114,7 +117,10 @@ class LocalReconstruction(Redundancy):
         )
 
     def _fatal_sets(self, losses: int, groups: int, used: int = 0) -> int:
-        """Fatal sets among the global parities and ``groups`` local groups, if other losses need ``used`` parities."""
+        """Count the fatal combinations of ``losses`` pieces from the global parities and ``groups`` local groups.
+
+        Other losses are assumed to need ``used`` global parities already.
+        """
         # Sets by their size and by the number of local groups that they touch.
         sets = {(size, 0): comb(self.global_count, size) for size in range(self.global_count + 1)}
         for _ in range(groups):
@@ -127,7 +133,11 @@ class LocalReconstruction(Redundancy):
         return sum(sets.get((losses, touched), 0) for touched in range(losses + used - self.global_count))
 
     def reads(self, piece: int, missing: int, order: Sequence[int] | None = None) -> tuple[int, ...] | None:
-        """The rest of the local group if it is whole; otherwise k pieces: the chunks, then parities for the others."""
+        """Return the pieces to read to rebuild ``piece``, or None if it cannot be rebuilt.
+
+        These are the rest of its local group if that is intact; otherwise k pieces: the surviving data chunks, plus
+        parities in place of the missing ones.
+        """
         missing |= 1 << piece
         group = self._group_of[piece]
         if group & missing == 1 << piece:
@@ -140,7 +150,7 @@ class LocalReconstruction(Redundancy):
         return tuple(sorted(chosen)) if len(chosen) == self.k else None
 
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:
-        """The length of :meth:`reads` for each piece and mask; 0 where it is None."""
+        """Return the number of pieces that :meth:`reads` selects for each piece and mask; 0 if unrecoverable."""
         own = 1 << pieces.astype(np.int64)
         gone = missing.astype(np.int64) | own
         is_local = np.array(self._group_of, dtype=np.int64)[pieces] & gone == own

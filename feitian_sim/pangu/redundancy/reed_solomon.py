@@ -1,4 +1,7 @@
-"""Maximum distance separable (MDS) schemes, in which any k pieces give all others: Reed-Solomon codes and replication."""
+"""Maximum distance separable (MDS) schemes, where any k pieces can rebuild all the others.
+
+These are Reed-Solomon codes and replication.
+"""
 
 from __future__ import annotations
 
@@ -53,17 +56,17 @@ class Replication(_AnyPieces):
 
     @property
     def name(self) -> str:
-        """The short form."""
+        """The scheme's name in a scenario, such as ``rs-6-3``."""
         return f"replicas-{self.copies}"
 
     @property
     def width(self) -> int:
-        """Pieces of a group."""
+        """The number of remaining pieces in a group."""
         return self.copies
 
     @property
     def data_count(self) -> int:
-        """Chunks of data in a group."""
+        """The number of data chunks in a stripe."""
         return 1
 
 
@@ -83,23 +86,23 @@ class ReedSolomon(_AnyPieces):
 
     @property
     def name(self) -> str:
-        """The short form."""
+        """The scheme's name in a scenario, such as ``rs-6-3``."""
         return f"rs-{self.k}-{self.m}"
 
     @property
     def width(self) -> int:
-        """Pieces of a group."""
+        """The number of remaining pieces in a group."""
         return self.k + self.m
 
     @property
     def data_count(self) -> int:
-        """Chunks of data in a group."""
+        """The number of data chunks in a stripe."""
         return self.k
 
 
 @dataclass(frozen=True)
 class Punctured(_AnyPieces):
-    """The remaining ``pieces`` of degraded groups, of which ``tolerated`` more may be lost; possibly none."""
+    """The scheme of an already degraded group: ``pieces`` remain, and ``tolerated`` (maybe 0) may be lost."""
 
     pieces: int
     tolerated: int
@@ -111,10 +114,10 @@ class Punctured(_AnyPieces):
 
     @property
     def width(self) -> int:
-        """Pieces of a group."""
+        """The number of remaining pieces in a group."""
         return self.pieces
 
     @property
     def data_count(self) -> int:
-        """Pieces that must survive."""
+        """The number of pieces that must survive."""
         return self.pieces - self.tolerated

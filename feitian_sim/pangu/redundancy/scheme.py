@@ -37,21 +37,21 @@ class Redundancy(ABC):
     @property
     @abstractmethod
     def name(self) -> str:
-        """The short form, as in a scenario."""
+        """The scheme's name in a scenario, such as ``rs-6-3``."""
 
     @property
     @abstractmethod
     def width(self) -> int:
-        """Pieces of a group."""
+        """The number of pieces in a group: replicas, or data chunks plus parities."""
 
     @property
     @abstractmethod
     def data_count(self) -> int:
-        """Chunks of data in a group (k); 1 under replication."""
+        """The number of data chunks in a group (k); 1 under replication."""
 
     @property
     def is_code(self) -> bool:
-        """Whether the pieces of a group differ; false for replication."""
+        """Whether the scheme is an erasure code rather than replication."""
         return self.data_count > 1
 
     @property
@@ -70,7 +70,7 @@ class Redundancy(ABC):
 
     @abstractmethod
     def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
-        """For each mask, how many more losses the group survives whichever pieces they hit; -1 if it has lost data."""
+        """Return, for each mask of missing pieces, how many more losses are always survivable; -1 if data is lost."""
 
     def margin(self, missing: int) -> int:
         """As :meth:`margins`, for one group."""
@@ -86,18 +86,18 @@ class Redundancy(ABC):
 
     @abstractmethod
     def fatal_sets(self, losses: int) -> int:
-        """The number of fatal sets of ``losses`` pieces."""
+        """Return the number of combinations of ``losses`` missing pieces that lose data."""
 
     @abstractmethod
     def losing_sets(self, losses: int) -> int:
-        """The number of sets of ``losses`` pieces that lose one given chunk of data."""
+        """Return the number of combinations of ``losses`` missing pieces that lose one given data chunk."""
 
     def mean_chunks_lost(self, losses: int) -> float:
         """The mean number of data chunks lost with a fatal set of ``losses`` pieces."""
         return self.data_count * self.losing_sets(losses) / self.fatal_sets(losses)
 
     def lost_counts(self, missing: Masks) -> npt.NDArray[np.int8]:
-        """For each mask, the chunks of data that are missing and cannot be rebuilt."""
+        """Return, for each mask, the number of data chunks that are missing and cannot be rebuilt."""
         lost = np.zeros(missing.shape, dtype=np.int8)
         fatal = self.fatal(missing)
         masks = missing[fatal].astype(np.int64)
@@ -111,14 +111,18 @@ class Redundancy(ABC):
 
     @abstractmethod
     def reads(self, piece: int, missing: int, order: Sequence[int] | None = None) -> tuple[int, ...] | None:
-        """The pieces that a repair or a degraded read of ``piece`` reads, ascending; None if it cannot be rebuilt.
+        """Return the pieces to read to rebuild ``piece``, in ascending order; None if it cannot be rebuilt.
 
-        ``piece`` counts as missing. ``order``: all pieces, those first that are best to read; default: by number.
+        Used for repairs and degraded reads. ``piece`` counts as missing. ``order`` lists all pieces, most preferred
+        first; the default is by number.
         """
 
     @abstractmethod
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:
-        """The length of :meth:`reads` for each piece and mask, which have one shape; 0 where it is None."""
+        """Return the number of pieces that :meth:`reads` selects for each piece and mask; 0 if unrecoverable.
+
+        ``pieces`` and ``missing`` have the same shape.
+        """
 
     def _there(self, missing: int, order: Sequence[int] | None) -> list[int]:
         return [piece for piece in (range(self.width) if order is None else order) if not missing >> piece & 1]

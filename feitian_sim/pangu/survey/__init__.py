@@ -1,7 +1,7 @@
-"""Surveys: properties of a placement, counted from where the replicas lie, without simulating anything.
+"""Surveys: properties of a placement, computed from the replica locations without a simulation.
 
-:mod:`.layout` is the placement; :mod:`.bursts` counts what simultaneous failures would destroy; :mod:`.measures` counts
-how evenly data lies, what the loss of a rack or a power domain would destroy, what growth would move, and what the
-cluster costs. :mod:`.capacity` finds how much the cluster holds with full disks. :mod:`.survey` puts them together. A
-policy is evaluated only by the layout that it makes.
+:mod:`.layout` holds the replica locations. :mod:`.bursts` computes the data loss from simultaneous failures.
+:mod:`.measures` computes the balance, the data loss from a failed rack or power domain, the data moved by growth, and the
+cluster's cost. :mod:`.capacity` estimates the usable capacity with full disks. :mod:`.survey` combines the results. A
+policy is evaluated only by the layout that it produces.
 """

@@ -1,13 +1,14 @@
 """Bursts (correlated failures): the data lost when F random servers fail permanently at the same time.
 
-A chunk is lost when all its servers are among the F that fail, out of N. Its chance is q = C(F,R)/C(N,R) wherever it
-lies, so the expected number of lost chunks is the same for every placement; what differs is how often anything is lost at
-all (Cidon et al., Copysets, ATC 2013), and so how much is lost at one time.
+A chunk is lost when all its R servers are among the F that fail, out of N. The probability is q = C(F,R)/C(N,R) wherever
+the chunk is placed, so the expected number of lost chunks is the same for every placement. Placements differ in how often
+any data is lost (Cidon et al., Copysets, ATC 2013), and so in how much is lost at one time.
 
-P(any loss) is that some copyset in use fails. With S1 the sum of the sets' chances and S2 that of their pairs', S1 - S2
-<= P <= S1 (Bonferroni). Where these lie close together, both are counted and P is exact to their distance. Elsewhere
-bursts are drawn by the estimator of Karp and Luby (FOCS 1983), whose relative error does not grow as P becomes small: P
-is S1 times the mean of 1/K, where K sets are lost in a burst that takes a set drawn beforehand.
+P(any loss) is the probability that some copyset in use fails. Let S1 be the sum of the failure probabilities of all
+copysets, and S2 the same sum over all pairs of copysets. Then S1 - S2 <= P <= S1 (Bonferroni). If these bounds are close,
+they are computed exactly and determine P. Otherwise P is sampled with the estimator of Karp and Luby (FOCS 1983), whose
+relative error does not grow as P becomes small: P is S1 times the mean of 1/K, where K is the number of copysets lost in
+a random burst that contains a copyset drawn beforehand.
 """
 
 from __future__ import annotations
@@ -34,9 +35,9 @@ _Z = 1.959964
 
 @dataclass(frozen=True, slots=True)
 class BurstRisk:
-    """Loss by a burst of ``failures`` servers: P(any loss) with bounds, and the expected number of lost chunks.
+    """The risk when ``failures`` servers fail at once: P(any loss) with bounds, and the expected chunks lost.
 
-    ``counted``: whether the bounds are certain; otherwise they are a 95 % interval from ``trials`` drawn bursts.
+    If ``counted``, the bounds are exact; otherwise they are a 95 % interval from ``trials`` sampled bursts.
     """
 
     failures: int
@@ -54,16 +55,20 @@ class BurstRisk:
 
 
 def subset_chance(servers: int, failures: int, members: int) -> float:
-    """The chance that ``members`` given servers are all among ``failures`` of ``servers``: C(F,m)/C(N,m)."""
+    """Return the probability that ``members`` given servers all fail when ``failures`` of ``servers`` fail.
+
+    This is C(F,m)/C(N,m).
+    """
     if failures < members:
         return 0.0
     return math.prod((failures - i) / (servers - i) for i in range(members))
 
 
 def burst_risk(layout: Layout, failures: int, stream: Stream) -> BurstRisk:
-    """Loss of a layout by a burst; draws from ``stream`` only where counting does not settle it.
+    """Return the layout's risk of data loss when ``failures`` random servers fail at once.
 
-    Raises ValueError for more failures than servers.
+    Samples from ``stream`` only if the exact bounds are not tight enough. Raises ValueError for more failures than
+    servers.
     """
     servers, replicas = len(layout.servers), layout.replicas
     if not 0 <= failures <= servers:
@@ -110,7 +115,7 @@ def _grouped(layout: Layout, columns: list[tuple[int, ...]]) -> Ints:
 
 
 def _pairs_alike(codes: Ints) -> int:
-    """Number of pairs of equal numbers."""
+    """Return the number of pairs of equal values in ``codes``."""
     ordered = np.sort(codes)
     starts = np.flatnonzero(np.r_[True, ordered[1:] != ordered[:-1]])
     runs = np.diff(np.r_[starts, len(ordered)])
@@ -118,7 +123,11 @@ def _pairs_alike(codes: Ints) -> int:
 
 
 def _drawn(layout: Layout, failures: int, stream: Stream, expected: float) -> BurstRisk:
-    """By the estimator of Karp and Luby: bursts that hold a set drawn beforehand, each weighed by how many it holds."""
+    """Estimate the risk of a burst with the Karp-Luby estimator.
+
+    Each sampled burst contains a random copyset, and is weighted by the inverse of the number of copysets that it
+    contains.
+    """
     sets = len(layout.codes)
     first = sets * subset_chance(len(layout.servers), failures, layout.replicas)
 
@@ -130,7 +139,11 @@ def _drawn(layout: Layout, failures: int, stream: Stream, expected: float) -> Bu
 
 
 def estimated_risk(failures: int, first: float, expected: float, held: Callable[[int], Ints]) -> BurstRisk:
-    """The estimate of Karp and Luby. ``first``: S1. ``held(n)``: the sets that each of n drawn bursts destroys."""
+    """Run the Karp-Luby estimator for the probability of any data loss.
+
+    ``first`` is S1, the sum of the failure probabilities of all copysets. ``held(n)`` samples n bursts and returns the
+    number of copysets that each destroys.
+    """
     weights = np.zeros(0)
     value, half = 0.0, math.inf
     while len(weights) < _MAXIMUM and half > _NARROW * value:
@@ -142,7 +155,10 @@ def estimated_risk(failures: int, first: float, expected: float, held: Callable[
 
 
 def _bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
-    """Bursts that take these sets and others at random, each ascending: int64[sets, failures]."""
+    """Sample one burst per copyset in ``sets``: its servers plus random others, ``failures`` in total.
+
+    Returns int64[sets, failures], with each row in ascending order.
+    """
     chance = np.full((len(sets), layout.view.count), np.inf)
     chance[:, layout.servers] = stream.uniforms(len(sets) * len(layout.servers)).reshape(len(sets), -1)
     np.put_along_axis(chance, sets, -1.0, axis=1)
@@ -150,7 +166,7 @@ def _bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
 
 
 def _held(layout: Layout, bursts: Ints) -> Ints:
-    """Number of copysets that each burst holds."""
+    """Return the number of copysets that each burst destroys."""
     subsets = math.comb(bursts.shape[1], layout.replicas)
     # Looking up a subset costs about as much as scanning sixteen sets, and 64 bursts share one scan.
     if 64 * subsets * 16 < len(layout.codes):
@@ -170,7 +186,10 @@ def _subsets(members: int, size: int) -> Ints:
 
 
 def _passed(layout: Layout, bursts: Ints) -> Ints:
-    """As :func:`_found` for up to 64 bursts at once: a bit for each, and a set is lost where all its servers have it."""
+    """Return the number of copysets that each of up to 64 bursts destroys, like :func:`_found`.
+
+    Each burst is one bit in a per-server mask; it destroys a copyset if all the copyset's servers have that bit.
+    """
     bits = np.zeros(layout.view.count, dtype=np.uint64)
     for number, burst in enumerate(bursts):
         bits[burst] |= np.uint64(1) << np.uint64(number)

@@ -41,10 +41,10 @@ LOW_FILL = 0.25
 
 @dataclass(frozen=True, slots=True)
 class Capacity:
-    """The cluster when its first server is full. Ratios are shares of the raw capacity.
+    """A cluster's utilization when its first server becomes full, as fractions of the raw capacity.
 
-    ``max_fill_ratio``: all stored bytes. ``usable_ratio``: user data. ``margin_ratio``: the relative uncertainty of
-    both (about two standard deviations), from the trial and from the seed.
+    ``max_fill_ratio``: all stored bytes. ``usable_ratio``: user data. ``margin_ratio``: the relative uncertainty of both
+    (about two standard deviations), from the trial placement and from the seed.
     """
 
     max_fill_ratio: float
@@ -60,10 +60,11 @@ def full_capacity(
     lengths: npt.NDArray[np.integer],
     stored_per_data_byte: float,
 ) -> Capacity:
-    """The capacity of the empty servers of ``view`` under a prepared policy, which is left unchanged.
+    """Estimate how full ``policy`` can fill the servers of ``view``, from empty, before one server is full.
 
-    ``width``: replicas of a chunk, or pieces of a stripe. ``lengths``: bytes of the dataset's chunks; only their
-    distribution matters. Raises ScenarioError for an invalid answer of the policy.
+    The policy must be prepared, and is not modified. ``width``: replicas of a chunk, or pieces of a stripe. ``lengths``:
+    bytes of the dataset's chunks; only their distribution matters. Raises ScenarioError for an invalid answer of the
+    policy.
     """
     servers = np.flatnonzero(view.alive & (view.capacity_bytes > 0))
     capacity = view.capacity_bytes[servers]
@@ -112,7 +113,7 @@ def _trial(view: ClusterView, policy: PlacementPolicy, width: int, piece_bytes: 
 
 
 def _alike(view: ClusterView, servers: Ints) -> list[Ints]:
-    """Positions in ``servers``, grouped by the capacity of the server, of its rack and of its power domain."""
+    """Group the indices of ``servers`` by equal server capacity, rack capacity and power domain capacity."""
     capacity = view.capacity_bytes[servers]
     domains = (view.rack[servers], view.power_domain[servers])
     keys = np.column_stack([capacity, *(np.bincount(domain, weights=capacity)[domain] for domain in domains)])
@@ -121,9 +122,10 @@ def _alike(view: ClusterView, servers: Ints) -> list[Ints]:
 
 
 def _peak(relative: Floats, pieces: float, noise_scale: float, *, is_whole_cluster: bool) -> tuple[float, float]:
-    """The highest relative fill among similar servers with full disks, and its uncertainty.
+    """Extrapolate the highest relative fill among similar servers to full disks; also return its uncertainty.
 
-    ``pieces``: per server in the trial. ``noise_scale``: variance of the noise with full disks over that of the trial.
+    ``pieces`` is the number of pieces per server in the trial. ``noise_scale`` is the variance of the sampling noise with
+    full disks divided by that in the trial.
     """
     mean, degrees = float(relative.mean()), len(relative) - 1
     noise = mean * mean / pieces
@@ -142,9 +144,10 @@ def _peak(relative: Floats, pieces: float, noise_scale: float, *, is_whole_clust
 
 
 def low_fill_warning(config: PanguConfig, cluster: ClusterConfig, figures: str) -> str:
-    """The warning that ``figures`` hold only for a nearly empty cluster; empty from :data:`LOW_FILL` on.
+    """Return a warning that ``figures`` hold only for a nearly empty cluster, or "" if the fill suffices.
 
-    The text does not depend on the redundancy or the policy, so that the variants of a comparison share one warning.
+    The warning applies below a fill of :data:`LOW_FILL`. Its text does not depend on the redundancy or the policy, so
+    that the variants of a comparison share one warning.
     """
     data, raw_bytes = config.dataset, cluster.capacity_bytes
     if data is None or data.bytes / config.scheme.data_share_ratio >= LOW_FILL * raw_bytes:

@@ -1,4 +1,4 @@
-"""A layout: where each replica of each chunk lies, and the sets of servers that hold all copies of something."""
+"""A layout: the locations of all replicas, and the copysets (sets of servers that hold a whole chunk)."""
 
 from __future__ import annotations
 
@@ -20,10 +20,11 @@ _SQUARE_SERVERS = 20_000
 
 @dataclass(frozen=True)
 class Layout:
-    """``rows`` int32[chunks, replicas], servers of a chunk; ``lengths`` int64[chunks], bytes of each replica.
+    """The servers and sizes of all chunks of a dataset.
 
-    ``view``: the servers, without what the layout puts on them. Under a ``code`` a row is the servers of a stripe, and
-    a copyset is the set of these.
+    ``rows``: int32[chunks, replicas], the servers of each chunk. ``lengths``: int64[chunks], the bytes of each replica.
+    ``view``: the servers, without the space that the layout uses. With an erasure ``code``, a row holds the servers of a
+    stripe, and these servers form a copyset.
     """
 
     view: ClusterView
@@ -68,19 +69,19 @@ class Layout:
 
     @cached_property
     def sets(self) -> Ints:
-        """The distinct copysets: int64[sets, replicas], servers of each ascending, in order of their codes."""
+        """The distinct copysets as int64[sets, replicas]; each row is sorted, and rows are ordered as in ``codes``."""
         if self.code is not None:
             return np.unique(np.sort(self.rows, axis=1), axis=0).astype(np.int64)
         return self.decoded(self.codes)
 
     @cached_property
     def codes(self) -> Ints:
-        """Numbers of the distinct copysets, ascending."""
+        """The distinct copysets, each encoded as one integer, in ascending order."""
         codes = np.sort(self.encoded(np.sort(self.rows, axis=1)))
         return codes[np.r_[True, codes[1:] != codes[:-1]]] if len(codes) else codes
 
     def encoded(self, sets: npt.NDArray[np.integer]) -> Ints:
-        """Sets of servers, each ascending, as numbers. Raises ValueError where numbers of 64 bits do not suffice."""
+        """Encode each sorted row of servers as one integer. Raises ValueError if 64 bits are not enough."""
         width = sets.shape[1]
         if self.view.count**width >= 2**63:
             raise ValueError(f"sets of {width} among {self.view.count} servers are too many to be numbered")
@@ -90,7 +91,7 @@ class Layout:
         return codes
 
     def decoded(self, codes: Ints) -> Ints:
-        """The sets of these numbers, of as many servers as there are replicas."""
+        """Decode integers from :meth:`encoded` back into rows of ``replicas`` servers."""
         sets = np.empty((len(codes), self.replicas), dtype=np.int64)
         left = codes
         for column in reversed(range(self.replicas)):
@@ -99,7 +100,10 @@ class Layout:
 
     @cached_property
     def scatter_widths(self) -> Ints:
-        """With how many others each server with disks shares a chunk (Cidon et al., ATC 2013)."""
+        """For each server with disks, the number of other servers with which it shares a chunk.
+
+        See Cidon et al., ATC 2013.
+        """
         count = self.view.count
         if count > _SQUARE_SERVERS:
             pairs = np.concatenate([self.sets[:, [a, b]] for a in range(self.replicas) for b in range(a)])

@@ -1,15 +1,15 @@
 """Measures of a layout: balance, loss of failure domains, movement when the cluster changes, and costs.
 
-*Balance*: how evenly the dataset lies over servers, racks and power domains. For full disks see :mod:`.capacity`.
+*Balance*: how evenly the dataset is spread over servers, racks and power domains. For full disks see :mod:`.capacity`.
 
-*Failure domains*: what is lost when a rack or a power domain, or two of them, fail for good, and how many are spare.
+*Failure domains*: the data lost when one or two racks or power domains fail permanently, and how many domains are spare.
 
-*Movement*: the share of the data that moves when racks or servers are added or removed, and the minimum possible. A
-policy that computes where data lies (CRUSH, rendezvous hashing) moves what its rule says; it places the same chunks, with
-the same draws, before and after. A policy whose placements are stored moves nothing when servers are added, unless a
-rebalancer does, and then at least the optimum. Data on a removed server must move in any case.
+*Movement*: the share of the data that moves when racks or servers are added or removed, and the minimum possible. For a
+policy that computes locations (CRUSH, rendezvous hashing), the same chunks are placed with the same random numbers before
+and after the change, and the results are compared. A policy whose placements are stored moves nothing when servers are
+added; a rebalancer would then move at least the minimum. Data on a removed server must move in any case.
 
-*Costs*: what a usable terabyte costs in a year, from prices that the planner states.
+*Costs*: the annual cost of a usable terabyte, from the configured prices.
 """
 
 from __future__ import annotations
@@ -28,7 +28,10 @@ from feitian_sim.pangu.survey.layout import Layout
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """Use of space, as shares of capacity: over servers, racks or power domains. ``sd``: of the population."""
+    """Statistics of disk utilization across servers, racks or power domains, as fractions of capacity.
+
+    ``sd`` is the population standard deviation.
+    """
 
     count: int
     minimum: float
@@ -41,13 +44,13 @@ class Spread:
 
 
 def spread_over_servers(layout: Layout) -> Spread:
-    """Use of space of the servers with disks."""
+    """Return statistics of the disk utilization of the servers that have disks."""
     servers = layout.servers
     return _spread(layout.used_bytes[servers] / layout.view.capacity_bytes[servers])
 
 
 def spread_over(layout: Layout, domain: npt.NDArray[np.int32]) -> Spread:
-    """Use of space of the domains (racks, power domains) with disks."""
+    """Return statistics of the disk utilization of the failure domains (racks, power domains) with disks."""
     names, where = np.unique(domain[layout.servers], return_inverse=True)
     used = np.bincount(where, weights=layout.used_bytes[layout.servers], minlength=len(names))
     capacity = np.bincount(where, weights=layout.view.capacity_bytes[layout.servers], minlength=len(names))
@@ -66,7 +69,7 @@ def _spread(ratios: npt.NDArray[np.float64]) -> Spread:
 
 @dataclass(frozen=True, slots=True)
 class DomainRisk:
-    """Loss by ``lost`` simultaneous failures of domains, counted: P(any loss) and the expected number of chunks."""
+    """The exact risk when ``lost`` failure domains fail at once: P(any loss) and the expected chunks lost."""
 
     domains: int
     lost: int
@@ -80,7 +83,7 @@ class DomainRisk:
 
 
 def domain_risk(layout: Layout, domain: npt.NDArray[np.int32], lost: int) -> DomainRisk:
-    """Loss by one or two domains that fail together, each (pair) as likely as any other. ``lost``: 1 or 2."""
+    """Return the risk of data loss when ``lost`` (1 or 2) uniformly random failure domains fail together."""
     names = np.unique(domain[layout.servers])
     count = len(names)
     position = np.zeros(len(domain), dtype=np.int32)
@@ -118,13 +121,16 @@ def apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
 
 
 def spare_domains(layout: Layout, domain: npt.NDArray[np.int32]) -> int:
-    """Domains beyond those that one chunk needs: how many may fail before a chunk cannot have its copies apart."""
+    """Return how many failure domains may fail before too few remain to keep a chunk's replicas apart."""
     return len(np.unique(domain[layout.servers])) - layout.replicas
 
 
 @dataclass(frozen=True, slots=True)
 class Movement:
-    """``servers`` added (or, negative, removed): the share of all replicas that moves, and the least possible."""
+    """The fraction of replicas that move when servers are added or removed, and the minimum possible.
+
+    ``servers`` is the number added; it is negative for a removal.
+    """
 
     servers: int
     moved_ratio: float
@@ -132,7 +138,7 @@ class Movement:
 
 
 def moved_ratio(before: npt.NDArray[np.integer], after: npt.NDArray[np.integer]) -> float:
-    """Share of the replicas of the same chunks that lie on a server which did not have the chunk before."""
+    """Return the fraction of replicas in ``after`` that are on a server that lacked the chunk in ``before``."""
     if not len(before):
         return 0.0
     stays = np.zeros(len(before))
@@ -142,12 +148,12 @@ def moved_ratio(before: npt.NDArray[np.integer], after: npt.NDArray[np.integer])
 
 
 def growth_optimum(capacity_before: int, capacity_added: int) -> float:
-    """Share to move until all are equally full: the new servers' share of the capacity."""
+    """Return the minimum fraction of data to move for balance after growth: the added share of the capacity."""
     return capacity_added / (capacity_before + capacity_added)
 
 
 def removal_optimum(layout: Layout, removed: npt.NDArray[np.int64]) -> float:
-    """Share to move when servers go: the share of the replicas that lies on them."""
+    """Return the minimum fraction of replicas to move when removing servers: those stored on ``removed``."""
     gone = np.zeros(layout.view.count, dtype=np.bool_)
     gone[removed] = True
     return float(gone[layout.rows].mean()) if layout.chunks else 0.0
@@ -163,7 +169,7 @@ def usable_tb(cluster: ClusterConfig, usable_ratio: float) -> float:
 
 
 def half_load_watts(machine: MachineConfig) -> float:
-    """The power of a machine with its disks while half of its cores are busy, and its disks half of the time."""
+    """Return the power in watts of a machine and its disks at 50 % CPU and disk utilization."""
     disks = sum(group.count * watts_at(group.config.watts, 0.5) for group in machine.disk_groups)
     return watts_at(machine.power.curve, 0.5) + disks
 

@@ -1,7 +1,9 @@
-"""Losses of a coded layout: by bursts of servers, and by whole failure domains.
+"""Data loss of an erasure-coded layout from simultaneous server failures and from failed domains.
 
-A stripe loses data when the servers that fail hold a fatal set of its pieces. In a burst of F of N servers this chance
-is the same for every stripe: the hypergeometric chance of j losses, times the share of the sets of j that are fatal.
+A stripe loses data when the failed servers hold a fatal set of its pieces. If F of N servers fail at once (a burst), this
+probability is the same for every stripe: the sum over j of the hypergeometric probability of losing j pieces, times the
+fraction of j-piece sets that are fatal.
+
 P(any loss) is estimated as in :mod:`.bursts` (Karp and Luby, FOCS 1983), with stripes in the place of copysets. The last
 stripe of a dataset counts as full.
 """
@@ -25,7 +27,10 @@ _WORD_BITS = 64
 
 
 def stripe_burst_risk(layout: Layout, code: Redundancy, failures: int, stream: Stream) -> BurstRisk:
-    """Loss of a coded layout by a burst. Raises ValueError for more failures than servers."""
+    """Return the risk of data loss of an erasure-coded layout when ``failures`` random servers fail at once.
+
+    Raises ValueError for more failures than servers.
+    """
     servers = len(layout.servers)
     if not 0 <= failures <= servers:
         raise ValueError(f"{failures} of {servers} servers cannot fail")
@@ -56,7 +61,7 @@ def stripe_burst_risk(layout: Layout, code: Redundancy, failures: int, stream: S
 
 
 def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
-    """The stripes with distinct failure patterns. Under an MDS code the order of their servers does not matter."""
+    """Return the stripes' server rows without duplicates; under an MDS code, the order in a row is ignored."""
     fewest = code.fewest_fatal
     if code.fatal_sets(fewest) == math.comb(code.width, fewest):
         return layout.sets
@@ -64,7 +69,7 @@ def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
 
 
 def _burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int, stream: Stream) -> Ints:
-    """A burst that takes a fatal set of ``hits`` pieces of this stripe, and servers outside of it."""
+    """Sample ``failures`` failed servers: ``hits`` that are fatal for the stripe ``row``, the rest outside it."""
     pieces = stream.permutation(code.width)[:hits]
     while not code.is_fatal(mask_of(pieces.tolist())):
         pieces = stream.permutation(code.width)[:hits]
@@ -73,7 +78,7 @@ def _burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int
 
 
 def _fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: list[Ints]) -> Ints:
-    """The number of stripes that each of up to 64 bursts destroys; each burst has a bit."""
+    """Return the number of stripes that each of up to 64 bursts destroys, using one bit per burst."""
     bits = np.zeros(layout.view.count, dtype=np.uint64)
     for number, burst in enumerate(bursts):
         bits[burst] |= np.uint64(1 << number)
@@ -95,7 +100,7 @@ def _fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: list[In
 
 
 def stripe_domain_risk(layout: Layout, code: Redundancy, domain: npt.NDArray[np.int32], lost: int) -> DomainRisk:
-    """Loss by one or two domains that fail together, each (pair) as likely as any other. ``lost``: 1 or 2."""
+    """Return the risk of data loss when ``lost`` (1 or 2) uniformly random failure domains fail together."""
     names = np.unique(domain[layout.servers])
     count = len(names)
     if count < lost:

@@ -1,7 +1,7 @@
-"""A survey: everything that is counted of one layout, and how it becomes a fact of a run.
+"""Computes all measures of one layout (a survey), and converts them to facts.
 
-A run whose scenario has ``pangu.survey`` counts its own dataset's layout before the first event and publishes what it
-found; ``feitian place`` does so without a simulation. Nothing of it changes what is simulated.
+A run whose scenario has ``pangu.survey`` surveys its dataset's layout before the first event and publishes the results;
+``feitian place`` does so without a simulation. A survey does not affect the simulation.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ _SAMPLE = 100_000
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """Everything that is known of a layout; ratios are shares of 1.
+    """All measures of a layout; ratios are fractions from 0 to 1.
 
     Capacity and price are for full disks (:class:`.capacity.Capacity`); all else is for the dataset, at ``fill_ratio``.
     """
@@ -77,7 +77,7 @@ class Survey:
         return next((risk for risk in self.bursts if risk.failures == failures), None)
 
     def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
-        """As facts of a run."""
+        """Return the survey's results as facts to publish."""
         mean_width, min_width, _ = self.scatter_width
         layout = LayoutSurveyed(
             chunks=self.chunks,
@@ -114,7 +114,10 @@ def survey(
     config: PanguConfig,
     requested: SurveyConfig,
 ) -> Survey:
-    """Count everything of a layout that ``policy`` made. Raises ValueError for bursts of more servers than there are."""
+    """Compute all measures of a layout produced by ``policy``.
+
+    Raises ValueError if a requested burst has more failures than there are servers.
+    """
     full = full_capacity(sim, layout.view, policy, layout.replicas, layout.lengths, layout.bytes_per_data_byte)
     holds_tb = usable_tb(cluster, full.usable_ratio)
     widths = layout.scatter_widths
@@ -171,7 +174,10 @@ def made_layout(
 def _grown(
     layout: Layout, policy: PlacementPolicy, requested: SurveyConfig, cluster: ClusterConfig, config: PanguConfig
 ) -> Movement:
-    """Data movement when racks are added, each like the first rack, or the first with the requested kind."""
+    """Return the data movement when racks are added to the cluster.
+
+    Each new rack is a copy of the first rack, or of the first rack with the requested machine kind.
+    """
     view, model = layout.view, layout.view.rack[layout.servers[0]]
     if requested.kind_added is not None:
         racks = enumerate(cluster.inventory.by_rack())
@@ -199,7 +205,10 @@ def _shrunk(layout: Layout, policy: PlacementPolicy, config: PanguConfig) -> Mov
 
 
 def _recomputed(policy: PlacementPolicy, before: ClusterView, after: ClusterView, config: PanguConfig) -> float:
-    """The share of replicas that lies elsewhere in another cluster; 0 for a policy that remembers."""
+    """Return the fraction of replicas that ``policy`` places differently in ``after`` than in ``before``.
+
+    Return 0 for a policy whose placements are stored rather than computed.
+    """
     if not policy.computes:
         return 0.0
     rows = []

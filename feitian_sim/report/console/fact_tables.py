@@ -1,7 +1,8 @@
-"""Fact tables of the page: which facts it holds, and how important each is.
+"""Selects the facts that the console page includes, and marks their importance.
 
-A page holds all facts of a run if they fit. Otherwise rare kinds stay whole, and each frequent kind keeps its failures,
-its slowest requests and an even share of the rest. Views and plots are always made of all facts.
+A page includes all facts of a run if they fit. Otherwise rare kinds are kept in full, and each frequent kind is reduced
+to its failures, its slowest requests and an evenly spaced sample of the rest. Views and plots are always computed from
+all facts.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ _SLOWEST_RATIO = 0.1
 
 
 def rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
-    """The rows of each kind from one time to another, both included; kinds without any are left out."""
+    """Return the indices of each kind's facts from ``from_s`` to ``to_s`` inclusive, omitting empty kinds."""
     found = {
         kind: np.flatnonzero((columns["time_s"] >= from_s) & (columns["time_s"] <= to_s))
         for kind, columns in run.facts.items()
@@ -63,7 +64,7 @@ def _evenly(places: Ints, count: int) -> Ints:
 
 
 def packed_facts(run: StoredRun, rows: Mapping[str, Ints], packer: Packer) -> dict[str, Any]:
-    """These rows for the page: the time and the kind of each fact in order of time, and the table of each kind."""
+    """Pack ``rows`` for the page: the time and kind of each fact in time order, and one table per kind."""
     times_s = np.concatenate([np.zeros(0), *(run.facts[kind]["time_s"][chosen] for kind, chosen in rows.items())])
     kinds = np.repeat(np.arange(len(rows)), [len(chosen) for chosen in rows.values()])
     # At equal times faults come first, then hardware facts, so that causes precede their effects.

@@ -1,4 +1,4 @@
-"""Gate view: what Dayu's page shows of a rollout: the steps, the gate's findings and the available answers."""
+"""Builds Dayu's page for a rollout: the steps, the gate's findings and the operator's possible answers."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _MAX_NAMES = 8
 
 
 def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
-    """The document of the page for a rollout as it is now. ``plan``: the batches of its last rollout."""
+    """Return the page data for a rollout's current state. ``plan`` lists the batches of the last rollout."""
     kept = steered.kept
     run = StoredRun(child(steered.folder, kept.results))
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, started_s=0, ended_s=None, outcome="")

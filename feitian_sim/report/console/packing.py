@@ -1,7 +1,7 @@
-"""Packing: columns as one compressed block of bytes, which ``static/columns.js`` reads.
+"""Packs columns into one compressed block of bytes, which ``static/columns.js`` reads.
 
-Whole numbers are stored byte plane by byte plane, as Parquet's BYTE_STREAM_SPLIT does, so that deflate finds the bytes
-that are alike. Rising numbers are stored as differences. Texts are stored once each.
+Integers are split into byte planes, as in Parquet's BYTE_STREAM_SPLIT, so that deflate finds similar bytes together.
+Non-decreasing sequences are delta-encoded. Each distinct string is stored once.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ Packed = dict[str, Any]
 
 
 class Packer:
-    """Collects columns. Each method returns the description by which the page finds the column."""
+    """Packs columns into a block. Each method returns a descriptor that the page uses to find the column."""
 
     def __init__(self) -> None:
         self._parts: list[bytes] = []
         self._size = 0
 
     def integers(self, values: npt.ArrayLike) -> Packed:
-        """Whole numbers of at most 52 bits, exactly."""
+        """Pack integers of at most 52 bits without loss."""
         numbers = np.asarray(values, dtype=np.int64)
         base = int(numbers.min()) if len(numbers) else 0
         steps = np.diff(numbers, prepend=base)
@@ -44,11 +44,11 @@ class Packer:
         return {"at": self._add(data), "count": len(numbers), "planes": planes, "base": base, "rising": is_rising}
 
     def seconds(self, values_s: Column) -> Packed:
-        """Finite times, to a microsecond."""
+        """Pack finite times with microsecond precision."""
         return self.integers(np.rint(values_s * TICKS_PER_S)) | {"divisor": TICKS_PER_S}
 
     def floats(self, values: Column) -> Packed:
-        """Numbers to four decimal digits: the three highest bytes of a float32, rounded."""
+        """Pack numbers to four significant digits, as the three highest bytes of a rounded float32."""
         bits = values.astype(np.float32).view(np.uint32).astype(np.int64)
         return self.integers((bits + 0x80) >> 8) | {"float": True}
 
@@ -61,7 +61,7 @@ class Packer:
         return self.integers(codes) | {"words": [self._add(words), len(words)]}
 
     def column(self, values: Column) -> Packed:
-        """A column of any type."""
+        """Pack a column with the encoding that suits its type."""
         if values.dtype == np.bool_:
             return self.integers(values) | {"bool": True}
         if values.dtype.kind == "f":

@@ -1,4 +1,4 @@
-"""Page of the console: the document with everything that it shows, and the HTML file around it."""
+"""Builds the console page: the JSON document with all its data, and the HTML file that embeds it."""
 
 from __future__ import annotations
 
@@ -41,9 +41,10 @@ class Written:
 
 
 def write_page(run: StoredRun, output: Path | None = None, from_s: float = 0.0, to_s: float = inf) -> Written:
-    """Write the console of a run, by default into its results folder. The list has the facts between two times.
+    """Write the console page of a run, by default into its results folder.
 
-    Raises ScenarioError for times outside the run, and EnvironmentFailure for a file that cannot be written.
+    The page lists the facts from ``from_s`` to ``to_s``. Raises ScenarioError for times outside the run, and
+    EnvironmentFailure for a file that cannot be written.
     """
     run.check_span(from_s, to_s)
     found = document(run, from_s, to_s)
@@ -54,7 +55,7 @@ def write_page(run: StoredRun, output: Path | None = None, from_s: float = 0.0, 
 
 
 def html(found: dict[str, Any] | None) -> str:
-    """The page with its styles, scripts and document. Without a document, the page requests one from its server."""
+    """Return the HTML with styles, scripts and data inlined. If ``found`` is None, the page fetches its data."""
     static = files(__package__) / "static"
 
     def joined(*names: str) -> str:
@@ -132,7 +133,7 @@ def _about(run: StoredRun) -> dict[str, Any]:
 
 
 def _expectations(run: StoredRun) -> list[dict[str, Any]]:
-    """The verdicts on the variant of a run. Each is about all runs of that variant."""
+    """Return the results of the expectations for this run's variant. Each covers all runs of the variant."""
     summary = run.results.document
     for point in summary.get("points", ()):
         if {f"{key}={value}" for key, value in point["axes"].items()} == set(run.made.variant):
@@ -154,7 +155,7 @@ def _from_here(path: Path) -> str:
 
 
 def _alarms(run: StoredRun) -> list[list[Any]]:
-    """Rule, subject, start and end of each alarm. The end is None for one that still fires."""
+    """Return the rule, subject, start and end of each alarm. The end is None if the alarm is still firing."""
     try:
         over = run.rows("shennong.alarm_resolved", "time_s", "rule", "subject", "fired_s")
         fired = run.rows("shennong.alarm_fired", "time_s", "rule", "subject", "fired_s")

@@ -107,7 +107,7 @@ def application(source: Source, render: Render | None, token: str) -> Flask:
 
 @contextmanager
 def listening(port: int) -> Iterator[socket.socket]:
-    """A socket on loopback; port 0 is any free one. Raises EnvironmentFailure."""
+    """Yield a socket listening on loopback; port 0 picks a free port. Raises EnvironmentFailure on error."""
     try:
         opened = socket.create_server((HOST, port))
     except OSError as error:

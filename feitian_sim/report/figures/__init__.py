@@ -1,7 +1,7 @@
-"""The figures of a run: one file per figure, which turns facts into a drawing or the reason why there is none.
+"""The figures of a run, one per file. Each turns facts into a drawing or reports why it has no data.
 
-:data:`FIGURES` lists them all. A figure is a function ``draw(evidence, width_in, with_twin) ->
-Drawing | Omitted``; a new one is a file here, a line in the table, and a name in :data:`SUBJECTS`.
+:data:`FIGURES` lists them all. A figure is a function ``draw(data, width_in, with_baseline) -> Drawing | Omitted``. To
+add a figure, add a file here, an entry in :data:`FIGURES`, and its name in :data:`SUBJECTS`.
 """
 
 from __future__ import annotations

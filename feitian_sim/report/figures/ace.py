@@ -51,8 +51,7 @@ _STATES: Mapping[str, SeriesStyle] = MappingProxyType(
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Pages per second by name and those with an error, percentiles of their latency, and instances by version and
-    state."""
+    """Draw page and error rates, page latency percentiles, and instance counts by version and state."""
     if not any(run.count(_PAGE) for run in data.runs):
         return Omitted("no user has requested a page: there is no ace.page")
     windows = percentile_windows(data, min(run.count(_PAGE) for run in data.runs))
@@ -70,7 +69,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _pages(run: Tables) -> tuple[Floats, Floats]:
-    """When users got pages, and how long each took."""
+    """Return the completion times and latencies of successful page requests."""
     found = rows(run.columns(_PAGE), error="")
     if not found:
         return np.zeros(0), np.zeros(0)
@@ -78,7 +77,7 @@ def _pages(run: Tables) -> tuple[Floats, Floats]:
 
 
 def _instances_panel(builder: FigureBuilder, data: RunData) -> None:
-    """Healthy instances of each version, and those in other states; states that no instance had are left out."""
+    """Draw healthy instances by version and other instances by state, omitting states that never occurred."""
     runs = [run for run in data.runs if run.count(_SAMPLED)]
     shown_s = np.unique(np.concatenate([run.column(_SAMPLED, "time_s") for run in runs])) if runs else np.zeros(1)
     panel = builder.panel("instances", time_scale(data), Scale(1.0, ""), "instances")
@@ -108,7 +107,7 @@ def _versions(runs: list[Tables]) -> dict[tuple[str, str], None]:
 
 
 def _held(run: Tables, chosen: Mapping[str, str], state: str, shown_s: Floats) -> Floats:
-    """The number of instances in a state at each sample; a version without a row has none."""
+    """Return the number of instances in ``state`` at each time in ``shown_s``. Missing rows count as 0."""
     found = rows(run.columns(_SAMPLED), **chosen)
     sampled_s = np.unique(run.column(_SAMPLED, "time_s"))
     places = np.searchsorted(sampled_s, found["time_s"])

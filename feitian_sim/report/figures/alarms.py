@@ -23,7 +23,7 @@ _Bar = tuple[str, float, float, bool]
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """A row for each rule and each kind of fault, in run 0."""
+    """Draw the alarms and faults of run 0, with a row for each rule and each kind of fault."""
     run = data.runs[0]
     rules = run.column("shennong.watched", "rule").tolist()
     if not rules:

@@ -18,7 +18,7 @@ _MIN_SPAN = 0.1
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Distributions over the jobs of all runs that finished after the warm-up."""
+    """Draw the distributions of completion time and slowdown for jobs that finished after the warm-up."""
     jobs = [completions(run) for run in data.runs]
     times_s = np.concatenate([took for took, _ in jobs]) if jobs else np.zeros(0)
     slowdowns = np.concatenate([slow for _, slow in jobs]) if jobs else np.zeros(0)
@@ -61,9 +61,9 @@ def _distribution(
 
 
 def shares(ended: Floats, lasted: Floats) -> tuple[Floats, Floats]:
-    """The CDF of durations; the Kaplan-Meier estimate if some were still running after the times ``lasted``.
+    """Return the CDF of durations, using the Kaplan-Meier estimate if there are censored durations.
 
-    The curve stays below 1 when the longest of all had not ended.
+    ``lasted`` holds the ages of unfinished items. The curve stays below 1 if the longest duration is censored.
     """
     order = np.argsort(np.concatenate([ended, lasted]), kind="stable")
     x = np.concatenate([ended, lasted])[order]

@@ -26,7 +26,7 @@ _WINDOWS = 150
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Successful operations per second, and the slowest in each window, reads and writes separately."""
+    """Draw the rate of successful operations and the maximum latency per window, for reads and for writes."""
     if not any(len(run.column("nuwa.account", "load")) for run in data.runs):
         return Omitted("no load used Nuwa: there is no nuwa.account")
     windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
@@ -66,7 +66,7 @@ def _open_s(data: RunData, name: str) -> float:
 
 
 def of_loads(run: Tables) -> dict[str, Column]:
-    """The operations of the loads' clients that ended, without those of the platform's own clients."""
+    """Return the ended operations of workload clients, excluding the platform's internal clients."""
     columns = run.columns(_OPERATION)
     loads = [f"{load}-" for load in run.column("nuwa.account", "load").astype(str)]
     if not columns or not loads:
@@ -77,7 +77,7 @@ def of_loads(run: Tables) -> dict[str, Column]:
 
 
 def _requested(run: Tables, name: str) -> dict[str, Column]:
-    """The reads or the writes of the loads' clients that ended."""
+    """Return the ended reads or writes of workload clients. ``name`` is "reads" or "writes"."""
     columns = of_loads(run)
     if not columns:
         return {}

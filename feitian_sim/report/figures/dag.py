@@ -27,7 +27,7 @@ Places = dict[str, tuple[float, float]]
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """The job with the most tasks in run 0; among several, the one that the Gantt chart shows."""
+    """Draw the task graph of run 0's job with the most tasks. Ties go to the job in the Gantt chart."""
     run = data.runs[0]
     job = _largest_job(run)
     if job is None:
@@ -75,7 +75,7 @@ def layered(tasks: Mapping[str, ShownTask]) -> Places:
 
 
 def _centred(layer: list[str]) -> dict[str, float]:
-    """Even positions around 0, so that layers of different sizes are centred."""
+    """Return evenly spaced positions around 0, so that layers of different sizes are centred."""
     return {name: number - (len(layer) - 1) / 2 for number, name in enumerate(layer)}
 
 

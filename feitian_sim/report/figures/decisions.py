@@ -24,7 +24,7 @@ _WINDOWS = 150
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Latency above, mean and longest of each window; decisions per second below."""
+    """Draw the mean and maximum decision latency per window, and below it the decisions per second."""
     if not any(run.column(_DECISIONS, "count").sum() for run in data.runs):
         return Omitted("nothing was decided: there is no fuxi.decisions")
     windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
@@ -52,7 +52,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _windowed(run: Tables, windows: Floats) -> tuple[Floats, Floats, Floats]:
-    """For each window: the number of decisions, their total time, the longest."""
+    """Return the number of decisions, their total latency and their maximum latency in each window."""
     count, total, maximum = (np.zeros(len(windows) - 1) for _ in range(3))
     columns = run.columns(_DECISIONS)
     if columns:

@@ -1,4 +1,4 @@
-"""Figure ``detection``: for each kind of fault the share that was noticed, true alarms, time to detect, false alarms."""
+"""Figure ``detection``: alarm recall, precision, time to detect and false alarms, by kind of fault."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ Found = Mapping[str, Measured]
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """The metrics of all runs together, with their intervals."""
+    """Draw the detection metrics over all runs, with their intervals."""
     found = {}
     for row in data.quantities:
         if row.value is not None:
@@ -53,7 +53,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def draw_detection(variants: Mapping[str, tuple[Found, SeriesStyle]]) -> Drawing | Omitted:
-    """A row for each kind of fault, and in it a mark for each set of rules."""
+    """Draw a row for each kind of fault, with a marker for each variant's set of alarm rules."""
     kinds = {kind_of(name) for found, _ in variants.values() for name in found if without_kind(name) in _METRICS}
     if not kinds:
         return Omitted("nothing was watched: there is no shennong.watched")

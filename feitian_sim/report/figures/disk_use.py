@@ -1,4 +1,4 @@
-"""Figure ``disk-use``: disk use of every machine before and after a run: where replicas went, and how even it is."""
+"""Figure ``disk-use``: each machine's disk use before and after a run, showing how evenly data is spread."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _kinds(data: RunData, names: list[str]) -> list[str]:
-    """The kind of each machine; all empty where the scenario names no kinds."""
+    """Return the kind of each machine, or empty strings if the scenario defines no kinds."""
     kinds = data.runs[0].lookup("hardware.machine_installed", "machine", "machine_kind")
     return [kinds.get(name, "") for name in names]
 

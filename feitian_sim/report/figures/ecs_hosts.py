@@ -49,7 +49,7 @@ _SHARES = MappingProxyType(
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Hosts and instances, shares of vCPUs and memory, and outages and rejected requests if there were any."""
+    """Draw host and instance counts, vCPU and memory shares, and any outages and rejected requests."""
     if not any(run.count(_SAMPLED) for run in data.runs):
         return Omitted("there were no hosts of instances: there is no ecs.sampled")
     windows = window_edges(data)
@@ -74,7 +74,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 def _sampled(
     builder: FigureBuilder, data: RunData, label: str, scale: Scale, lines: Mapping[str, tuple[str, str, SeriesStyle]]
 ) -> None:
-    """A panel with columns of the samples; shares that are always 0 are left out."""
+    """Draw a panel of sampled columns over time, omitting ratios that are always 0."""
     runs = [run for run in data.runs if run.count(_SAMPLED)]
     shown_s = np.unique(np.concatenate([run.column(_SAMPLED, "time_s") for run in runs]))
     panel = builder.panel(label.replace("\n", " "), time_scale(data), scale, label)

@@ -61,7 +61,7 @@ def _rounds(builder: FigureBuilder, run: Tables, moved: dict[str, Column]) -> No
 
 
 def _left(run: Tables, moved: dict[str, Column]) -> Series:
-    """The curve of one migration: up to the pause, and to the end, when nothing is left."""
+    """Return the memory left to copy over time for one migration, through the pause until it reaches 0."""
     found = rows(run.columns(_ROUND), instance=moved["instance"])
     since_s = found["start_s"]
     chosen = (since_s >= moved["start_s"]) & (since_s <= moved["time_s"])

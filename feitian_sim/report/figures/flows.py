@@ -57,7 +57,7 @@ def _completions(data: RunData) -> tuple[Floats, Floats]:
 
 
 def _distribution(times_s: Floats, unfinished: int = 0) -> Series:
-    """The share that had completed within a time; flows that had not completed count as longer than all others."""
+    """Return the CDF of flow completion times. Unfinished flows count as longer than all others."""
     ordered = np.sort(times_s)
     share = np.arange(len(ordered) + 1) / (len(ordered) + unfinished)
     return Series(*thinned(np.append(ordered[:1], ordered), share))

@@ -26,7 +26,7 @@ KILLED = ("raced", "revoked", "taken back", "machine lost", "stopped")
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """The most eventful job of run 0, with a row for each worker that a machine had at the same time."""
+    """Draw run 0's job with the most failed and backup attempts, one row per concurrent worker of a machine."""
     run = data.runs[0]
     job = most_eventful_job(run)
     if job is None:
@@ -49,7 +49,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def some_machines(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, Column], int]:
-    """The attempts on every n-th machine, about ``maximum`` in total; and n, which is 1 if all are kept."""
+    """Keep the attempts of every n-th machine, about ``maximum`` in total. Return them and n (1 keeps all)."""
     step = max(1, -(-len(attempts["machine"]) // maximum))
     if step == 1:
         return attempts, 1

@@ -33,12 +33,12 @@ class ShownTask:
 
     @property
     def has_ended(self) -> bool:
-        """Whether all its instances had ended at the end of the run."""
+        """Whether all instances of the task had ended by the end of the run."""
         return self.end_s == self.end_s
 
     @property
     def took_s(self) -> float:
-        """Its duration; 0 for a task that had not ended."""
+        """The task's duration, or 0 if the task had not ended."""
         return self.end_s - self.start_s if self.has_ended else 0.0
 
 
@@ -57,7 +57,7 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
 
 
 def attempts_of(run: Tables, job: str) -> dict[str, Column]:
-    """Every attempt of the job's instances that ended."""
+    """Return all ended attempts of the job's instances."""
     return _of_job(run, ATTEMPTS, job)
 
 
@@ -72,7 +72,10 @@ def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
 
 
 def most_eventful_job(run: Tables) -> str | None:
-    """The job with the most failed and backup attempts, then the most attempts, among those that are readable."""
+    """Return the job with the most failed and backup attempts, preferring jobs small enough to draw legibly.
+
+    Ties go to the job with the most attempts.
+    """
     columns = run.columns(ATTEMPTS)
     if not columns:
         still = run.column(OPEN, "job").astype(str)

@@ -65,10 +65,10 @@ def percentile_panel(
     open_s: float = 0.0,
     beside: Mapping[str, tuple[Series, SeriesStyle]] | None = None,
 ) -> Panel:
-    """A panel with percentiles over time, logarithmic where the values differ by decades.
+    """Draw a panel of percentiles over time, on a log scale if values differ by orders of magnitude.
 
-    ``open_s`` is the age of the oldest operation that had not ended, which gets a mark at the end; 0 for none.
-    ``beside`` has more curves, by their labels.
+    ``open_s`` is the age of the oldest unfinished operation, which is marked at the end of the run; 0 means no mark.
+    ``beside`` holds additional curves, keyed by label.
     """
     styles = {f"p{percent}": (series, _PERCENTILES[percent]) for percent, series in curves.items()}
     return latency_panel(builder, data, name, {**styles, **(beside or {})}, open_s)
@@ -81,7 +81,7 @@ def latency_panel(
     curves: Mapping[str, tuple[Series, SeriesStyle]],
     open_s: float = 0.0,
 ) -> Panel:
-    """A panel with latencies over time, by their labels; as :func:`percentile_panel`."""
+    """Draw a panel of latency curves over time, keyed by label. See :func:`percentile_panel`."""
     shown = [series for series, _ in curves.values()]
     min_s = min(float(np.nanmin(series.y)) for series in shown)
     largest_s = max(open_s, *(series.largest for series in shown))
@@ -116,7 +116,7 @@ def percentile_curves(runs: tuple[Tables, ...], took: Took, windows: Floats) -> 
 
 
 def took_by(name: str) -> Took:
-    """The successful operations of one kind."""
+    """Return a function that extracts the end times and durations of a run's successful ``name`` operations."""
 
     def took(run: Tables) -> tuple[Floats, Floats]:
         columns = selected(run, name, ok=True)
@@ -133,7 +133,7 @@ def _windows(data: RunData) -> Floats:
 
 
 def percentile_windows(data: RunData, busiest: int) -> Floats:
-    """Windows that are wide enough for the percentiles of the most frequent operation; ``busiest`` is its count."""
+    """Return window edges wide enough for percentiles, given the count ``busiest`` of the commonest operation."""
     count = min(max(busiest // 150, _FEWEST_WINDOWS), _MAX_WINDOWS)
     return edges(data.duration_s, round_window_s(data.duration_s, count))
 

@@ -1,4 +1,4 @@
-"""Figure ``layers``: what a fault did in each layer of the platform, from the hardware up to users."""
+"""Figure ``layers``: the effects of a fault in each layer of the platform, from hardware up to users."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _ROW_IN = 0.19
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """A row for each link of the timeline in run 0, with its duration."""
+    """Draw a bar for each step in run 0's chain of fault effects, labelled with its duration."""
     links = data.answer.timeline
     if not spans_layers(links):
         return Omitted("no fault had effects in several layers of the platform")

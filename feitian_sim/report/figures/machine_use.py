@@ -34,7 +34,7 @@ _OTHERS = "others"
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """One panel for each part of a machine, with a line for each kind: the share in use of all its machines together."""
+    """Draw a panel for each resource, with a line for the overall utilisation of each kind of machine."""
     runs = [run for run in data.runs if run.columns("hardware.machine_use")]
     if not runs:
         return Omitted("the use of machines was not sampled: cluster.sample_machines names none")
@@ -60,7 +60,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _kinds(run: Tables) -> dict[str, str]:
-    """The kind of each sampled machine as the legend names it: the kinds with most machines first, then the others."""
+    """Map each sampled machine to its kind's legend label, commonest kind first; rare kinds become "others"."""
     kinds = run.lookup("hardware.machine_installed", "machine", "machine_kind")
     sampled = dict.fromkeys(run.columns("hardware.machine_use")["machine"].astype(str).tolist())
     of = {machine: kinds[machine] for machine in sampled}
@@ -74,7 +74,7 @@ def _kinds(run: Tables) -> dict[str, str]:
 def _shares(
     run: Tables, kinds: Mapping[str, str], used: tuple[str, ...], whole: str, times: float
 ) -> dict[str, tuple[Floats, Floats]]:
-    """For each kind that has the part: the times of the samples, and the share in use of all its machines."""
+    """Return the sample times and overall utilisation of a resource, for each machine kind that has it."""
     samples, there = run.columns("hardware.machine_use"), run.lookup("hardware.machine_installed", "machine", whole)
     totals = {
         kind: times * sum(there[machine] for machine, its in kinds.items() if its == kind) for kind in kinds.values()

@@ -25,7 +25,7 @@ _SLOWEST = SeriesStyle(MARK_GREY, DOTTED, 0.8, ".")
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Percentiles of the time of statements, and the number of queries that run or wait for their project's quota."""
+    """Draw statement latency percentiles, and the numbers of queries running or waiting for project quota."""
     if not any(run.count(_PROJECTS) for run in data.runs):
         return Omitted("there is no ODPS: there is no odps.projects")
     windows = percentile_windows(data, max(1, min(run.count(_STATEMENT) for run in data.runs)))
@@ -44,7 +44,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _statements(run: Tables) -> tuple[Floats, Floats]:
-    """When statements were answered, and how long each took."""
+    """Return the completion times and latencies of successful statements."""
     found = rows(run.columns(_STATEMENT), error="")
     if not found:
         return np.zeros(0), np.zeros(0)
@@ -52,7 +52,7 @@ def _statements(run: Tables) -> tuple[Floats, Floats]:
 
 
 def slowest_curve(runs: tuple[Tables, ...], windows: Floats) -> Series:
-    """The longest time of the statements that were answered in each window."""
+    """Return the maximum latency of the statements answered in each window."""
     per_run = []
     for run in runs:
         ended_s, took_s = _statements(run)
@@ -63,7 +63,7 @@ def slowest_curve(runs: tuple[Tables, ...], windows: Floats) -> Series:
 
 
 def _queries_panel(builder: FigureBuilder, data: RunData) -> None:
-    """The queries of all projects that run, and those that wait."""
+    """Draw the numbers of running and waiting queries, summed over all projects."""
     panel = builder.panel("queries", time_scale(data), Scale(1.0, ""), "queries")
     at_s = np.unique(np.concatenate([run.column(_PROJECTS, "time_s") for run in data.runs]))
     for label, column, series_style in (("running", "running", CYCLE[0]), ("waiting for the quota", "waiting", CYCLE[1])):

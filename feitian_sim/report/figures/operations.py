@@ -17,7 +17,7 @@ WINDOWS = 120
 
 
 def operation_names(data: RunData) -> tuple[str, ...]:
-    """The kinds of operations that clients made, those that moved the most bytes first."""
+    """Return the kinds of client operations, in descending order of bytes transferred."""
     moved: dict[str, float] = {}
     for run in data.runs:
         columns = run.columns("pangu.operation")
@@ -38,16 +38,17 @@ def selected(run: Tables, name: str | None, *, ok: bool) -> dict[str, Column]:
 
 
 def longest_open_s(runs: tuple[Tables, ...], ends_as: str, *what: str) -> float:
-    """Age of the oldest operation that had not ended at the end of its run; 0 when there was none.
+    """Return the age of the oldest operation still unfinished at the end of its run, or 0 if there is none.
 
-    ``ends_as``: the kind of fact that reports the end of such an operation; ``what``: only these operations.
+    ``ends_as`` is the kind of fact that reports the end of such an operation. ``what`` restricts the search to the named
+    operations.
     """
     still = [run.durations(None, ends_as, *what) for run in runs]
     return max((float(durations.longest()) for durations in still if durations is not None), default=0.0)
 
 
 def window_edges(data: RunData) -> Floats:
-    """The windows for which rates are shown."""
+    """Return the edges of the time windows in which rates are computed."""
     return edges(data.duration_s, round_window_s(data.duration_s, WINDOWS))
 
 

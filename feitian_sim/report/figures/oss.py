@@ -56,7 +56,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _is_curve(series: Series) -> bool:
-    """Whether there are more than a few single points."""
+    """Return whether the series has values in more than a quarter of its windows, enough to draw a line."""
     return int(np.count_nonzero(np.isfinite(series.y))) > len(series.y) // 4
 
 

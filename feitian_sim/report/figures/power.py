@@ -21,7 +21,7 @@ _STYLES = {
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """One line for each kind of part."""
+    """Draw power over time, with one line each for machines, disks and switches."""
     if not any(run.count(_ENERGY) for run in data.runs):
         return Omitted("energy was not sampled: there is no hardware.energy")
     windows = edges(data.duration_s, sampled_window_s(data, _ENERGY))

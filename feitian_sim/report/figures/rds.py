@@ -45,7 +45,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _commits(run: Tables) -> tuple[Floats, Floats]:
-    """When commits were answered, and how long each took."""
+    """Return the completion times and latencies of commits."""
     found = run.columns(_COMMIT)
     if not found:
         return np.zeros(0), np.zeros(0)
@@ -53,7 +53,7 @@ def _commits(run: Tables) -> tuple[Floats, Floats]:
 
 
 def _lag_panel(builder: FigureBuilder, data: RunData) -> None:
-    """The largest lag of a read replica."""
+    """Draw the maximum replication lag of any read replica over time."""
     sampled_s = np.unique(np.concatenate([run.column(_LAG, "time_s") for run in data.runs]))
     edges = np.append(sampled_s, data.duration_s)
     found = [rows(run.columns(_LAG), is_replica=True) for run in data.runs]

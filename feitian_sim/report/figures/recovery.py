@@ -12,7 +12,7 @@ from feitian_sim.report.timeline import draw_timeline
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Panels of redundancy, repair throughput and clients' throughput, for those that have data."""
+    """Draw panels of redundancy, repair throughput and client throughput, omitting panels without data."""
     at_risk, cloned, load = bool(levels(data)), repaired(data), bool(moving(data))
     if not at_risk and not cloned:
         return Omitted("no chunk was under-replicated in any sample, and nothing was repaired")

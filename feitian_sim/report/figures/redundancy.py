@@ -31,7 +31,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def redundancy_panel(builder: FigureBuilder, data: RunData) -> Panel:
-    """The panel of chunks by missing replicas."""
+    """Draw the panel that counts chunks by their number of missing replicas."""
     shown = {level: _chunks(data, level) for level in levels(data)}
     groups, part = ("stripes", "piece") if _is_coded(data) else ("chunks", "replica")
     panel = builder.panel("redundancy", time_scale(data), Scale(1.0, ""), groups)

@@ -1,4 +1,4 @@
-"""Figure ``resources``: each resource of Fuxi over time: requested, granted, held and used, as shares of its total."""
+"""Figure ``resources``: the share of each Fuxi resource requested, granted, held and used, over time."""
 
 from __future__ import annotations
 

@@ -26,7 +26,7 @@ from feitian_sim.report.timeline import draw_instants, draw_timeline, time_scale
 
 
 def _of_loads(run: Tables) -> Mapping[str, Column]:
-    """Operations on files, without those of the platform's own clients."""
+    """Return the file operations of workloads, excluding those of the platform's internal clients."""
     columns = run.columns("pangu.operation")
     return {name: column[columns["load"].astype(str) != ""] for name, column in columns.items()}
 
@@ -89,7 +89,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _modules(run: Tables) -> dict[str, _Running]:
-    """The processes of each module that got another version."""
+    """Return the process counts by version over time, for each module that changed version."""
     first = {row["role"]: row for row in fact_rows(run, "dayu.role_listed")}
     steps: dict[str, dict[str, list[tuple[float, int]]]] = {}
     for role, row in first.items():
@@ -117,7 +117,10 @@ def _summed(steps: list[tuple[float, int]]) -> tuple[Floats, Floats]:
 
 
 def _versions_panel(builder: FigureBuilder, data: RunData, modules: Mapping[str, _Running]) -> None:
-    """Fill the row of each module from below: the newest version first. What is not filled has no version yet."""
+    """Draw each module's row as stacked shares of its processes by version, newest at the bottom.
+
+    The unfilled part of a row stands for processes that have no version installed yet.
+    """
     panel = builder.panel("versions", time_scale(data), _COUNT, "processes\nby version")
     versions = sorted({version for running in modules.values() for version in running if version}, key=version_numbers)
     colours = {version: _COLOURS[place % len(_COLOURS)] for place, version in enumerate(versions)}
@@ -150,7 +153,7 @@ def _away(run: Tables) -> Series:
 
 
 def _ended(run: Tables, name: str, *, good: bool) -> dict[str, Column]:
-    """The operations of users that succeeded, or that failed."""
+    """Return the user operations that succeeded, or those that failed if ``good`` is false."""
     columns = _USERS[name](run)
     if not columns:
         return {}

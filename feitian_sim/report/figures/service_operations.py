@@ -1,6 +1,6 @@
-"""Operations of the clients of a service for figures: their kinds, and a panel with their rates over time.
+"""Helpers for figures about a service's client operations: their kinds, latencies and rates over time.
 
-``fact``: the kind of fact that reports an operation, with the columns ``op`` and ``error``.
+The parameter ``fact`` names the kind of fact that reports an operation. It must have the columns ``op`` and ``error``.
 """
 
 from __future__ import annotations
@@ -32,7 +32,10 @@ def kinds_by_frequency(data: RunData, fact: str) -> list[str]:
 
 
 def took_by(fact: str, op: str, chosen: Callable[[dict[str, Column]], Column] | None = None) -> Took:
-    """The durations of the operations of one kind that succeeded; ``chosen(columns)``: only some of them."""
+    """Return a function that extracts the end times and durations of a run's successful ``op`` operations.
+
+    ``chosen(columns)`` optionally returns a mask that selects a subset of the operations.
+    """
 
     def took(run: Tables) -> tuple[Floats, Floats]:
         ended = rows(run.columns(fact), op=op, error="")

@@ -32,7 +32,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def moving(data: RunData) -> tuple[str, ...]:
-    """The operations that moved bytes."""
+    """Return the kinds of operations that transferred any bytes."""
     windows = window_edges(data)
     names = operation_names(data)
     return tuple(name for name in names if throughput(data.runs, name, windows).largest > 0)
@@ -66,7 +66,7 @@ def caption(data: RunData, with_baseline: bool) -> str:
 
 
 def format_runs(data: RunData) -> str:
-    """The meaning of line and band when there are several runs."""
+    """Return the caption sentence that explains the line and band over several runs; empty for one run."""
     count = len(data.runs)
     if count < 2:
         return ""

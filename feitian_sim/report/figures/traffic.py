@@ -49,7 +49,7 @@ def _classes(data: RunData) -> list[str]:
 
 
 def growth(data: RunData, windows: Floats, kind: str, column: str, **values: object) -> Series:
-    """The growth per second of a sampled running total in each window; ``values``: only the samples that have these."""
+    """Return the rate per second of a sampled counter in each window. ``values`` filters samples by column."""
     rates = [_rate(rows(run.columns(kind), **values), column, windows) for run in data.runs]
     return over_runs(windows, [np.append(values, values[-1]) for values in rates])
 
@@ -64,7 +64,7 @@ def _rate(samples: Mapping[str, Column], column: str, windows: Floats) -> Floats
 
 
 def sampled_window_s(data: RunData, kind: str) -> float:
-    """Width of the windows for samples of that kind, at least the time between two of them."""
+    """Return the window width for samples of ``kind``, which is at least the sampling interval."""
     times_s = np.unique(data.runs[0].columns(kind).get("time_s", np.zeros(0)))
     sampled_s = float(np.median(np.diff(times_s))) if len(times_s) > 1 else data.duration_s
     window_s = round_window_s(data.duration_s, _WINDOWS)

@@ -1,4 +1,4 @@
-"""Figure ``waiting``: the share of requests at cores that wait longer than a time, as in queueing theory."""
+"""Figure ``waiting``: the tail distribution of the time that requests wait for a CPU core."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _FEWEST = 10
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """The shares of requests that wait or are served for longer than a time; exponential times give a line."""
+    """Draw the tail distributions of waiting and service times. Exponential times form a straight line."""
     waited_s, served_s = (_times(data, column) for column in ("waited_s", "service_s"))
     if len(waited_s) <= _FEWEST:
         return Omitted("no request was served by a core alone: there is no hardware.request")
@@ -38,7 +38,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _times(data: RunData, column: str) -> Floats:
-    """Times of all runs together, without requests that arrived during the warm-up."""
+    """Return a duration column pooled over all runs, excluding requests that arrived during the warm-up."""
     tables = [run.columns("hardware.request") for run in data.runs]
     parts = [columns[column][columns["arrived_s"] >= data.warmup_s] for columns in tables if columns]
     return np.concatenate(parts).astype(np.float64) if parts else np.zeros(0)

@@ -9,7 +9,7 @@ from feitian_sim.runtime.invariants.renewals import CapabilitiesAreRenewed, KeyU
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:
-    """The invariants of elections, registrations and renewals; causes come before their effects."""
+    """Return the invariants of elections, registrations and renewals, ordered with causes before effects."""
     if context.core is None:
         return []
     return [

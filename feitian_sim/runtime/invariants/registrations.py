@@ -14,20 +14,20 @@ if TYPE_CHECKING:
 
 
 class _NodeAway(Protocol):
-    """``dayu.node_away``."""
+    """The fields of the ``dayu.node_away`` fact that are read here."""
 
     machine: str
 
 
 class _Installed(Protocol):
-    """``dayu.installed``."""
+    """The fields of the ``dayu.installed`` fact that are read here."""
 
     machine: str
     error: str
 
 
 class _NodeBack(Protocol):
-    """``dayu.node_back``."""
+    """The fields of the ``dayu.node_back`` fact that are read here."""
 
     machine: str
 
@@ -37,7 +37,10 @@ def _machine_of(address: str) -> str:
 
 
 class WorkersRegister(EventualInvariant):
-    """RG1: chunk servers, Tubos, agents of Shennong and hosts of ECS, as they and their leader see it."""
+    """RG1: running workers eventually register with their leader, and dead workers are declared dead.
+
+    This covers chunk servers, Tubos, Shennong agents and ECS hosts.
+    """
 
     id = "RG1"
     name = "runtime.workers-register"
@@ -72,7 +75,7 @@ class WorkersRegister(EventualInvariant):
 
 
 class LeadersServe(EventualInvariant):
-    """RG2: elections and recoveries end, in each service."""
+    """RG2: every service eventually completes leader election and recovery."""
 
     id = "RG2"
     name = "runtime.leaders-elected"
@@ -88,7 +91,7 @@ class LeadersServe(EventualInvariant):
         self._session_ns[fact.service] = fact.session_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Roles without a leader, and members without one."""
+        """Yield the roles that have no leader, and the quorum members that follow no leader."""
         for role, status in self.core.roles.items():
             running = self.core.running(role) if status.is_elected else []
             self.evaluated += bool(running)
@@ -102,7 +105,7 @@ class LeadersServe(EventualInvariant):
 
 
 class NamesLeadToServers(EventualInvariant):
-    """RG3: NW16 and KF7 for the services of the platform itself."""
+    """RG3: each platform service's name eventually resolves to exactly its servers (as in NW16 and KF7)."""
 
     id = "RG3"
     name = "runtime.discovery-accurate"
@@ -131,7 +134,7 @@ class NamesLeadToServers(EventualInvariant):
         self._missing_ns[fact.machine] = now_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Agents without a session, candidates and servers that are not listed, and listed ones that do not serve."""
+        """Yield agents without a session, unlisted candidates and servers, and listed addresses that are stale."""
         core = self.core
         for machine, time_ns in self._missing_ns.items():
             if time_ns == now_ns and machine in core.machines:
@@ -157,7 +160,7 @@ class NamesLeadToServers(EventualInvariant):
 
 
 class NodesComeBack(EventualInvariant):
-    """DY6: the repair of offline nodes ends; DY1 checks the versions that they run."""
+    """DY6: offline nodes are eventually repaired and counted as back. DY1 checks their versions."""
 
     id = "DY6"
     name = "dayu.offline-nodes-catch-up"
@@ -183,7 +186,7 @@ class NodesComeBack(EventualInvariant):
         self._away.pop(fact.machine, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Machines of the core that count as offline, except those whose server is needed for a group's quorum."""
+        """Yield the healthy-core machines that Dayu counts as offline, except those needed for a quorum."""
         core = self.core
         self.evaluated += 1
         nodes = core.running("dayu.node")

@@ -1,4 +1,4 @@
-"""Liveness invariants of what must be renewed: capabilities, the keys that machines know, leases and sessions."""
+"""Liveness invariants for the renewal of capabilities, keys, leases and sessions."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ _UPDATES_NS = 3_000_000_000
 
 
 class _Revoked(Protocol):
-    """``zhongkui.revoked``."""
+    """The fields of the ``zhongkui.revoked`` fact that are read here."""
 
     subject: str
 
 
 class _Issued(Protocol):
-    """``zhongkui.issued``."""
+    """The fields of the ``zhongkui.issued`` fact that are read here."""
 
     subject: str
 
 
 class _RenewalDue(Protocol):
-    """``zhongkui.renewal_due``."""
+    """The fields of the ``zhongkui.renewal_due`` fact that are read here."""
 
     machine: str
     subject: str
@@ -40,14 +40,14 @@ class _RenewalDue(Protocol):
 
 
 class _NewsHeard(Protocol):
-    """``zhongkui.news_heard``."""
+    """The fields of the ``zhongkui.news_heard`` fact that are read here."""
 
     machine: str
     version: int
 
 
 class _PartitionUnloaded(Protocol):
-    """``fuxi.partition_unloaded``."""
+    """The fields of the ``fuxi.partition_unloaded`` fact that are read here."""
 
     app: str
     worker: int
@@ -56,19 +56,19 @@ class _PartitionUnloaded(Protocol):
 
 
 class _MachineLost(Protocol):
-    """``fuxi.machine_lost``."""
+    """The fields of the ``fuxi.machine_lost`` fact that are read here."""
 
     machine: str
 
 
 class _ServerDead(Protocol):
-    """``pangu.server_dead``."""
+    """The fields of the ``pangu.server_dead`` fact that are read here."""
 
     server: str
 
 
 class CapabilitiesAreRenewed(EventualInvariant):
-    """ZG8: renewals."""
+    """ZG8: capabilities that are due for renewal are eventually renewed, unless their holder was revoked."""
 
     id = "ZG8"
     name = "zhongkui.capabilities-renewed"
@@ -99,7 +99,7 @@ class CapabilitiesAreRenewed(EventualInvariant):
         self._due.append(fact)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The renewals that are due on machines of the core."""
+        """Yield the capability renewals that are due on machines of the healthy core."""
         for due in self._due if now_ns == self._due_at_ns and self.core.running(_AUTHORITY) else ():
             if due.machine in self.core.machines and due.subject not in self._revoked:
                 text = f"{due.subject} on {due.machine} has not renewed what expires at {due.expires_ns / 1e9:.1f} s"
@@ -107,7 +107,7 @@ class CapabilitiesAreRenewed(EventualInvariant):
 
 
 class KeyUpdatesArrive(EventualInvariant):
-    """ZG9: changes of keys, and revocations."""
+    """ZG9: every machine eventually learns of each key rotation and revocation."""
 
     id = "ZG9"
     name = "zhongkui.key-updates-propagate"
@@ -132,7 +132,7 @@ class KeyUpdatesArrive(EventualInvariant):
         self._known[fact.machine] = fact.version
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The machines of the core that know an old version."""
+        """Yield the machines of the healthy core that have not received the latest key or revocation update."""
         for machine in self.core.running("zhongkui.agent") if self._made_ns and self.core.running(_AUTHORITY) else ():
             known = self._known.get(machine, 0)
             if known < len(self._made_ns):
@@ -142,7 +142,10 @@ class KeyUpdatesArrive(EventualInvariant):
 
 
 class LeasesAreRenewed(Invariant):
-    """RN1: a missed renewal may do no lasting harm, since whatever expired is reacquired again and again."""
+    """RN1: leases, sessions and registrations of live processes do not expire once the system is healthy.
+
+    A missed renewal may otherwise go unnoticed, because the process simply reacquires whatever expired.
+    """
 
     id = "RN1"
     name = "runtime.leases-renewed"

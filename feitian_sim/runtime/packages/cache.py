@@ -37,9 +37,9 @@ class PackageCache:
         self._context: DownloadContext | None = None
 
     def serve(self, endpoint: Endpoint, source: PackageSource | None) -> None:
-        """Serve a new incarnation of its process. Unfinished downloads are forgotten; data on the disk stays.
+        """Attach the cache to a new incarnation of its process, dropping unfinished downloads.
 
-        ``source``: None where no packages are needed.
+        Data on the disk is kept. ``source`` is None if no packages are needed.
         """
         self._waiting.clear()
         endpoint.owner.on_death(self._forget)
@@ -50,24 +50,24 @@ class PackageCache:
             self._context = DownloadContext(self._datacenter, endpoint, peer, slots, source, self._settings, self._store)
 
     def _forget(self) -> None:
-        """The process is dead, and all downloads have stopped."""
+        """Mark all pending downloads as ended, because the process has died."""
         for name in list(self._coming):
             self._came(name)
 
     def _came(self, name: str) -> None:
-        """The download of a package has ended, with or without success."""
+        """Remove a package from the simulation's unfinished work once its download succeeds or fails."""
         number = self._coming.pop(name, None)
         if number is not None:
             self._datacenter.sim.unfinished.end(number)
 
     def is_here(self, name: str) -> bool:
-        """Whether it is on a working disk, ready to be used."""
+        """Return whether the package is on a working disk and ready to use."""
         return self._store.has(name)
 
     def fetch(self, name: str, then: Then) -> None:
-        """Call ``then(reason)`` when the package is ready or its download has failed.
+        """Fetch a package, and call ``then(reason)`` when it is ready or its download has failed.
 
-        Without a name or without a source no package is needed.
+        If ``name`` is empty or the cache has no source, no package is needed and the call succeeds at once.
         """
         if not name or self._context is None or self.is_here(name):
             then("")
@@ -125,7 +125,7 @@ class PackageCache:
         )
 
     def _unpacked(self, name: str, place: Deposit, pieces: int, ok: bool) -> None:
-        """The package is ready, unless unpacking failed or the disk has lost it meanwhile."""
+        """Mark the package as ready, or report "no-disk" if unpacking failed or the disk has lost the package."""
         if ok and place.is_there:
             self._store.unpacked(name, pieces)
             self._ended(name, "")

@@ -1,4 +1,4 @@
-"""The parts of a scenario about packages: how they are distributed and unpacked."""
+"""Scenario settings for distributing and unpacking packages."""
 
 from __future__ import annotations
 

@@ -25,10 +25,10 @@ _TRACKERS = 2
 
 
 class DownloadSlots:
-    """The download slots of a machine, for one incarnation of its process: they limit concurrent piece downloads.
+    """Limits concurrent piece downloads on a machine, for one incarnation of its process.
 
-    If a machine fetched all packages at once, none would be complete for long, since they share its NIC and disk. So the
-    package that was requested first has priority. If none of its pieces is available, others may pass.
+    Downloads share the machine's NIC and disk, so fetching all packages at once would delay every package. The package
+    that was requested first therefore has priority. If none of its pieces is available, other packages may go first.
     """
 
     def __init__(self, sim: Simulation, at_once: int) -> None:
@@ -38,7 +38,7 @@ class DownloadSlots:
         self._requested = 0
 
     def take(self, since_ns: int) -> Event:
-        """An event that happens when a slot is free and no earlier request waits; :meth:`release` frees the slot."""
+        """Return an event that fires when a slot is granted, oldest request first. Free it with :meth:`release`."""
         event = self._sim.event()
         self._requested += 1
         heappush(self._waiting, (since_ns, self._requested, event))
@@ -133,7 +133,7 @@ class Download:
                 since_ns = self._sim.now
 
     def _place(self, ended: int, failed: str) -> Steps:
-        """The piece to fetch next, and its source."""
+        """Return the next piece to fetch and its source, asking the tracker if there is one."""
         endpoint, settings = self._endpoint, self._settings
         message = SeekPiece(
             self._package, endpoint.machine.name, endpoint.incarnation, self._count, self._has, ended, failed
@@ -176,7 +176,7 @@ class Download:
         return came
 
     def _arrived(self, piece: int) -> None:
-        """A piece has arrived, and other machines may fetch it from here."""
+        """Store a piece that has arrived, making it available to peers. End the download if it is complete."""
         self._context.store.put(self._package, piece)
         if self._has == self._all:
             took_ns = self._sim.now - self._requested_ns
@@ -186,12 +186,12 @@ class Download:
             self._end(True)
 
     def _end(self, ok: bool) -> None:
-        """End the download. After success the loops continue until the tracker knows of the last piece."""
+        """End the download. After success, the fetch loops continue until the tracker knows of the last piece."""
         if not self._is_over:
             self._is_over = not ok
             self._done(ok)
 
 
 def _lowest(pieces: int) -> int:
-    """The number of the lowest bit of a set, -1 if it is empty."""
+    """Return the index of the lowest set bit, or -1 if no bit is set."""
     return (pieces & -pieces).bit_length() - 1

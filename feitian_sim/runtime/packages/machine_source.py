@@ -1,4 +1,4 @@
-"""One machine as the source of packages: it sends parts of them from its disk, as long as it has them.
+"""A package source on a single machine, which sends byte ranges of packages from its disks.
 
 A platform that is not deployed yet has no file system. Its packages are stored on one machine, from which all others are
 bootstrapped.
@@ -20,7 +20,7 @@ from feitian_sim.runtime.packages.transfer import send_to_disk
 class PackageFiles:
     """The packages on the disks of the source machine, and the service that sends them.
 
-    They outlive the process that serves them, but not the disks.
+    The packages survive a restart of the serving process, but not the loss of their disks.
     """
 
     def __init__(self, datacenter: DataCenter, machine: Machine) -> None:
@@ -55,9 +55,9 @@ class PackageFiles:
 
 
 class MachineSource:
-    """The source machine, as one incarnation of a process on another machine uses it.
+    """A client of the source machine, used by one incarnation of a process on another machine.
 
-    ``address``: of the process that serves the :class:`PackageFiles`.
+    ``address`` is the address of the process that serves the :class:`PackageFiles`.
     """
 
     def __init__(self, endpoint: Endpoint, address: str, call_ns: int) -> None:
@@ -71,7 +71,7 @@ class MachineSource:
         return found.size_bytes
 
     def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
-        """Have a part of a package sent to a disk of this machine."""
+        """Download a byte range of a package to a disk of this machine."""
         yield from self._request(SendRange(package, first_byte, size_bytes, disk.name))
 
     def _request(self, message: object) -> Generator[Any, Any, Any]:

@@ -7,11 +7,11 @@ from feitian_sim.kernel import record
 
 @record
 class SeekPiece:
-    """Machine to tracker: which piece to fetch next, and from where. The answer, ``PieceAt``, may come late.
+    """Machine to tracker: ask which piece to fetch next and from where. The ``PieceAt`` reply may be delayed.
 
-    ``have``: the pieces that it has, as a set of bits; ``ended``: the piece that it was last assigned, -1 if none;
-    ``failed``: the source that did not deliver it. A new ``incarnation`` of its process ends the downloads of the
-    previous one.
+    ``have`` is a bitmask of the machine's pieces. ``ended`` is the piece that the machine was last assigned, or -1.
+    ``failed`` is the source that failed to deliver that piece. A new ``incarnation`` of the process ends the downloads of
+    the previous incarnation.
     """
 
     package: str
@@ -30,9 +30,9 @@ class SeekPiece:
 
 @record
 class PieceAt:
-    """Tracker to machine: fetch this piece from the machine ``source``, or from the source of packages if that is empty.
+    """Tracker to machine: fetch ``piece`` from the machine ``source``, or from the origin if that is empty.
 
-    -1: there is nothing to fetch.
+    A ``piece`` of -1 means that there is nothing to fetch.
     """
 
     piece: int
@@ -46,7 +46,7 @@ class PieceAt:
 
 @record
 class SendPiece:
-    """Machine to machine: write this piece to this disk of mine. Answered by ``PieceSent`` when it is there."""
+    """Machine to machine: request a piece for the caller's disk. Answered by ``PieceSent`` once written."""
 
     package: str
     piece: int
@@ -61,7 +61,7 @@ class SendPiece:
 
 @record
 class PieceSent:
-    """The piece is on the requested disk."""
+    """Reply that confirms that the piece was written to the requested disk."""
 
     @property
     def wire_bytes(self) -> int:
@@ -83,7 +83,7 @@ class FindPackage:
 
 @record
 class PackageFound:
-    """The source machine has the package."""
+    """Reply that confirms that the source machine has the package, with its size."""
 
     size_bytes: int
 
@@ -95,7 +95,7 @@ class PackageFound:
 
 @record
 class SendRange:
-    """Machine to the source machine: write this part of a package to this disk of mine. Answered by ``PieceSent``."""
+    """Machine to the source machine: request a byte range for the caller's disk. Answered by ``PieceSent``."""
 
     package: str
     first_byte: int

@@ -8,9 +8,10 @@ from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
 
 
 def package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Metric]:
-    """The metrics of a subsystem that publishes ``<subsystem>.package_fetched``.
+    """Return the package metrics of a subsystem that publishes ``<subsystem>.package_fetched``.
 
-    ``since``: what makes a machine fetch a package; ``source``: where packages come from first.
+    Two phrases are inserted into the metric definitions: ``since`` names the event that starts a fetch, and ``source``
+    names the origin of packages.
     """
     fetched = f"{subsystem}.package_fetched"
 

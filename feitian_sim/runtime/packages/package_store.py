@@ -1,7 +1,7 @@
-"""The packages on a machine's disks: which pieces are there, and whether they are unpacked.
+"""Tracks the packages on a machine's disks: which pieces are stored, and whether they are unpacked.
 
-The content survives crashes of the machine, so that no piece must be fetched twice. It is lost with its disk. There is
-no notification of that, so each query checks the disk.
+Stored pieces survive machine crashes, so no piece needs to be fetched twice. They are lost when their disk is lost. The
+store is not notified of a disk loss, so each query checks the disk.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class PackageStore:
         self._unpacked: dict[str, None] = {}
 
     def place_of(self, package: str) -> Deposit | None:
-        """The disk of a package, or the next working disk in turn for a new one. None if no disk works."""
+        """Return a package's disk, assigning new packages to working disks round-robin. None if no disk works."""
         self._find(package)
         place = self._places.get(package)
         if place is None:
@@ -36,7 +36,7 @@ class PackageStore:
         return place
 
     def pieces_of(self, package: str) -> int:
-        """The pieces that are here, as a set of bits."""
+        """Return a bitmask of the package's pieces that are stored on this machine."""
         self._find(package)
         return self._pieces.get(package, 0)
 
@@ -46,14 +46,14 @@ class PackageStore:
         return package in self._unpacked
 
     def put(self, package: str, piece: int) -> None:
-        """A piece has been written to the package's disk."""
+        """Record that a piece has been written to the package's disk."""
         self._pieces[package] = self._pieces.get(package, 0) | 1 << piece
         if self._sim.facts.wants(self._facts.stored):
             disk = self._places[package].disk.name
             self._sim.emit(self._facts.stored(self._machine.name, disk, package, piece))
 
     def unpacked(self, package: str, pieces: int) -> None:
-        """A package with this number of pieces is complete and unpacked."""
+        """Record that a package of ``pieces`` pieces is complete and unpacked."""
         self._unpacked[package] = None
         if self._sim.facts.wants(self._facts.unpacked):
             disk = self._places[package].disk.name

@@ -1,7 +1,7 @@
-"""A process as a peer of those on other machines: it runs the trackers of its machine, and sends pieces that it has.
+"""A peer in package distribution: runs its machine's trackers and sends pieces to other machines.
 
-The name of a package determines the machine that tracks it. So no lookup is needed, and the packages are spread over
-all machines. If that machine does not answer, the next one is the tracker.
+A hash of the package's name selects the machine that tracks it. So no lookup is needed, and trackers are spread over all
+machines. If that machine does not answer, the next machine becomes the tracker.
 """
 
 from __future__ import annotations
@@ -65,7 +65,7 @@ class Peer:
             self._calls.pop(ticket).reply(place)
 
     def _forget(self, now_ns: int) -> None:
-        """Forget packages that no machine has requested for long."""
+        """Drop the trackers of packages that no machine has requested within ``tracker_ttl``."""
         before_ns = now_ns - self._settings.spread.tracker_ttl
         for key in [stale for stale, tracker in self._trackers.items() if tracker.requested_ns < before_ns]:
             del self._trackers[key]

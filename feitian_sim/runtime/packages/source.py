@@ -28,5 +28,5 @@ class PackageSource(Protocol):
         ...
 
     def fetch(self, package: str, first_byte: int, size_bytes: int, disk: Disk) -> Generator[Any, Any, None]:
-        """Bring a part of a package to a disk of this machine."""
+        """Download a byte range of a package to a disk of this machine."""
         ...

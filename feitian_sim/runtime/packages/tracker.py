@@ -1,17 +1,17 @@
-"""The tracker of a package: which machine has which piece, and which machine fetches it from which. Pure.
+"""Pure logic of a package tracker: records which machines have each piece, and assigns downloads.
 
-While few machines fetch from the source, a machine is assigned a piece from there that no machine has. Otherwise it
-fetches the rarest available piece, from a machine in its own rack if possible. If there is no piece for it, its request
-waits. The tracker keeps its state in memory only: each request says which pieces the machine has, so another tracker can
-take over.
+While few machines are fetching from the source, a machine is told to fetch from the source a piece that no machine has
+yet. Otherwise it fetches the rarest available piece, from a machine in its own rack if possible. If no piece is
+available, its request waits. The tracker keeps its state in memory only: each request lists the machine's pieces, so
+another tracker can take over.
 
-Speed. N machines with equal NICs cannot have a file of M pieces before (1 + floor(log2 N) / M) times what one machine
-needs to send the file (Mundinger, Weber and Weiss, Journal of Scheduling, 2008). With one seed, upload and download at a
-time (:class:`~.config.OneSourceSpreadConfig`) this tracker is about 10 % above that.
+Speed: distributing a file of M pieces to N machines with equal NICs takes at least (1 + floor(log2 N) / M) times as long
+as one machine needs to send the file (Mundinger, Weber and Weiss, Journal of Scheduling, 2008). With one seed, upload and
+download at a time (:class:`~.config.OneSourceSpreadConfig`), this tracker is about 10 % above that bound.
 
-Two things limit it. Where the uplinks of racks are narrow, ``imports`` bounds the concurrent downloads into a rack. And a
-tracker receives a message for each piece of each machine, for which Kuafu takes 20 us: a piece must last longer than that
-for all machines together, 20 ms for 1,000.
+Two things limit the speed. Where rack uplinks are narrow, ``imports`` bounds the concurrent downloads into a rack. Also,
+a tracker receives one message per piece and machine, and Kuafu takes 20 us for each. Transferring a piece must take
+longer than handling these messages for all machines, which is 20 ms for 1,000 machines.
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ class Tracker:
         self.requested_ns = 0
 
     def seek(self, ticket: int, request: SeekPiece, now_ns: int) -> list[Answer]:
-        """Handle a machine's request. Returns answers to it and to others that waited, by their tickets."""
+        """Handle a machine's request. Return (ticket, answer) pairs for it and for waiting requests now served."""
         self.requested_ns = now_ns
         self._give_up(now_ns)
         if request.failed:
@@ -140,13 +140,13 @@ class Tracker:
             self._wanted |= member.missing or self._all
 
     def _has_not(self, name: str) -> None:
-        """A machine could not send a piece: do not use it as a source until it reports its pieces again."""
+        """Stop using a machine as a source after a failed upload, until it reports its pieces again."""
         member = self._members.get(name)
         if member is not None:
             self._learn(member, 0)
 
     def _end(self, member: _Member, piece: int) -> None:
-        """The download of a piece has ended, with or without success."""
+        """Record that a machine's download of a piece has ended, and free the upload slot of its source."""
         coming = member.coming.pop(piece, None)
         if coming is None:
             return
@@ -195,7 +195,7 @@ class Tracker:
     # Decisions
 
     def _serve_waiting(self, now_ns: int) -> list[Answer]:
-        """Answer the requests for which there is a piece now, in the order in which they came."""
+        """Answer the waiting requests for which a piece is now available, in order of arrival."""
         answers = []
         wanted, may_seed = 0, self._may_seed
         for ticket, member in self._waiting.items():
@@ -229,7 +229,7 @@ class Tracker:
         return answer
 
     def _givable(self, member: _Member) -> int:
-        """The pieces that some machine can send to this one."""
+        """Return a bitmask of the pieces that peers can currently send to ``member``."""
         if self._max_imports is None or self._imports.get(member.rack, 0) < self._max_imports:
             return self._available
         return self._near.get(member.rack, 0)
@@ -279,7 +279,7 @@ class Tracker:
 
 @lru_cache(1 << 10)
 def _bits(pieces: int) -> tuple[int, ...]:
-    """The numbers of a set of bits, in order."""
+    """Return the indices of the set bits, in ascending order."""
     found = []
     while pieces:
         low = pieces & -pieces

@@ -13,9 +13,9 @@ from feitian_sim.runtime.packages.messages import PieceSent
 def send_to_disk(
     datacenter: DataCenter, call: IncomingCall, size_bytes: int, into_disk: str, disks_read: Sequence[int] = ()
 ) -> None:
-    """Send bytes from the server's machine to a disk of the caller's, and answer the call when they are there.
+    """Transfer bytes from the server's machine to the caller's disk, and answer the call when done.
 
-    ``disks_read``: the links of the disk from which they are read; none if they are in memory.
+    ``disks_read`` holds the links of the source disk, and is empty if the bytes are in memory.
     """
     flow = datacenter.network.transfer(
         call.server.machine,

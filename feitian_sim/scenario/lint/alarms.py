@@ -33,7 +33,7 @@ def _rules(draft: PartialScenario) -> Sequence[RuleOptions]:
 
 
 def rules_have_figures(draft: PartialScenario) -> Iterator[Problem]:
-    """Every metric that a rule watches is reported, and metrics that it compares have the same subjects."""
+    """Check that each metric in an alarm rule is reported, and that compared metrics have matching subjects."""
     parts = draft.scenario.configured()
     for place, rule in enumerate(_rules(draft)):
         named = [(key, getattr(rule, key)) for key in _FIGURES if hasattr(rule, key)]
@@ -57,7 +57,7 @@ def _is_given(metric: str, parts: Container[str]) -> bool:
 
 
 def rules_have_samples(draft: PartialScenario) -> Iterator[Problem]:
-    """No metric is sent, and no rule evaluated, more often than samples are taken."""
+    """Check that no reporting or rule evaluation period is shorter than the sampling interval."""
     config = draft.scenario.shennong
     if config is None or not draft.is_valid(("shennong",)):
         return
@@ -76,7 +76,7 @@ def rules_have_samples(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def rules_silence_others(draft: PartialScenario) -> Iterator[Problem]:
-    """Names are unique, inhibited rules exist, and no rule inhibits itself through others."""
+    """Check that rule names are unique, inhibited rules exist, and inhibitions form no cycle."""
     rules = _rules(draft)
     names = [rule.name for rule in rules]
     for place, rule in enumerate(rules):
@@ -97,7 +97,7 @@ def rules_silence_others(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def rules_have_subjects(draft: PartialScenario) -> Iterator[Problem]:
-    """The pattern of each rule matches a machine, a disk or a process, or a whole rack or role."""
+    """Check that each rule's ``where`` pattern matches a machine, disk, process, rack or role."""
     rules = [(place, rule) for place, rule in enumerate(_rules(draft)) if rule.where != "*"]
     if not rules or not draft.is_valid(("cluster",)):
         return
@@ -116,7 +116,7 @@ def rules_have_subjects(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def rules_mean_faults(draft: PartialScenario) -> Iterator[Problem]:
-    """The faults that a rule is meant to detect are existing kinds, or a bad release."""
+    """Check that each entry of a rule's ``detects`` is a known kind of fault or a bad release."""
     kinds = [*(str(branch.tag) for branch in branches(FaultConfig)), BAD_RELEASE]
     for place, rule in enumerate(_rules(draft)):
         for number, kind in enumerate(rule.detects):
@@ -126,7 +126,7 @@ def rules_mean_faults(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def rule_set_has_rules(draft: PartialScenario) -> Iterator[Problem]:
-    """The set that is in force has a rule."""
+    """Check that the selected ``rule_set`` contains at least one rule."""
     config = draft.scenario.configured().get("shennong")
     sets = {rule.rule_set for rule in _rules(draft) if rule.rule_set is not None}
     if (
@@ -140,7 +140,7 @@ def rule_set_has_rules(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def rules_can_fire(draft: PartialScenario) -> Iterator[Problem]:
-    """The threshold of a ratio is at most 1."""
+    """Check that a threshold on a ratio metric is at most 1."""
     for place, rule in enumerate(_rules(draft)):
         key = "above" if rule.above is not None else "below"
         limit = rule.limits()[0] if isinstance(rule, ThresholdRule) and rule.metric in _SHARES else 0

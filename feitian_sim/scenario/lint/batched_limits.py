@@ -1,4 +1,4 @@
-"""Limits of the two models of Pangu: the memory that a dataset needs, and what the batched model leaves out."""
+"""Limits of Pangu's two models: the memory needed for a dataset, and features the batched model omits."""
 
 from __future__ import annotations
 
@@ -50,7 +50,10 @@ def chunk_count(config: PanguConfig) -> int:
 
 
 def batched_bytes(scenario: Scenario, tables: int = 1) -> int:
-    """The memory of the batched model with ``tables`` group tables (:mod:`feitian_sim.pangu.batched.group_table`)."""
+    """Estimate the bytes of memory that the batched model needs with ``tables`` group tables.
+
+    See :mod:`feitian_sim.pangu.batched.group_table`.
+    """
     assert scenario.pangu is not None, "only Pangu has a batched model"
     chunks, scheme, disks = chunk_count(scenario.pangu), scenario.pangu.scheme, scenario.cluster.disk_count
     groups = scheme.groups_for(chunks)
@@ -92,7 +95,7 @@ def check_memory(scenario: Scenario, tables: int | None = None) -> None:
 
 
 def left_out(scenario: Scenario) -> tuple[str, ...]:
-    """The parts of a scenario that have no effect in the batched model, one sentence for each kind of thing."""
+    """Describe the parts of a scenario that the batched model ignores, in one sentence per category."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
     kinds = [fault.kind for fault in scenario.faults if fault.kind not in _SIMULATED]
     targets = [getattr(fault, "target", None) for fault in scenario.faults]

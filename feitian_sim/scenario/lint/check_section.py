@@ -1,4 +1,4 @@
-"""Checks of the section ``check``: unknown ids, profiles and loads, and budgets of faults that cannot be survived."""
+"""Lints the ``check`` section for unknown ids, profiles and loads, and for unsurvivable fault budgets."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from feitian_sim.scenario.roles import log_sizes
 
 
 def check_is_possible(draft: PartialScenario) -> Iterator[Problem]:
-    """The invariants, the profile and the loads are known, and the budget of faults leaves a quorum of each group."""
+    """Check that the named invariants, profile and loads exist, and that the fault budget preserves quorums."""
     scenario = draft.scenario
     if not draft.is_valid(("cluster",), ("cluster", "machine"), ("pangu",), ("nuwa",), ("load",), ("check",)):
         return
@@ -77,7 +77,7 @@ def check_is_possible(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
-    """Why the budget leaves no majority of a group, with the remedies; empty when it leaves one."""
+    """Return an error message with remedies if the fault budget can break a group's quorum; otherwise ""."""
     down, lost, maximum = budget.down_of(members), budget.disks_lost, (members - 1) // 2
     # A member that has lost its disk no longer votes.
     if down + lost <= maximum:

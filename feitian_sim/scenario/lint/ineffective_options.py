@@ -63,7 +63,10 @@ def _operations(load: object) -> set[str] | None:
 
 
 def _never_does(scenario: Scenario, *operations: str) -> bool:
-    """Whether it is certain that no client does any of these operations. Another subsystem may do all of them."""
+    """Return whether it is certain that no client performs any of ``operations``.
+
+    The result is False if another subsystem is configured, since that subsystem may perform any operation.
+    """
     configured = scenario.configured()
     subsystems = {subsystem.name for subsystem in scenario.subsystems if not subsystem.automatic}
     if scenario.is_batched or (subsystems & configured.keys()) - {"nuwa", "pangu"}:

@@ -16,7 +16,7 @@ from feitian_sim.workloads.paced_config import Load
 
 
 def load_names(loads: Sequence[Any]) -> list[str]:
-    """The name of each load: its own, or its kind, numbered from the second of a kind on."""
+    """Return each load's name. An unnamed load is named after its kind, with a number if the kind repeats."""
     names: list[str] = []
     for load in loads:
         kind = str(getattr(load, "kind", type(load).__name__))

@@ -1,4 +1,4 @@
-"""Checks of ``nuwa.commands``: each change of members is possible after those before it."""
+"""Checks that each membership change in ``nuwa.commands`` is possible after the earlier changes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ from feitian_sim.scenario.roles import NUWA_ROLE, roles
 
 
 def members_can_change(draft: PartialScenario) -> Iterator[Problem]:
-    """A leaving server is a member and not the last one. A newcomer has its own machine with a disk."""
+    """Check that leaving servers are members but not the last, and that new servers get an unused machine.
+
+    The machine of a new server must have a disk.
+    """
     scenario = draft.scenario
     if not draft.is_valid(("cluster",), ("cluster", "machine"), ("nuwa",), ("dayu",), ("operations",), ("duration",)):
         return

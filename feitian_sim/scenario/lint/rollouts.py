@@ -1,4 +1,4 @@
-"""Checks of the section ``dayu``: its releases are of modules that exist, and its commands can be executed."""
+"""Checks that the releases in the ``dayu`` section name existing modules and that its commands are valid."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _SYMPTOMS = {
 
 
 def releases_are_possible(draft: PartialScenario) -> Iterator[Problem]:
-    """Each release is of a module of the scenario, and changes only keys that its processes read when they start."""
+    """Check that each release names a configured module and changes only keys read at process start."""
     config = draft.scenario.dayu
     if config is None or not _is_sound(draft):
         return
@@ -59,7 +59,7 @@ def releases_are_possible(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def care_names_roles(draft: PartialScenario) -> Iterator[Problem]:
-    """``at_once`` names only roles that Dayu installs."""
+    """Check that ``max_unavailable`` names only roles that Dayu installs."""
     config = draft.scenario.dayu
     if config is None or not config.strategy.max_unavailable or not _is_sound(draft):
         return
@@ -72,7 +72,7 @@ def care_names_roles(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def rollouts_are_possible(draft: PartialScenario) -> Iterator[Problem]:
-    """Dayu would reject none of the commands."""
+    """Report the commands that Dayu would reject."""
     plans = _plans(draft)
     for order, rejected in plans.rejected if plans is not None else ():
         yield draft.problem(_place(draft, order, rejected), str(rejected))
@@ -100,7 +100,7 @@ def rollouts_have_ended(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def gates_can_see_defects(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: a release with a defect is rolled out, and no rule of Shennong can raise an alarm at its gates in time."""
+    """Warn if no Shennong rule can detect a release's defect in time for the rollout's gates."""
     plans, config, shennong = _plans(draft), draft.scenario.dayu, draft.scenario.shennong
     if plans is None or config is None:
         return
@@ -142,7 +142,7 @@ def _has_defect(release: PackageConfig, key: str) -> bool:
 
 
 def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batch]) -> bool:
-    """Whether a rule may raise an alarm that counts at the gates of ``batches``, for a defect that ``figures`` show."""
+    """Return whether ``rule`` could fire at the gates of ``batches`` for a defect seen in metrics ``figures``."""
     if rule.group == "rack":
         return False
     if any(figure not in METRICS or figure == "process.failed_calls_ratio" for figure in rule.figures):
@@ -166,7 +166,7 @@ def _is_sound(draft: PartialScenario) -> bool:
 
 
 def _place(draft: PartialScenario, order: int, rejected: PlanRejected) -> KeyPath:
-    """The key that a rejection is about; the command itself if the scenario does not have that key."""
+    """Return the key path that caused a rejection, or the command's path if that key is not in the scenario."""
     config, ordered = draft.scenario.dayu, ("dayu", "commands", order)
     assert config is not None, "there are orders"
     where, *rest = rejected.key

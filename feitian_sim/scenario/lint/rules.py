@@ -73,7 +73,7 @@ Check = Callable[[PartialScenario], Iterator[Problem]]
 
 
 def needs_are_there(draft: PartialScenario) -> Iterator[Problem]:
-    """Each subsystem has the others that it needs."""
+    """Check that the dependencies of each configured subsystem are also configured."""
     configs = draft.scenario.configured()
     for subsystem in draft.scenario.subsystems:
         if subsystem.name in configs:
@@ -84,7 +84,7 @@ def needs_are_there(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def warmup_ends(draft: PartialScenario) -> Iterator[Problem]:
-    """The warm-up leaves something to measure."""
+    """Check that the warm-up ends before the run does."""
     scenario = draft.scenario
     if draft.is_valid(("duration",), ("warmup",)) and scenario.warmup >= scenario.duration:
         warmup, duration = format_duration(scenario.warmup), format_duration(scenario.duration)
@@ -92,14 +92,14 @@ def warmup_ends(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def sampling_fits(draft: PartialScenario) -> Iterator[Problem]:
-    """At least one sample is taken."""
+    """Check that ``sample_every`` is no longer than the run."""
     scenario = draft.scenario
     if draft.is_valid(("duration",), ("sample_every",)) and (scenario.sample_every or 0) > scenario.duration:
         yield draft.problem(("sample_every",), f"longer than the duration, {format_duration(scenario.duration)}")
 
 
 def sampled_machines_exist(draft: PartialScenario) -> Iterator[Problem]:
-    """Every pattern of ``cluster.sample_machines`` names a server."""
+    """Check that every pattern in ``cluster.sample_machines`` matches a server."""
     cluster = draft.scenario.cluster
     if not draft.is_valid(("cluster",)) or not cluster.sample_machines or _is_absurd(draft):
         return
@@ -112,7 +112,7 @@ def sampled_machines_exist(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def cluster_is_not_absurd(draft: PartialScenario) -> Iterator[Problem]:
-    """The numbers of machines, disks, cores, chunks, samples and clients fit into memory."""
+    """Check that the numbers of machines, disks, cores, chunks, samples and clients fit into memory."""
     reported: set[str | int] = set()
     for path, found, maximum in _amounts(draft):
         # Report one problem per section: too many racks also mean too many machines and disks.
@@ -144,7 +144,7 @@ def _is_absurd(draft: PartialScenario) -> bool:
 
 
 def replicas_fit(draft: PartialScenario) -> Iterator[Problem]:
-    """There are enough machines with disks for all replicas of a chunk, and enough racks if placement needs them."""
+    """Check that there are enough machines with disks, and racks if required, for all replicas of a chunk."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if pangu is None or not draft.is_valid(("pangu", "replicas"), ("cluster",)):
         return
@@ -173,7 +173,7 @@ def replicas_fit(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def added_kind_exists(draft: PartialScenario) -> Iterator[Problem]:
-    """The kind of machine of which ``pangu.survey`` adds racks exists, and has disks."""
+    """Check that ``pangu.survey.kind_added`` names an existing kind of machine that has disks."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     requested = pangu.survey.kind_added if pangu is not None and pangu.survey is not None else None
     if requested is None or not draft.is_valid(("pangu", "survey"), ("cluster",)):
@@ -185,7 +185,7 @@ def added_kind_exists(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def surveyed_disks_are_filled(draft: PartialScenario) -> Iterator[Problem]:
-    """The risks that ``pangu.survey`` reports are not those of a nearly empty cluster. A validation sets its own size."""
+    """Warn if ``pangu.survey`` would report the risks of a nearly empty cluster. Validations are exempt."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if pangu is None or pangu.survey is None or draft.scenario.validation is not None:
         return
@@ -196,7 +196,7 @@ def surveyed_disks_are_filled(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def dataset_fits(draft: PartialScenario) -> Iterator[Problem]:
-    """The preloaded dataset with all its replicas fits on the disks."""
+    """Check that the preloaded dataset with all its replicas fits on the disks."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if (
         pangu is None
@@ -216,7 +216,7 @@ def dataset_fits(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def new_masters_have_no_dataset(draft: PartialScenario) -> Iterator[Problem]:
-    """Where Pangu is yet to be installed, it has no files."""
+    """Reject a preloaded dataset if Pangu is not installed at the start of the run."""
     pangu = draft.scenario.pangu
     if pangu is None or pangu.dataset is None or not draft.is_valid(("pangu",), ("cluster",)) or _is_absurd(draft):
         return
@@ -227,7 +227,7 @@ def new_masters_have_no_dataset(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def loads_make_sense(draft: PartialScenario) -> Iterator[Problem]:
-    """Every load has a unique name, and the subsystems and files that it uses exist."""
+    """Check that every load has a unique name, and that the subsystems and files that it uses exist."""
     if not draft.is_valid(*_MACHINES, ("pangu",), ("load",)) or _is_absurd(draft):
         return
     scenario = draft.scenario
@@ -244,7 +244,7 @@ def loads_make_sense(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def fault_names_are_unique(draft: PartialScenario) -> Iterator[Problem]:
-    """Names of faults are unique, since they identify faults in facts and random draws."""
+    """Check that fault names are unique, since they identify faults in facts and random draws."""
     seen: dict[str, KeyPath] = {}
     for path, fault in draft.items("faults"):
         if fault.name is not None and fault.name in seen:
@@ -255,7 +255,7 @@ def fault_names_are_unique(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
-    """Every fault has a target that exists."""
+    """Check that the target of every fault exists."""
     cluster = draft.scenario.cluster
     if not draft.is_valid(*_MACHINES) or _is_absurd(draft):
         return
@@ -266,7 +266,7 @@ def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _target_depends_on(fault: Fault) -> tuple[KeyPath, ...]:
-    """The sections that say whether the fault's target exists, beside the numbers of racks and machines."""
+    """Return the sections, besides rack and machine counts, that determine whether a fault's target exists."""
     target = getattr(fault, "target", None)
     if getattr(fault, "among", None) or getattr(target, "role", None) or getattr(target, "leader", None):
         return *_MADE_OF, ("pangu",)
@@ -274,7 +274,7 @@ def _target_depends_on(fault: Fault) -> tuple[KeyPath, ...]:
 
 
 def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
-    """Every operation is about machines that hold chunks and can be taken out or put in."""
+    """Check that every operation targets storage machines that can be removed or added."""
     scenario = draft.scenario
     if not draft.is_valid(*_MACHINES, *_MADE_OF, ("pangu",)) or _is_absurd(draft):
         return
@@ -287,13 +287,13 @@ def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _widest_group(pangu: PanguConfig) -> tuple[int, str]:
-    """The maximum number of servers that hold a chunk or a stripe, and the word for what each of them holds."""
+    """Return the maximum number of servers per chunk or stripe, and the word "replicas" or "pieces"."""
     code = pangu.code
     return (code.width, "pieces") if code is not None and code.width > pangu.replicas else (pangu.replicas, "replicas")
 
 
 def drains_can_end(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: where too few machines or racks are left, a drain waits for ever."""
+    """Warn if drains leave too few machines or racks, so that they can never finish."""
     scenario, pangu = draft.scenario, draft.scenario.pangu
     if pangu is None or not draft.is_valid(*_MACHINES, ("pangu",), ("operations",)) or _is_absurd(draft):
         return
@@ -308,7 +308,7 @@ def drains_can_end(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def expectations_parse(draft: PartialScenario) -> Iterator[Problem]:
-    """Every expectation names a metric of the scenario's parts, and a value in its unit."""
+    """Check that every expectation names a metric that the scenario can measure, and a value in its unit."""
     for path, text in draft.items("expect"):
         try:
             metric = parse_expectation(text, library(draft.scenario.subsystems)).metric
@@ -319,7 +319,7 @@ def expectations_parse(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def shown_metrics_exist(draft: PartialScenario) -> Iterator[Problem]:
-    """Every entry of ``show`` names a metric of the scenario's parts."""
+    """Check that every entry of ``show`` names a metric that the scenario can measure."""
     for path, name in draft.items("show"):
         try:
             metric, statistic = library(draft.scenario.subsystems).split(name)
@@ -333,7 +333,7 @@ def shown_metrics_exist(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def renamed_metrics(draft: PartialScenario) -> Iterator[Problem]:
-    """A metric is named by its former id."""
+    """Warn if ``expect`` or ``show`` uses a deprecated metric id."""
     for path, text in (*draft.items("expect"), *draft.items("show")):
         for old in DEPRECATED_METRICS:
             if text.lstrip().startswith(old):
@@ -341,7 +341,7 @@ def renamed_metrics(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _unmeasurable(draft: PartialScenario, name: str) -> Iterator[str]:
-    """The reasons why no run of the scenario can have a value of this name."""
+    """Yield the reasons why the scenario can never measure the metric ``name``."""
     scenario = draft.scenario
     metric = library(scenario.subsystems).split(name)[0]
     for absent in (subsystem for subsystem in scenario.subsystems if subsystem not in scenario.measured):
@@ -355,7 +355,7 @@ def _unmeasurable(draft: PartialScenario, name: str) -> Iterator[str]:
 
 
 def _kind_problem(draft: PartialScenario, metric: str) -> str:
-    """The problem of a metric for a kind of machines or faults that the scenario does not have; empty for none."""
+    """Return an error message if ``metric`` selects a machine, module or fault kind that is absent; else ""."""
     kind, scenario = kind_of(metric), draft.scenario
     kinds = library(scenario.subsystems).split(metric)[0].kinds
     if not kind or kinds is None:
@@ -381,7 +381,7 @@ def _kind_problem(draft: PartialScenario, metric: str) -> str:
 
 
 def _missing(draft: PartialScenario, metric: Metric) -> list[str]:
-    """The keys that the metric needs and the scenario does not have, though it has their subsystem."""
+    """Return the keys that the metric needs but that are unset in a configured subsystem."""
     configs = draft.scenario.configured()
     found = []
     for needed in metric.needs:
@@ -392,7 +392,7 @@ def _missing(draft: PartialScenario, metric: Metric) -> list[str]:
 
 
 def published_metrics_exist(draft: PartialScenario) -> Iterator[Problem]:
-    """Every published number names a metric."""
+    """Check that the metric of every published number in ``validation`` exists."""
     validation = draft.scenario.validation
     if validation is None or not draft.is_valid(("validation",)):
         return
@@ -418,7 +418,7 @@ def faults_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def classes_have_an_effect(draft: PartialScenario) -> Iterator[Problem]:
-    """Traffic classes are simulated only where disks and NICs are shared by class."""
+    """Reject traffic classes on loads unless ``cluster.sharing`` is set, since they would have no effect."""
     for path, load in draft.items("load"):
         if getattr(load, "traffic_class", "normal") != "normal" and draft.scenario.cluster.sharing is None:
             message = "a class has no effect when cluster.sharing is null: leave `sharing` out"
@@ -426,7 +426,7 @@ def classes_have_an_effect(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def recorded_files_fit_a_chunk(draft: PartialScenario) -> Iterator[Problem]:
-    """A recorded read must be atomic, which holds only for a read of one chunk."""
+    """Check that the files of a file-history load fit in one chunk, since only such reads are atomic."""
     pangu = draft.scenario.pangu
     if pangu is None or not draft.is_valid(("pangu",)):
         return
@@ -437,7 +437,7 @@ def recorded_files_fit_a_chunk(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def blocks_divide_chunks(draft: PartialScenario) -> Iterator[Problem]:
-    """A block of a random access file lies in one chunk."""
+    """Check that the block size divides the chunk size, so that no block spans two chunks."""
     pangu = draft.scenario.pangu
     if pangu is None or not draft.is_valid(("pangu",)):
         return
@@ -457,7 +457,7 @@ def loads_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def ramps_end_in_time(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: clients that would start after the end of the load never do."""
+    """Warn if a load ends before its ramp-up has started all clients."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
         ramp = getattr(load, "ramp", 0)
@@ -469,7 +469,7 @@ def ramps_end_in_time(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def racks_are_to_spare(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: after the loss of a rack the rule of placement cannot be kept any more."""
+    """Warn if there is no spare rack, so that copies cannot stay on separate racks after a rack is lost."""
     pangu, racks = draft.scenario.pangu, draft.scenario.cluster.racks
     if pangu is None or pangu.placement == "random" or _widest_group(pangu)[0] == 1:
         return
@@ -490,7 +490,7 @@ def racks_are_to_spare(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def files_are_there(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: a trace is missing here (it may exist where the scenario is run)."""
+    """Warn if a trace file is missing. It may still exist on the machine that runs the scenario."""
     base_dir, data_dirs = draft.base_dir, draft.data_dirs
     for path, load in draft.items("load"):
         for message in missing_files(load, base_dir, data_dirs):
@@ -503,7 +503,7 @@ def files_are_there(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def move_slots_can_be_filled(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: a server holds fewer chunks than it has slots for moves, whose shares of the bandwidth stay unused."""
+    """Warn if a server has more move slots than chunks, which leaves part of the move bandwidth unused."""
     pangu = draft.scenario.pangu
     if pangu is None or pangu.dataset is None:
         return

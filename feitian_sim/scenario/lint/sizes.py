@@ -27,7 +27,7 @@ _NUWA_HEADER_BYTES = 160
 
 
 def sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
-    """No size is certain to be rejected. Of several limits of one key, the lowest is reported."""
+    """Report sizes that always exceed a limit. If a key has several limits, the lowest is reported."""
     return size_errors(draft, _limits(draft))
 
 

@@ -26,7 +26,7 @@ def _fuxi(draft: PartialScenario) -> FuxiConfig | None:
 
 
 def _workers(draft: PartialScenario, job: Any) -> list[Vector]:
-    """The resources that the workers of a job's tasks need, as far as the scenario gives them."""
+    """Return the resource vectors of a job's workers, as far as the scenario specifies them."""
     amounts = [task.resources.amounts() for task in job.tasks.values()] if isinstance(job, JobDescription) else []
     if shape := amounts_of_shape(job):
         amounts = [shape]
@@ -64,7 +64,7 @@ def masters_leave_room(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, worker: Vector) -> int:
-    """The number of masters that leave no room for a worker on any machine; 0 when there is always room somewhere."""
+    """Return how many masters it takes to leave no room for a worker on any machine; 0 if that cannot happen."""
     total = 0
     for there, count in offered:
         if fits(worker, there):
@@ -76,7 +76,7 @@ def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, w
 
 
 def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
-    """The number of masters that leave no room for a worker on a machine; 0 if that many do not fit."""
+    """Return how many masters it takes to leave no room for a worker on one machine; 0 if that cannot happen."""
     free, count = there, 0
     while fits(master, free):
         free = tuple(left - needed for left, needed in zip(free, master, strict=True))
@@ -87,7 +87,7 @@ def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
 
 
 def groups_admit(draft: PartialScenario) -> Iterator[Problem]:
-    """A quota group admits each application.
+    """Check that every application is admitted by a quota group.
 
     A rejected application never fails, so an expectation that none fails would hold vacuously.
     """
@@ -147,7 +147,7 @@ class _Submitter(NamedTuple):
 
 
 def _applications(draft: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
-    """Each application of the loads and of the services, in the form of :func:`_requesting`."""
+    """Yield each application of the loads and services, in the same form as :func:`_requesting`."""
     for path, load in draft.items("load"):
         yield from _requesting(draft, path, load)
     fuxi, odps = _fuxi(draft), draft.scenario.odps
@@ -166,7 +166,7 @@ def _applications(draft: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[V
 
 
 def _requesting(draft: PartialScenario, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
-    """Each application of a load: its key path, the model with its user and group, and the resources of its workers."""
+    """Yield the key path, the model with user and group, and the worker resources of a load's applications."""
     if load.kind == "fuxi-trace":
         yield path, load, []
     elif load.kind == "fuxi-service":

@@ -1,6 +1,6 @@
-"""Checks of times that are too short: periods whose fractions round to zero, and timeouts that no call can meet.
+"""Checks for periods so short that their fractions round to zero, and timeouts that no call can meet.
 
-Both walk the values of the scenario, so they cover a new key without being changed.
+Both checks walk all values of the scenario, so they cover new keys automatically.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ def is_positive_duration(field: FieldInfo) -> bool:
 
 
 def times_are_long_enough(draft: PartialScenario) -> Iterator[Problem]:
-    """No period is so short that simulated time could stall, and no timeout is shorter than a round trip."""
+    """Check that no period could stall simulated time, and that no timeout is shorter than a round trip."""
     scenario = draft.scenario
     has_messages = draft.is_valid(("cluster",), ("kuafu",), ("pangu", "model")) and not scenario.is_batched
     round_trip_ns = _round_trip_ns(draft) if has_messages else 0
@@ -58,7 +58,7 @@ def times_are_long_enough(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _round_trip_ns(draft: PartialScenario) -> int:
-    """A lower bound of a call between two machines, or within the machine of a cluster that has only one."""
+    """Return a lower bound on the round-trip time between machines, or locally if there is only one."""
     cluster = draft.scenario.cluster
     latency = cluster.network.latency
     one_way_ns = min(latency.local, 2 * latency.nic) if cluster.server_count == 1 else 2 * latency.nic

@@ -1,1 +1,1 @@
-"""From a scenario to a wired platform that can run."""
+"""Builds a runnable platform from a scenario."""

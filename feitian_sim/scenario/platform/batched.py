@@ -1,6 +1,7 @@
-"""From a loaded scenario to the batched model of Pangu (:mod:`feitian_sim.pangu.batched`): one run, or many.
+"""Runs a loaded scenario in the batched model of Pangu (:mod:`feitian_sim.pangu.batched`).
 
-The hardware, the faults and the operations are wired as in :mod:`.wiring`, so that both models meet the same failures.
+The hardware, the faults and the operations are wired as in :mod:`.wiring`, so that both models experience the same
+failures.
 """
 
 from __future__ import annotations
@@ -43,7 +44,10 @@ _MAX_YEARS = 250
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """Outcome of one run of the batched model. Losses are by ground truth; recovery times count from queueing."""
+    """Outcome of one run of the batched model.
+
+    Losses are ground truth, whether detected or not. Recovery times are measured from when a repair is queued.
+    """
 
     duration_ns: int
     #: Time, chunks of data and their bytes, of each instant at which data was lost.
@@ -84,10 +88,11 @@ class Outcome:
 
 
 class BatchedRuns:
-    """Runs of a scenario with Pangu in the batched model, all on the layout of run ``run``, which is placed once.
+    """Runs a scenario repeatedly in Pangu's batched model, reusing the data layout of run ``run``.
 
-    Machines that operations draw are those of that run too. ``tables``: group tables that will be in memory at once.
-    Raises ScenarioError for a scenario without Pangu, a dataset that cannot be placed, or one too large for the memory.
+    Machines that operations choose at random are also those of that run. ``tables`` is the number of group tables that
+    will be in memory at once. Raises ScenarioError if the scenario has no Pangu, or if the dataset cannot be placed or
+    does not fit in memory.
     """
 
     def __init__(self, loaded: Loaded, run: int = 0, *, sim: Simulation | None = None, tables: int = 2) -> None:
@@ -118,7 +123,7 @@ class BatchedRuns:
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
 
     def observed(self) -> BatchedCell:
-        """Wire the cell on the hardware and the table of the layout itself, with all its facts and samples."""
+        """Build and start a cell on the layout's original hardware and table, recording all facts and samples."""
         sim, scenario = self.datacenter.sim, self._loaded.scenario
         # The hardware does not see the copies, so its samples of traffic and energy would be wrong.
         sim.probes.clear()
@@ -139,10 +144,10 @@ class BatchedRuns:
         keep_table: bool = False,
         table: GroupTable | None = None,
     ) -> Outcome:
-        """Simulate the failures of run ``run`` on a copy of the layout, without samples and tables of facts.
+        """Simulate the failures of run ``run`` on a copy of the layout, without recording samples or facts.
 
-        ``faults`` and ``duration_ns`` take the place of the scenario's. ``until_loss``: end at the first loss.
-        ``table`` takes the place of the layout's (:meth:`table_on`).
+        ``faults`` and ``duration_ns`` override the scenario's values. With ``until_loss``, the run ends at the first data
+        loss. ``table`` overrides the layout's table (see :meth:`table_on`).
         """
         with no_collection():
             outcome = self._simulated(run, faults, duration_ns, until_loss, keep_repairs, keep_table, table)
@@ -188,7 +193,7 @@ class BatchedRuns:
         return replace(outcome, lost_groups=tuple(np.diff(lost_so_far).tolist()))
 
     def table_on(self, disks: Column) -> GroupTable:
-        """A table of the layout's groups with every piece on the given disk: [groups, width]."""
+        """Return a table of the layout's groups with their pieces placed on ``disks``, shaped [groups, width]."""
         first, count = self.layout.table, len(self.layout.server_of)
         table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths)
         # Each disk is treated as a separate server.
@@ -206,7 +211,7 @@ class BatchedRuns:
         return BatchedCell(datacenter, self._config, self.layout, table, self._rebalancer, masters, on_log, merges=merges)
 
     def _start(self, datacenter: DataCenter, cell: BatchedCell, injecting: Sequence[Fault], duration_ns: int) -> None:
-        """Schedule faults and operations. Other roles that faults name get processes that do nothing."""
+        """Schedule faults and operations. Roles that faults target but this model lacks get idle processes."""
         if duration_ns > _MAX_YEARS * YEAR:
             raise ScenarioError(
                 f"duration or durability.horizon: the batched model can simulate at most {_MAX_YEARS} years; "

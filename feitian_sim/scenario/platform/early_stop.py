@@ -1,10 +1,10 @@
 """Early stop: ends a checked run when the platform has visibly recovered from its faults.
 
-After recovery only heartbeats and pings are left, a fifth of a seed's events. So a check may let its second phase end on
-evidence: every operation was answered, silent sessions have ended, notices have arrived, one leader has stayed
-(:meth:`Invariant.settled`), and the loads that start within the bound are done. A platform that does not recover never
-gives this evidence, and is evaluated at the bound. A platform that recovers and breaks again is found by the share of
-seeds that always run to their end, and by loads that start after the bound.
+After recovery only heartbeats and pings are left, which make up a fifth of a seed's events. So a check may end its second
+phase once there is evidence of recovery: every operation was answered, silent sessions have ended, notices have arrived,
+the leader is stable (:meth:`Invariant.settled`), and the loads that start within the convergence bound are done. A
+platform that does not recover never gives this evidence, and is evaluated at the bound. A platform that recovers and
+breaks again is caught by the share of seeds that always run to their end, and by loads that start after the bound.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.workloads.context import Finite, RunningLoad
 
 
 class Evidence:
-    """The invariants and loads for which a run still waits."""
+    """Decides when a run may end early, by polling whether its invariants have settled and its loads ended."""
 
     def __init__(self, checker: Checker, loads: Sequence[RunningLoad], config: EndEarlyConfig, healed_ns: int) -> None:
         self._checker = checker
@@ -38,7 +38,10 @@ class Evidence:
 
 
 def evidence(sim: Simulation, scenario: Scenario, checker: Checker, loads: Sequence[RunningLoad]) -> Evidence | None:
-    """The evidence for this run; None if it runs to its end, as a drawn share of seeds does."""
+    """Return the early-stop condition for this run, or None if the run must continue to its end.
+
+    A randomly drawn share of seeds always runs to the end.
+    """
     check = scenario.check
     if check is None or check.liveness is None or check.end_early is None:
         return None

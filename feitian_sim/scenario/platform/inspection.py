@@ -1,7 +1,8 @@
-"""Inspections: in the second phase of a check the status of the platform is published at regular times.
+"""Inspections: periodically publish the status of the platform during the second phase of a check.
 
-Liveness invariants find in them what stays wrong for the whole bound (:mod:`feitian_sim.checking.eventual_invariant`). An
-inspection only reads, between two events, so it does not change the run.
+Liveness invariants use them to find conditions that stay wrong for the whole convergence bound
+(:mod:`feitian_sim.checking.eventual_invariant`). An inspection only reads state, between two events, so it does not
+change the run.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ class Inspections:
         self.next_ns = self._last_ns = config.liveness.after
 
     def inspect(self) -> None:
-        """Publish the status of roles, of names, and what the subsystems add."""
+        """Publish the status of all roles and service names, and run the subsystems' inspection hooks."""
         context = self._context
         self.next_ns += self._every_ns
         self._last_ns = context.sim.now
@@ -43,7 +44,7 @@ class Inspections:
         context.sim.emit(Inspected(self._end_ns))
 
     def finish(self) -> None:
-        """Inspect at the end of the scenario. A run that ends early has no pending condition that could be overdue."""
+        """Run a final inspection at the end of the scenario, unless the run ended early with nothing pending."""
         if self._last_ns < self._end_ns <= self._context.sim.now:
             self.inspect()
 

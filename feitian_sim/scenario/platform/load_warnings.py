@@ -64,7 +64,7 @@ def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool
 
 
 def _reason(load: Any, name: str, errors: Sequence[str], tables: Tables) -> str:
-    """Why a load without a successful request has none; empty if there is no sign of a problem."""
+    """Explain why a load had no successful request, or return "" if there is no sign of a problem."""
     if service := tables.lookup("workloads.not_started", "load", "service").get(name):
         return f"it never started, because {service} did not become ready before the run ended"
     is_stopped_by_user = getattr(load, "time_limit", None) is not None and "stopped" in errors
@@ -96,7 +96,7 @@ def _requests(count: int) -> str:
 
 
 def _commonest(errors: Sequence[str]) -> str:
-    """The commonest error. Texts that differ only in the numbers within them count as one; bare codes do not."""
+    """Describe the commonest error. Messages that differ only in numbers are grouped; numeric codes are not."""
     counts: Counter[str] = Counter()
     examples: dict[str, str] = {}
     for error, count in Counter(errors).items():

@@ -20,9 +20,10 @@ _COMPLETED = ("pangu.operation", "hardware.request")
 
 
 def sample_times_ns(scenario: Scenario) -> list[int]:
-    """The instants before the end of a run at which samples are taken, ascending.
+    """Return the sampling times before the end of a run, in ascending order.
 
-    One is every ``sample_every``, and one wherever the warm-up can end, so that totals after the warm-up are exact.
+    There is one sample every ``sample_every``, and one at each possible end of the warm-up, so that totals after the
+    warm-up are exact.
     """
     ends_ns = [scenario.warmup]
     if scenario.warmup_rule == "mser-5":
@@ -32,7 +33,7 @@ def sample_times_ns(scenario: Scenario) -> list[int]:
 
 
 def found_warmup_s(tables: Tables, min_s: float) -> float:
-    """The warm-up of a run in seconds, at least ``min_s``; exactly that if nothing was completed."""
+    """Return the MSER-5 warm-up of a run in seconds, at least ``min_s``; ``min_s`` if nothing completed."""
     times = np.concatenate([tables.column(kind, "time_s") for kind in _COMPLETED])
     if not len(times):
         return min_s
@@ -41,9 +42,9 @@ def found_warmup_s(tables: Tables, min_s: float) -> float:
 
 
 def mser5(values: Sequence[float]) -> int:
-    """The number of values at the start that are warm-up: a multiple of five.
+    """Return the number of leading values that MSER-5 classifies as warm-up, a multiple of five.
 
-    The second half is not searched: a minimum there says that the series is too short.
+    The second half is not searched, because a minimum there means that the series is too short.
     """
     batches = np.array(values[: len(values) // _BATCH * _BATCH], dtype=np.float64).reshape(-1, _BATCH).mean(axis=1)
     if len(batches) < 4:

@@ -1,8 +1,8 @@
-"""From a loaded scenario to a platform that runs: builds and wires everything.
+"""Builds and wires all components of a runnable platform from a loaded scenario.
 
 The order is fixed, since events of one instant run in the order in which they were scheduled: simulation, hardware,
-Kuafu, the subsystems of the table (each after those that it needs), loads, faults, operations. Checkers and tables of
-facts subscribe before the first fact.
+Kuafu, the subsystems (each after its dependencies), loads, faults, operations. Checkers and fact tables subscribe before
+the first fact.
 """
 
 from __future__ import annotations
@@ -89,14 +89,14 @@ class RunResult:
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """Warnings for the user: why it ended early, work that had stalled, and loads that completed nothing."""
+        """Warnings for the user: why the run ended early, stalled work, and loads that completed nothing."""
         early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
         of_loads = load_warnings(self.loads, self.load_kinds, self.facts, self.tables)
         return (*self.left_out, *filter(None, [early]), *format_text(self.tables), *of_loads)
 
     @property
     def metrics(self) -> dict[str, float]:
-        """Every metric that has something to measure, for all and for single kinds of machines and faults."""
+        """The value of every measurable metric, both overall and per kind of machine or fault."""
         metrics = library(self.subsystems, self.load_kinds)
         return measure(metrics, self.tables) | measure_kinds(metrics, self.tables)
 
@@ -123,7 +123,7 @@ def _simulation(
 
 
 class Platform:
-    """Everything of one run, wired and ready."""
+    """All components of one simulation run, wired together and ready to run."""
 
     #: The parts of the scenario that have no effect, in sentences.
     left_out: tuple[str, ...] = ()
@@ -244,9 +244,9 @@ class Platform:
         return operator
 
     def _set_clocks(self, core: tuple[str, ...]) -> None:
-        """Correct the wall clocks of a healed core that are wrong by more than ``zhongkui.skew``.
+        """Correct the wall clocks of the ``core`` machines that are off by more than ``zhongkui.skew``.
 
-        Where capabilities are renewed during the run, such a machine rejects the new ones, so it is not healthy.
+        Such a machine would reject capabilities that are renewed during the run, so it would not be healthy.
         """
         for name in core:
             clock = self.datacenter.machine(name).clock
@@ -340,7 +340,7 @@ class Platform:
             raise InvariantError("; ".join(wrong))
 
     def _runs_on_to(self, time_ns: int) -> bool:
-        """Run to this time; False when the run was over before."""
+        """Run until ``time_ns``. Return False if the run ended earlier."""
         while self._evidence is not None and (check_ns := self._evidence.next_check_ns(self.sim.now)) < time_ns:
             self._run_until(check_ns)
             if self._evidence.is_enough(check_ns):
@@ -409,7 +409,7 @@ def _ignored(*_: object) -> None:
 
 
 def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
-    """The oracles of a run of this scenario, subscribed to its facts; None where it has no ``check``."""
+    """Return the invariant checker for a run, subscribed to ``facts``; None if the scenario has no ``check``."""
     if scenario.check is None:
         return None
     configs = scenario.configured()
@@ -437,9 +437,9 @@ def build(
     causes: Causes | None = None,
     subscribe: Callable[[FactBus], None] | None = None,
 ) -> Platform:
-    """Wire the platform of run number ``run``, which records its ``causes``. Raises ScenarioError for unusable inputs.
+    """Build the platform for run number ``run``. Raises ScenarioError for unusable inputs.
 
-    ``subscribe`` is called before the first fact.
+    If ``causes`` is given, the run records the causes of its events there. ``subscribe`` is called before the first fact.
     """
     scenario = loaded.scenario
     if not scenario.is_batched:

@@ -58,7 +58,7 @@ def _read(path: Path, shown: str, chain: tuple[Path, ...]) -> tuple[Source, list
 
 
 def _merge(base: Source, over: Source, path: KeyPath) -> None:
-    """Merge the mapping of ``over`` at ``path`` into that of ``base``."""
+    """Merge the mapping at ``path`` in ``over`` into the mapping at the same path in ``base``."""
     below, above = _at(base.data, path), _at(over.data, path)
     for key, value in above.items():
         here = (*path, key)

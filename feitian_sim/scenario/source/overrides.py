@@ -1,8 +1,8 @@
-"""``--set a.b[2].c=VALUE``: any key of a scenario from the command line.
+"""Applies ``--set a.b[2].c=VALUE`` options, which override any scenario key from the command line.
 
-The value is YAML. Optional sections that the file leaves out are created on the way, an index one past the end
-of a list appends to it, and a key that holds a dot is written ``sweep['pangu.placement']``. What the key means is
-checked with the rest of the scenario; a problem of it reads ``--set key: message``.
+The value is YAML. Optional sections that the file leaves out are created as needed. An index one past the end of a list
+appends to the list. A key that contains a dot is written ``sweep['pangu.placement']``. The key is validated with the rest
+of the scenario, and its problems read ``--set key: message``.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _PART = re.compile(r"\.?(?P<name>[A-Za-z_][\w-]*)|\[(?P<index>\d+)\]|\[(?P<quote
 
 
 def split(text: str) -> tuple[KeyPath, Any]:
-    """``"a.b[2]=3"`` as ``(("a", "b", 2), 3)``. Raises ScenarioProblems."""
+    """Parse ``"a.b[2]=3"`` into ``(("a", "b", 2), 3)``. Raises ScenarioProblems."""
     name, equals, value = text.partition("=")
     if not equals or not name.strip():
         raise _rejected(text, "write key=value, for example cluster.racks=20")
@@ -39,7 +39,7 @@ def split(text: str) -> tuple[KeyPath, Any]:
 
 
 def key_path(name: str) -> KeyPath | None:
-    """``"a.b[2]"`` as ``("a", "b", 2)``; None if it is no key."""
+    """Parse ``"a.b[2]"`` into ``("a", "b", 2)``, or return None if the text is not a valid key."""
     path: list[str | int] = []
     position, text = 0, name.strip()
     while position < len(text):
@@ -88,7 +88,7 @@ def put(source: Source, path: KeyPath, value: Any, default_of: DefaultOf = lambd
 
 
 def _start(default: Any, part: str | int) -> Any:
-    """The content of a section before a key of it is set: its default, so that ``kind`` need not be repeated."""
+    """Return the initial content of a missing section: its default, so that ``kind`` need not be repeated."""
     wanted: type = list if isinstance(part, int) else dict
     return default if isinstance(default, wanted) else wanted()
 
@@ -112,7 +112,7 @@ def _rejected(name: str, message: str) -> ScenarioProblems:
 
 
 def split_axes(settings: Iterable[str]) -> tuple[tuple[str, ...], dict[str, tuple[str, ...]]]:
-    """The ``--set`` options of a sweep: keys with one value, and axes with several, separated by commas.
+    """Split a sweep's ``--set`` options into single-value settings and axes with comma-separated values.
 
     A comma within brackets, braces or quotes belongs to its value. Raises ScenarioProblems.
     """

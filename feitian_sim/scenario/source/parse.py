@@ -1,8 +1,9 @@
-"""Reading YAML 1.2 with the position of every key and value.
+"""Reads YAML 1.2 and records the position of every key and value.
 
-``ruamel.yaml`` parses (pure, safe) into a graph of nodes, each with its mark; from the graph come the plain data and, for
-every key path, the positions of its key and its value. YAML 1.2 does not misread ``no``, ``1:30`` and ``010``. Resource
-limits are enforced up front: bytes before reading, depth while composing, values while aliases are expanded.
+``ruamel.yaml`` (pure, safe) parses the text into a graph of nodes with source positions. The graph is converted to plain
+data, plus the positions of the key and the value for every key path. YAML 1.2 does not misread ``no``, ``1:30`` and
+``010``. Resource limits are enforced early: file size before reading, depth while composing, and the number of values
+while aliases are expanded.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ def read(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
 
 
 def parse(text: str, name: str) -> tuple[Source, list[Problem]]:
-    """Any YAML document; its data may be of any type. Raises ScenarioProblems if it is not YAML."""
+    """Parse a YAML document with data of any type. Raises ScenarioProblems if the text is not YAML."""
     walk = Walk(name)
     root = _compose(text, name)
     data = None if root is None else walk.plain(root, ())

@@ -1,7 +1,7 @@
-"""The shape of a scenario: walking pydantic annotations by key, item and ``kind``.
+"""Walks the pydantic annotations of a scenario by key, list item and ``kind``.
 
-Both messages and ``explain`` need the same thing: which models, and so which keys and kinds, are allowed at a place. The
-answer comes from the models' own annotations, so nothing is written down twice.
+Error messages and ``explain`` both need to know which models, and therefore which keys and kinds, are allowed at a key
+path. The answer comes from the models' own annotations, so nothing is written down twice.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ class Branch:
 
     @property
     def model(self) -> type[BaseModel] | None:
-        """The model, if this branch is one."""
+        """The branch's type if it is a pydantic model; otherwise None."""
         found = self.annotation
         return found if isinstance(found, type) and issubclass(found, BaseModel) else None
 
 
 def branches(annotation: Any, metadata: tuple[Any, ...] = ()) -> Iterator[Branch]:
-    """The alternatives of ``annotation``, unions and ``Annotated`` taken apart."""
+    """Yield the alternatives of ``annotation``, flattening unions and unwrapping ``Annotated``."""
     origin = get_origin(annotation)
     if hasattr(annotation, "__value__"):
         yield from branches(annotation.__value__, metadata)
@@ -68,7 +68,7 @@ def annotation_of(field: FieldInfo) -> Any:
 
 
 def inner(branch: Branch, part: str | int) -> list[Any]:
-    """The annotations under ``part`` (a key, or any index of a list) of one branch: at most one."""
+    """Return the annotation of a branch's key or list index ``part``, as a list of at most one item."""
     if branch.model is not None:
         field = field_names(branch.model).get(str(part))
         return [annotation_of(field)] if field is not None else []
@@ -82,10 +82,10 @@ def inner(branch: Branch, part: str | int) -> list[Any]:
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """The place of a pydantic error.
+    """The location of a pydantic error in the scenario.
 
-    ``path`` is the part of it that is in the data, ``rest`` the remainder; ``allowed`` are the types allowed there,
-    ``parents`` those of its container.
+    ``path`` is the prefix of the location that exists in the data, and ``rest`` is the remainder. ``allowed`` holds the
+    types allowed at the location, and ``parents`` the types allowed for its container.
     """
 
     path: KeyPath
@@ -95,7 +95,7 @@ class Place:
 
 
 def locate(model: type[BaseModel], data: Any, loc: Sequence[str | int]) -> Place:
-    """Follow a pydantic ``loc`` through data and annotations; tags of unions in it narrow what is allowed."""
+    """Follow a pydantic ``loc`` through data and annotations. Union tags in ``loc`` narrow the allowed types."""
     allowed: list[Branch] = list(branches(model))
     parents: list[Branch] = []
     path: list[str | int] = []
@@ -130,7 +130,7 @@ def _has(data: Any, part: str | int) -> bool:
 
 
 def _is_left_out(allowed: Sequence[Branch], part: str | int) -> bool:
-    """Whether a scenario may write the value of this key in place of the mapping that holds it."""
+    """Return whether a scenario may write the value of key ``part`` as shorthand for its whole mapping."""
     return any(getattr(branch.model, "short_for", None) == part for branch in allowed)
 
 

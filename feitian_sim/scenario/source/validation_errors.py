@@ -33,7 +33,10 @@ def problems_of(source: Source, model: type[BaseModel], errors: Iterable[ErrorDe
 
 
 def _is_other_shape(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place, ErrorDetails]]) -> bool:
-    """Whether ``error`` is about a type that was not intended: another error is about the value's content."""
+    """Return whether ``error`` is a type mismatch with a union alternative that the user did not intend.
+
+    That is assumed if another error concerns the content of the same value.
+    """
     depth = len(place.path)
     return error["type"].endswith("_type") and any(
         not other["type"].endswith("_type") and where.path[:depth] == place.path for where, other in placed
@@ -41,7 +44,7 @@ def _is_other_shape(place: Place, error: ErrorDetails, placed: Sequence[tuple[Pl
 
 
 def _is_misspelt(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place, ErrorDetails]]) -> bool:
-    """Whether the missing key is present under a misspelt name, which has its own problem."""
+    """Return whether a "missing key" error is caused by a misspelt key, which is reported separately."""
     return error["type"] == "missing" and any(
         other["type"] == "extra_forbidden"
         and where.path[:-1] == place.path
@@ -98,7 +101,7 @@ def _unknown_key(place: Place) -> str:
 
 
 def _home(key: str, parents: Iterable[Branch]) -> str | None:
-    """The sibling section in which ``key`` is known."""
+    """Return the name of a sibling section that accepts ``key``, or None."""
     for branch in parents:
         for name, field in field_names(branch.model).items() if branch.model else ():
             inside = [part.model for part in branches(annotation_of(field)) if part.model]
@@ -149,9 +152,9 @@ def _literals(place: Place) -> list[str]:
 
 
 def odd_values(source: Source, value: Any, data: Any, path: KeyPath = ()) -> Iterator[Problem]:
-    """Values that pydantic accepts and a scenario does not: true in place of a number, and numbers that are not finite.
+    """Report values that pydantic accepts but a scenario forbids: booleans as numbers, and non-finite numbers.
 
-    ``value`` is the model (or a part of it) that was made of ``data``.
+    ``value`` is the model (or a part of it) that was built from ``data``.
     """
     if isinstance(data, bool) and isinstance(value, (int, float)) and not isinstance(value, bool):
         yield Problem(source.value(path), f"{dotted(path)}: must be a number; found {describe(data)}", dotted(path))

@@ -1,6 +1,6 @@
-"""From the YAML graph of nodes to plain data, with the position of every key and value.
+"""Converts a YAML node graph to plain data, recording the position of every key and value.
 
-Aliases are expanded within bounds: a bomb is small as text only, and a cycle has no expansion at all.
+Alias expansion is limited, because a small alias bomb can expand enormously and a cycle would expand forever.
 """
 
 from __future__ import annotations
@@ -31,11 +31,11 @@ class Source:
     values: dict[KeyPath, Position] = field(default_factory=dict)
 
     def key(self, path: KeyPath) -> Position:
-        """The position of the key at ``path``, or of the nearest part around it."""
+        """Return the position of the key at ``path``, falling back to its nearest ancestor."""
         return self._nearest(path, self.keys)
 
     def value(self, path: KeyPath) -> Position:
-        """The position of the value at ``path``, or of the nearest part around it."""
+        """Return the position of the value at ``path``, falling back to its nearest ancestor."""
         return self._nearest(path, self.values)
 
     def part(self, path: KeyPath) -> Source:
@@ -64,17 +64,17 @@ class Source:
 
 
 def rejected(position: Position, message: str) -> ScenarioProblems:
-    """One problem that ends the reading."""
+    """Return an exception for a single fatal problem."""
     return ScenarioProblems([Problem(position, message)])
 
 
 def mark(name: str, place: Any) -> Position:
-    """A mark of ruamel, which counts from 0, as a position."""
+    """Convert a ruamel mark, which counts from 0, to a position."""
     return Position(name) if place is None else Position(name, place.line + 1, place.column + 1)
 
 
 class Walk:
-    """From the graph of nodes to plain data, noting positions and expanding aliases within bounds."""
+    """Converts YAML nodes to plain data, recording positions and expanding aliases within limits."""
 
     def __init__(self, name: str) -> None:
         self.name = name

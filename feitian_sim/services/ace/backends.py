@@ -1,4 +1,4 @@
-"""Backends: the services that pages use, and the objects that they get, which are written before the first page."""
+"""Connects pages to their backend services, and preloads the OSS objects that pages read."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ class CellBackends:
 
 
 class Content:
-    """Objects that pages get. ``then()`` is called when all are written."""
+    """The OSS objects that pages read, which must be written before the first page request."""
 
     def __init__(self, context: CellContext, config: AceConfig) -> None:
         self._context = context
@@ -84,7 +84,7 @@ class Content:
             self._buckets[step.bucket] = max(objects, step.objects), max(size_bytes, step.size)
 
     def write(self, then: Callable[[], object]) -> None:
-        """Write them as soon as OSS serves."""
+        """Write the objects as soon as OSS is ready, then call ``then()``."""
         if not self._buckets:
             then()
             return

@@ -1,8 +1,8 @@
 """Browser: a user's client of web applications.
 
-A page is requested once, from any router. If that router dies meanwhile, the request goes to another, unless the page
-writes and may have been executed: then it is retried at the same router, and the browser gives up if that does not come
-back.
+A page is requested once, from any router. If that router dies during the request, the request is sent to another router.
+The exception is a page that writes and may already have been executed: it is retried only at the same router, and the
+browser gives up if that router does not come back.
 """
 
 from __future__ import annotations
@@ -25,14 +25,14 @@ _NO_ANSWER = m.Answer(0)
 
 
 class Visitor(NamedTuple):
-    """What a browser sends with each request of a visit. ``cookie``: from the last answer."""
+    """The data that a browser sends with each request of a visit. ``cookie`` comes from the last response."""
 
     user: int
     cookie: str = ""
 
 
 class Browser:
-    """Browsers of the users of one application, which share a process. ``writing``: pages that change something."""
+    """The browsers of one application's users, sharing a process. ``writing`` names the pages that write."""
 
     def __init__(
         self,

@@ -100,7 +100,7 @@ class RoutingConfig(StrictModel):
 
 
 class ScaleConfig(StrictModel):
-    """Autoscaling: how many instances an application has, by its load."""
+    """Autoscaling settings, which adapt an application's number of instances to its load."""
 
     min: int = Field(default=2, ge=0, description="Minimum instances (count); default 2. Source: one may fail.")
     max: int = Field(default=10, ge=1, description="Maximum instances (count); default 10. Source: chosen.")
@@ -154,7 +154,7 @@ class ScaleConfig(StrictModel):
 
 
 class RolloutConfig(StrictModel):
-    """Rolling release of another version: how its instances replace the others."""
+    """Settings for a rolling release, in which instances of a new version replace the old instances."""
 
     surge: int = Field(
         default=1,
@@ -258,11 +258,11 @@ class ApplicationConfig(StrictModel):
         return self
 
     def version(self, version: str) -> VersionConfig:
-        """One of its versions."""
+        """Return the configuration of the given version."""
         return next(entry for entry in self.versions if entry.version == version)
 
     def pages_of(self, version: str) -> dict[str, PageConfig]:
-        """The pages of one of its versions."""
+        """Return the application's pages with the given version's additions and overrides applied."""
         return {**self.pages, **self.version(version).pages}
 
     @property

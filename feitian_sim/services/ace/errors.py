@@ -1,4 +1,4 @@
-"""Errors that users of web applications see: status codes of HTTP, and two that browsers show.
+"""The errors that users of web applications see: HTTP status codes and two client-side errors.
 
 Source: RFC 9110, section 15.
 """

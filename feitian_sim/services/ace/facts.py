@@ -7,8 +7,11 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("ace.page", canonical=False)
 class PageEnded(Fact):
-    """A request of a user has ended. ``op``: the page; ``error``: a status of HTTP, or why there is none; empty if the
-    page came. ``tries``: instances that got the request."""
+    """A user's page request has ended.
+
+    ``op``: the page. ``error``: the HTTP error status, or the reason why no response arrived; empty on success.
+    ``tries``: the number of instances that received the request.
+    """
 
     load: str
     application: str
@@ -78,7 +81,7 @@ class Scaled(Fact):
 
 @fact("ace.release_began")
 class ReleaseBegan(Fact):
-    """Another version is released."""
+    """The release of a new version has started."""
 
     application: str
     version: str
@@ -113,9 +116,9 @@ class Sampled(Fact):
 
 @fact("ace.instance_still_leaving", canonical=False, detail=True)
 class InstanceStillLeaving(Fact):
-    """A new control server finds in the record that an instance is leaving.
+    """A new control server has found an instance marked as draining in the stored record.
 
-    The previous server may have died before it knew that this was durable.
+    The previous server may have died before it learned that this mark was durable.
     """
 
     application: str
@@ -126,7 +129,7 @@ class InstanceStillLeaving(Fact):
 class PageAsked(Fact):
     """A user has requested the page ``op`` of the application ``key``.
 
-    The request must have ended at ``until_ns``. ``writes``: whether the page changes anything.
+    The request must end by ``until_ns``. ``writes``: whether the page has side effects.
     """
 
     request: str
@@ -148,7 +151,7 @@ class RequestEnded(Fact):
 
 @fact("ace.page_began", canonical=False, detail=True)
 class PageBegan(Fact):
-    """An instance has started to execute the page of a request. ``writes``: whether it changes anything."""
+    """An instance has started to execute a request's page. ``writes``: whether the page has side effects."""
 
     address: str
     request: str
@@ -174,8 +177,11 @@ class InstanceClosed(Fact):
 
 @fact("ace.checked", canonical=False, detail=True)
 class HealthChecked(Fact):
-    """A router has checked an instance. After ``fall`` failures in a row it must send it no requests, until ``rise``
-    checks have passed."""
+    """A router has health-checked an instance.
+
+    After ``fall`` consecutive failures, the router must send no requests to the instance until ``rise`` checks have
+    passed.
+    """
 
     router: str
     address: str
@@ -186,7 +192,10 @@ class HealthChecked(Fact):
 
 @fact("ace.sent", canonical=False, detail=True)
 class RequestSent(Fact):
-    """A router has sent a request to an instance. ``in_flight``: the requests that it counts there, with this one."""
+    """A router has sent a request to an instance.
+
+    ``in_flight``: the router's count of requests in flight to that instance, including this request.
+    """
 
     router: str
     address: str

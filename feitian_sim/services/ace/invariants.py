@@ -51,7 +51,7 @@ class WritingPagesRunOnce(Invariant):
 
 
 class UnhealthyInstancesGetNothing(Invariant):
-    """AC2: checked against each router's health checks."""
+    """AC2: routers send no requests to unhealthy instances; checked against each router's health checks."""
 
     id = "AC2"
     name = "ace.no-routing-to-unhealthy"
@@ -85,7 +85,10 @@ class UnhealthyInstancesGetNothing(Invariant):
 
 
 class ThreadsAreGivenBack(Invariant):
-    """AC7: users notice a leaked in-flight count only when all threads of all instances appear busy."""
+    """AC7: a router's count of in-flight requests does not leak.
+
+    Users would notice a leak only when all threads of all instances appear busy.
+    """
 
     id = "AC7"
     name = "ace.no-thread-leaks"
@@ -113,7 +116,7 @@ class ThreadsAreGivenBack(Invariant):
 
 
 class NothingIsCutOff(Invariant):
-    """AC3: checked against the pages in flight when an instance reports that it can be stopped."""
+    """AC3: a draining instance answers its in-flight requests before it reports that it can be stopped."""
 
     id = "AC3"
     name = "ace.graceful-drain"
@@ -142,7 +145,7 @@ class NothingIsCutOff(Invariant):
 
 
 class InstancesAreLimited(Invariant):
-    """AC4: checked against the instances that are requested and removed."""
+    """AC4: an application stays within its instance limit; checked as instances are requested and removed."""
 
     id = "AC4"
     name = "ace.instance-limits"
@@ -171,7 +174,10 @@ class InstancesAreLimited(Invariant):
 
 
 class OldLeavesAfterNewServes(Invariant):
-    """AC8: checked against the instances that have ever served. Only the control server knows their health."""
+    """AC8: a release keeps the last old instance until a new instance has served.
+
+    The check uses whether an instance has ever served, because only the control server knows its current health.
+    """
 
     id = "AC8"
     name = "ace.zero-downtime-release"
@@ -210,7 +216,7 @@ class OldLeavesAfterNewServes(Invariant):
 
 
 class RequestsEndOnce(Invariant):
-    """AC6: checked at the browsers."""
+    """AC6: every user request ends exactly once and by its deadline; checked at the browsers."""
 
     id = "AC6"
     name = "ace.requests-end-once"
@@ -242,7 +248,7 @@ class RequestsEndOnce(Invariant):
 
 
 class PagesAreServedAgain(AnsweredAgain):
-    """AC5: NW15 for pages, checked at the browsers.
+    """AC5: with a healthy core, every page request succeeds (NW15 for pages); checked at the browsers.
 
     Responses from a router outside the core are not checked. A router or an instance outside the core may die with a
     request in flight, which is not retried if its page writes.

@@ -73,7 +73,7 @@ def releases_get_requests(draft: LintContext) -> Iterator[Problem]:
 
 
 def _steps(draft: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
-    """The backends that a page uses exist, with a suitable key or dataset."""
+    """Check that the backends used by a page's steps exist and have a suitable key or dataset."""
     ots, oss, rds = draft.config(OtsConfig), draft.config(OssConfig), draft.config(RdsConfig)
     for place, step in enumerate(steps):
         at = (*path, place)

@@ -61,7 +61,7 @@ class Serve:
 
 @record
 class Page:
-    """Instance to router: the page, or that it has failed."""
+    """Instance to router: the page, or an error status."""
 
     status: int
     version: str
@@ -98,7 +98,7 @@ class Checked:
 
 @record
 class Started:
-    """Instance to control server: I serve at this address."""
+    """Instance to control server: the instance is now serving at this address."""
 
     application: str
     instance: str
@@ -161,7 +161,7 @@ class Done:
 
 @record
 class DrainRouter:
-    """Operator to router: leave the list of routers, and answer when all requests have ended."""
+    """Operator to router: deregister, and reply when all in-flight requests have ended."""
 
 
 def error_codes_in(answer: object) -> tuple[str, ...]:

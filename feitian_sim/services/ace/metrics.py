@@ -1,4 +1,4 @@
-"""Metrics of web applications: what their users see, how many instances they have, and what releases do."""
+"""Metrics of web applications: errors and latency seen by users, instance counts, and releases."""
 
 from __future__ import annotations
 
@@ -234,7 +234,7 @@ METRICS: tuple[Metric, ...] = (
 
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
-    """The layer of ACE in the timeline of an incident: requests that routers sent to another instance."""
+    """Yield ACE's spans for an incident timeline: periods in which routers retried requests."""
     pages = incident.after("ace.page")
     if pages and (retried := pages["tries"] > 1).any():
         cause = f"{counted(int(retried.sum()), 'page')} sent to another instance"

@@ -39,7 +39,7 @@ _INSTANCES = 1 << 12
 
 
 class Backends(Protocol):
-    """Clients of the services that pages use, for the process that has an endpoint."""
+    """Creates clients of the backend services that pages use, for the process that owns a given endpoint."""
 
     def tables(self, endpoint: Endpoint) -> TableClient:
         """A client of OTS."""
@@ -142,7 +142,7 @@ class PageSteps:
         yield from client.transaction(steps, visit.page)
 
     def _statement(self, kind: Statement, database: str, visit: Visit) -> SqlStatement:
-        """A statement on the record of the request's item."""
+        """Build the SQL statement of the given kind for the record of the requested item."""
         count = self._backends.records_in(database)
         number = 1 + visit.item % count
         match kind:
@@ -161,5 +161,5 @@ class PageSteps:
 
 
 def object_name(number: int) -> str:
-    """The name of an object that pages get."""
+    """Return the name of the OSS object with this number, which pages fetch."""
     return f"object-{number}"

@@ -1,7 +1,7 @@
-"""Pages of an application: what each does, as a list of steps in the scenario.
+"""Configuration of an application's pages, each defined in the scenario as a list of steps.
 
-A request is for an *item* (a product, an article) and comes from a *user*, both numbers that the load draws. The steps
-of a page use the row and the object of this item, or the row of this user.
+A request is for an *item* (a product, an article) and comes from a *user*; both are numbers that the load draws. The
+steps of a page use the item's row and object, or the user's row.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ Statement = Literal["select", "select-range", "update", "insert", "delete"]
 
 
 class ComputeStep(StrictModel):
-    """Computes on a core of the instance."""
+    """Page step that uses CPU time on one core of the instance."""
 
     kind: Literal["compute"]
     time: DurationDistribution = Field(description="CPU time: 5ms, or a distribution.")

@@ -33,8 +33,11 @@ _ERROR_BYTES = 500
 
 
 class ApplicationProgram:
-    """Program of the instances of all applications. The settings of an instance are its application, its version, and its
-    name there. ``control``: where a machine finds the control server."""
+    """The program that runs in the instances of all applications.
+
+    An instance's settings are its application, its version, and its name within the application. ``control``: returns the
+    directory in which a machine looks up the control server.
+    """
 
     #: Routers have connections to its port.
     is_live = False

@@ -9,7 +9,7 @@ from feitian_sim.kernel.metric import Tables, rows
 
 
 def stalled(tables: Tables) -> Iterator[Stalled]:
-    """The applications without a healthy instance for a long time."""
+    """Yield the applications that have had no healthy instance for a long time."""
     ordered, before_s = tables.columns("ace.instance_ordered"), silent_since_s(tables)
     for name in dict.fromkeys(ordered["application"].tolist()) if ordered else ():
         sampled = rows(tables.columns("ace.sampled"), application=name)

@@ -1,4 +1,4 @@
-"""ACE in the table of subsystems."""
+"""The entry that registers ACE in the table of subsystems."""
 
 from __future__ import annotations
 

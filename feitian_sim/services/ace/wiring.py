@@ -50,7 +50,7 @@ class Ground:
 
 
 class AceCell:
-    """ACE in a cell."""
+    """The ACE deployment in one cell: its control servers, routers and instance program."""
 
     def __init__(self, context: CellContext, config: AceConfig, ground: Ground) -> None:
         self._context = context
@@ -137,13 +137,13 @@ class AceCell:
     # Interface for other packages
 
     def _serves(self, application: str) -> None:
-        """A router has found a healthy instance."""
+        """Mark an application as serving, because a router has found a healthy instance of it."""
         if application not in self._serving:
             self._serving[application] = None
             self._emit_ready()
 
     def content_written(self) -> None:
-        """Record that the objects that pages fetch have been written."""
+        """Record that the OSS objects fetched by pages are now stored."""
         self.has_content = True
         self._emit_ready()
 
@@ -167,7 +167,7 @@ class AceCell:
         return self._applications[name]
 
     def browser(self, endpoint: Endpoint, application: str, timeout_ns: int, *, name: str, load: str) -> Browser:
-        """A browser in the process that has this endpoint."""
+        """Create a browser in the process that owns ``endpoint``."""
         stream = self._sim.stream("ace.browser", name, "retry")
         caller = ServiceCaller(endpoint, self._names.resolver(endpoint.machine), stream)
         writing = self.application(application).writing
@@ -175,7 +175,7 @@ class AceCell:
 
 
 def build(context: CellContext, config: AceConfig) -> AceCell:
-    """Build the cell on ECS, and have it write what pages need."""
+    """Build ACE on top of ECS, and schedule the writing of the content that pages fetch."""
     ecs = context.cell(EcsCell)
     ground = Ground(
         ecs=lambda process: ecs.client_of(process.endpoint, _USER, name=f"ace@{process.machine.name}"),

@@ -1,8 +1,8 @@
 """The write-ahead record log of an elected server: every change is durable in Pangu before it is exposed.
 
-A record is immutable; it is replaced by another one under the same ``id``. A change is applied in memory at once, so that
-the next decision sees it. ``then`` is called when it is durable. The log has one writer: when another server has taken it
-over, nothing more can be written, and this server stops.
+Records are immutable; an update replaces the record that has the same ``id``. A change is applied in memory at once, so
+that the next decision sees it, and the callback ``then`` runs when the change is durable. The log has a single writer:
+once another server has taken the log over, writes fail and this server stops.
 """
 
 from __future__ import annotations
@@ -31,10 +31,10 @@ _pack = msgpack.Packer().pack
 
 
 class RecordLog:
-    """The records and their log in a folder of Pangu, for the server with this ``epoch``.
+    """In-memory records backed by a log in a Pangu folder, written by the server with this ``epoch``.
 
-    ``kinds``: the classes of its records, in an order that never changes. ``on_lost``: another server writes the log.
-    ``on_durable``: gets what the log has, when it has been read and after each write.
+    ``kinds``: the record classes, in an order that never changes. ``on_lost``: called when another server has taken over
+    the log. ``on_durable``: called with all records after the log is read, and with the changes after each durable write.
     """
 
     def __init__(
@@ -63,7 +63,7 @@ class RecordLog:
         self._waiting: deque[tuple[int, Callable[[], object]]] = deque()
 
     def open_as_leader(self, is_leader: Callable[[], bool]) -> Generator[Any, Any, bool]:
-        """Open the log, retrying while Pangu fails and the server leads. Returns whether it still leads."""
+        """Open the log, retrying on Pangu errors while this server is leader; return whether it still is leader."""
         while True:
             try:
                 yield from self.open()
@@ -90,8 +90,11 @@ class RecordLog:
         return self._tables[kind]
 
     def write(self, changes: Iterable[Change], then: Callable[[], object] | None = None) -> None:
-        """Change records. ``then()`` when this change and all before it are durable, unless the server stops before;
-        without any changes that may be at once."""
+        """Apply the changes in memory and append them to the log.
+
+        ``then()`` is called when these and all earlier changes are durable, unless the server stops first. If ``changes``
+        is empty, the call may be immediate.
+        """
         changes = tuple(changes)
         if changes:
             self._apply(changes)
@@ -118,7 +121,7 @@ class RecordLog:
                 self._tables[type(change)][change.id] = change
 
     def _packed(self, changes: Sequence[Change]) -> bytes:
-        """Changes as bytes."""
+        """Serialize changes to bytes."""
         rows: list[tuple[int, Any]] = []
         for change in changes:
             if isinstance(change, tuple):

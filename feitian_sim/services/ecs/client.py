@@ -76,10 +76,10 @@ class InstanceClient:
         waits: bool = True,
         token: str = "",
     ) -> Generator[Any, Any, str]:
-        """Create and start an instance; returns its id when its program runs, or immediately unless ``waits``.
+        """Create and start an instance, and return its id.
 
-        ``token``: idempotency token; a retry with the same token gets the same instance. See
-        :class:`~.messages.RunInstance` for the other options.
+        If ``waits``, first wait until the instance's program is running. ``token``: idempotency token; a retry with the
+        same token gets the same instance. See :class:`~.messages.RunInstance` for the other options.
         """
         request = m.RunInstance(
             token or self._token(),
@@ -147,7 +147,7 @@ class InstanceClient:
     # Disks
 
     def create_disk(self, size_bytes: int, snapshot: str = "") -> Generator[Any, Any, str]:
-        """Make a disk, empty or from a snapshot; returns its id."""
+        """Create a disk, empty or from a snapshot, and return its id."""
         request = m.CreateDisk(self._token(), self.user, size_bytes, snapshot)
         created = yield from self._operation("create-disk", self.query(request))
         name: str = created.id
@@ -159,15 +159,15 @@ class InstanceClient:
         yield from self._operation("attach", self.query(m.ChangeDisk(self.user, disk, "attach", instance)))
 
     def detach(self, disk: str) -> Steps:
-        """Detach a disk; what the instance has written to it is durable."""
+        """Detach a disk. The data that the instance has written to the disk is durable afterwards."""
         yield from self._operation("detach", self.query(m.ChangeDisk(self.user, disk, "detach")))
 
     def delete_disk(self, disk: str) -> Steps:
-        """Delete a free disk."""
+        """Delete a disk that is not attached to any instance."""
         yield from self._operation("delete-disk", self.query(m.ChangeDisk(self.user, disk, "delete")))
 
     def snapshot(self, disk: str, *, waits: bool = True) -> Generator[Any, Any, str]:
-        """Make a snapshot of a disk; returns its id when it is ready, or at once unless it ``waits``."""
+        """Take a snapshot of a disk and return its id. If ``waits``, first wait until the snapshot is ready."""
         name: str = yield from self._operation("snapshot", self._snapshot(disk, waits))
         return name
 

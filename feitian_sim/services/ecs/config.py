@@ -28,7 +28,7 @@ _FLAVOURS = {
 
 
 class FlavourConfig(StrictModel):
-    """Flavour of instances: their size."""
+    """An instance flavour: the number of vCPUs and the memory size."""
 
     cores: int = Field(ge=1, le=1024, description="Virtual processors (count).")
     memory: Size = Field(gt=0, description="Memory, in size units.")

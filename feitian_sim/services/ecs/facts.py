@@ -7,8 +7,10 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("ecs.instance_placed")
 class InstancePlaced(Fact):
-    """The master has chosen a host for an instance. ``reason``: created, started, host-lost, ended (its host says so), or
-    moved."""
+    """The master has chosen a host for an instance.
+
+    ``reason``: created, started, host-lost, ended (the previous host reported that the instance ended), or moved.
+    """
 
     instance: str
     boot: int
@@ -39,8 +41,11 @@ class InstanceRunning(Fact):
 
 @fact("ecs.instance_down")
 class InstanceDown(Fact):
-    """An instance that runs or boots has ended. ``reason``: stopped, host-died, lease (its host was cut off), moved (to
-    boot on another host), fenced (another host has its disks), or what failed."""
+    """A running or booting instance has gone down.
+
+    ``reason``: stopped, host-died, lease (its host was cut off), moved (to boot on another host), fenced (another host
+    has opened its disks), or a description of the failure.
+    """
 
     instance: str
     boot: int
@@ -50,7 +55,7 @@ class InstanceDown(Fact):
 
 @fact("ecs.instance_recovered")
 class InstanceRecovered(Fact):
-    """An instance that went down while it should run is running again.
+    """An instance that went down unexpectedly is running again.
 
     ``start_ns``: when it went down, as far as is known.
     """
@@ -78,8 +83,11 @@ class HostLost(Fact):
 
 @fact("ecs.migrated")
 class InstanceMigrated(Fact):
-    """A live migration has ended. ``downtime_ns``: for how long the instance was paused; ``sent_bytes``: over all rounds.
-    ``error``: why it stayed where it was; empty if it has moved."""
+    """A live migration has ended.
+
+    ``downtime_ns``: how long the instance was paused. ``sent_bytes``: the total over all rounds. ``error``: why the
+    migration failed; empty on success.
+    """
 
     instance: str
     source: str
@@ -93,7 +101,10 @@ class InstanceMigrated(Fact):
 
 @fact("ecs.migration_round", canonical=False)
 class MigrationRound(Fact):
-    """A round of a live migration has ended; ``dirty_bytes``: what was written meanwhile and must be sent again."""
+    """A round of a live migration has ended.
+
+    ``dirty_bytes``: the memory that was written during the round and must be sent again.
+    """
 
     instance: str
     number: int
@@ -104,7 +115,7 @@ class MigrationRound(Fact):
 
 @fact("ecs.snapshot_ready")
 class SnapshotReady(Fact):
-    """A snapshot can be used. ``size_bytes``: what was copied."""
+    """A snapshot is ready for use. ``size_bytes``: the amount of data copied."""
 
     snapshot: str
     disk: str
@@ -138,10 +149,10 @@ class Operation(Fact):
 
 @fact("ecs.sampled", canonical=False)
 class HostsSampled(Fact):
-    """The hosts after each change and at each sample: their number, their capacity, and how much is sold.
+    """The number, capacity and allocation of the hosts, emitted after each change and at each sample.
 
-    ``cores`` are vCPUs, with oversubscription. ``stranded``: free capacity on hosts where the next instance would not
-    fit, averaged over the requested sizes.
+    ``cores`` are vCPUs, including oversubscription. ``stranded``: free capacity on hosts where the next instance would
+    not fit, averaged over the requested sizes.
     """
 
     hosts: int
@@ -190,7 +201,10 @@ class DiskStalled(Fact):
 
 @fact("ecs.host_reachability", canonical=False)
 class HostReachability(Fact):
-    """A running host was paused or cut off from most of the cluster, or that has ended. The master may not know yet."""
+    """A running host became unreachable (paused, or cut off from most of the cluster) or reachable again.
+
+    The master may not know yet.
+    """
 
     host: str
     is_unreachable: bool
@@ -265,7 +279,11 @@ class OperationBegan(Fact):
 
 @fact("ecs.instance_wanted", canonical=False, detail=True)
 class InstanceWanted(Fact):
-    """A user wants an instance to run, and the master has confirmed it; or the user is about to stop or delete it."""
+    """The state that a user wants for an instance has changed.
+
+    ``runs``: True once the master has confirmed a request to run the instance; False when the user is about to stop or
+    delete it.
+    """
 
     instance: str
     runs: bool
@@ -282,7 +300,7 @@ class SnapshotTaken(Fact):
 
 @fact("ecs.disk_made", canonical=False, detail=True)
 class DiskMade(Fact):
-    """A client has made a disk, from a snapshot unless that is empty."""
+    """A client has created a disk. ``snapshot``: the source snapshot; empty for a blank disk."""
 
     disk: str
     snapshot: str
@@ -302,7 +320,10 @@ class DiskOpened(Fact):
 
 @fact("ecs.disk_sent", canonical=False, detail=True)
 class DiskSent(Fact):
-    """A program is about to write these values, from block ``first`` on; ``number`` counts the writes of the holder."""
+    """A program is about to write ``contents`` to a disk, starting at block ``first``.
+
+    ``number``: the sequence number of the write among those of ``holder``.
+    """
 
     holder: str
     path: str

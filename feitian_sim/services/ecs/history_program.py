@@ -24,7 +24,10 @@ _THINK_NS = 150 * MILLISECOND
 
 
 class HistoryProgram(IdleProgram):
-    """See above. ``is_live``: whether a live migration can move it."""
+    """Instance program that reads and writes its disks and emits a history for the checkers.
+
+    ``is_live``: whether the instance can be live-migrated.
+    """
 
     def __init__(self, is_live: bool) -> None:
         self.is_live = is_live

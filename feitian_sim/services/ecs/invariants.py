@@ -36,21 +36,21 @@ _TIMEOUT = "RequestTimeout"
 
 
 class _FaultStarted(Protocol):
-    """``faults.started``."""
+    """The fields of the ``faults.started`` fact that these invariants use."""
 
     fault_kind: str
     target: str
 
 
 class _FaultEnded(Protocol):
-    """``faults.ended``."""
+    """The fields of the ``faults.ended`` fact that these invariants use."""
 
     fault_kind: str
     target: str
 
 
 def _instance_of(holder: str) -> str:
-    """The instance whose program has this name: ``instance#boot/use``."""
+    """Return the instance id from a holder name of the form ``instance#boot/use``."""
     return holder.partition("#")[0]
 
 
@@ -118,7 +118,10 @@ class OneBootRuns(Invariant):
 
 
 class OneHostWrites(Invariant):
-    """EC2: checked against the writes of programs, and of hosts to the files of disks."""
+    """EC2: only the last holder to open a disk can write to it.
+
+    It is checked against the writes of programs to disks, and the writes of hosts to the disks' files.
+    """
 
     id = "EC2"
     name = "ecs.one-disk-writer"
@@ -149,7 +152,7 @@ class OneHostWrites(Invariant):
 
 
 class HostsHoldWhatFits(Invariant):
-    """EC3: checked against the running boots."""
+    """EC3: running instances stay within their host's capacity and their placement group's limits."""
 
     id = "EC3"
     name = "ecs.no-overcommit"
@@ -192,7 +195,10 @@ class HostsHoldWhatFits(Invariant):
 
 
 class DisksAreAsWritten(BlocksAreAsWritten):
-    """EC4: PG14 for the disks of instances, by what programs read after boots, moves, snapshots and attachments."""
+    """EC4: disk reads match earlier writes (PG14 for the disks of instances).
+
+    It is checked against the data that programs read after boots, migrations, snapshots and attachments.
+    """
 
     id = "EC4"
     name = "ecs.disk-reads-match-writes"
@@ -207,7 +213,7 @@ class DisksAreAsWritten(BlocksAreAsWritten):
         self._copies: dict[str, None] = {}
 
     def subscriptions(self) -> Any:
-        """Subscribe to the same facts, from programs instead of clients of Pangu."""
+        """Subscribe to the ``ecs.disk`` facts of programs in place of the base class's ``pangu.blocks`` facts."""
         return {
             kind.replace("pangu.blocks", "ecs.disk"): subscribe for kind, subscribe in super().subscriptions().items()
         }
@@ -249,7 +255,10 @@ class _Copy:
 
 
 class SnapshotsAreOfOneInstant(Invariant):
-    """EC5: checked against the first read of each block of a disk that was made from a snapshot."""
+    """EC5: a snapshot captures its disk at a single instant.
+
+    It is checked against the first read of each block of a disk that was created from a snapshot.
+    """
 
     id = "EC5"
     name = "ecs.point-in-time-snapshots"
@@ -339,7 +348,10 @@ class InstancesInTime(Invariant):
 
 
 class InstancesRunAgain(InstancesInTime):
-    """EC6: checked against the activity of programs. Instances that never emitted a fact are skipped."""
+    """EC6: with a healthy core, every instance that should run is running.
+
+    It is checked against the disk activity of programs. Instances that never emitted a fact are skipped.
+    """
 
     id = "EC6"
     name = "ecs.instances-recover"
@@ -375,7 +387,7 @@ class InstancesRunAgain(InstancesInTime):
         return all(now_ns - last_ns < self._bound_ns // 8 and last_ns > self._healed_ns for last_ns in times)
 
     def at_end(self, now_ns: int) -> None:
-        """Check the instances that should run."""
+        """Report each instance that should run but has been inactive for longer than the time bound."""
         for instance, last_ns in self._wanted.items():
             silent_ns = now_ns - max(last_ns, self._healed_ns)
             is_late = instance in self._received and silent_ns >= self._bound_ns
@@ -384,7 +396,7 @@ class InstancesRunAgain(InstancesInTime):
 
 
 class InstanceRequestsEnd(InstancesInTime):
-    """EC7: checked at the clients of ECS."""
+    """EC7: with a healthy core, every request finishes; checked at the clients of ECS."""
 
     id = "EC7"
     name = "ecs.requests-finish"
@@ -421,7 +433,7 @@ class InstanceRequestsEnd(InstancesInTime):
         return (key for key in self._open if key[2] < now_ns - bound_ns and self._healed_ns <= now_ns - bound_ns)
 
     def at_end(self, now_ns: int) -> None:
-        """Check the open requests."""
+        """Report each request that has been open for longer than the time bound."""
         for client, op, start_ns in self._late(now_ns, self._bound_ns):
             if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - max(start_ns, self._healed_ns)) / 1e9
@@ -429,7 +441,7 @@ class InstanceRequestsEnd(InstancesInTime):
 
 
 class PlacesAreGivenBack(Invariant):
-    """EC8: checked against the allocations of the active master."""
+    """EC8: host allocations do not leak; checked against the allocations of the active master."""
 
     id = "EC8"
     name = "ecs.no-allocation-leaks"
@@ -447,7 +459,10 @@ class PlacesAreGivenBack(Invariant):
 
 
 class BootsAreInTheLog(Invariant):
-    """EC9: checked against what Pangu has acknowledged to the master. The next master knows nothing else."""
+    """EC9: an instance runs only with the boot number and host recorded in the master's log.
+
+    It is checked against the writes that Pangu has acknowledged to the master, since the next master knows only these.
+    """
 
     id = "EC9"
     name = "ecs.boots-match-log"
@@ -472,7 +487,10 @@ class BootsAreInTheLog(Invariant):
 
 
 class DisksStay(Invariant):
-    """EC10: checked against Pangu's error codes. An unresponsive or full Pangu is not a fault of ECS."""
+    """EC10: no other process opens or deletes the files of a disk that is in use.
+
+    It is checked against Pangu's error codes. An unresponsive or full Pangu is not a fault of ECS.
+    """
 
     id = "EC10"
     name = "ecs.disks-in-use-protected"

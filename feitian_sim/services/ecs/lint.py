@@ -22,11 +22,11 @@ class RunsInstances(Protocol):
     """The section of a service that runs on instances of ECS."""
 
     def initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
-        """The instances that it starts with: key path within the section, flavour and count."""
+        """Yield the service's initial instances as (key path within the section, flavour, count)."""
 
 
 def hosts_are_machines(draft: LintContext) -> Iterator[Problem]:
-    """Each host has a machine of its own, which offers its resources."""
+    """Check that the cluster has a separate, large enough machine for each host."""
     ecs, fuxi, cluster = draft.config(EcsConfig), draft.config(FuxiConfig), draft.cluster
     if ecs is None or fuxi is None or not draft.is_valid((*_HOSTS,), ("fuxi",), ("cluster",)):
         return
@@ -53,7 +53,7 @@ def hosts_are_machines(draft: LintContext) -> Iterator[Problem]:
 
 
 def images_fit_on_disks(draft: LintContext) -> Iterator[Problem]:
-    """System disks hold their images."""
+    """Check that each image fits on the system disk."""
     ecs = draft.config(EcsConfig)
     if ecs is None or not draft.is_valid(("ecs",)):
         return
@@ -84,7 +84,7 @@ def instances_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def service_instances_fit_a_host(draft: LintContext) -> Iterator[Problem]:
-    """A host has room for a member of each database, and for an instance of each application."""
+    """Check that a member of each database and an instance of each application fit on a host."""
     for path, _, flavour, count in _service_instances(draft):
         if count and (message := _misfit(draft, flavour)):
             yield draft.problem(path, message)
@@ -150,7 +150,7 @@ def _host_size(draft: LintContext) -> tuple[int, int]:
 
 
 def _misfit(draft: LintContext, name: str) -> str:
-    """Why no host has room for an instance of this flavour; empty if a host has."""
+    """Return why an instance of this flavour does not fit on a host, or an empty string if it fits."""
     ecs = draft.config(EcsConfig)
     assert ecs is not None
     flavour, (cores, memory_bytes) = ecs.flavours[name], _host_size(draft)

@@ -27,8 +27,8 @@ class Refused:
 class RunInstance:
     """Client to master: create and start an instance. Answered by :class:`Created` as soon as it has a host.
 
-    ``disks``: (size in bytes, snapshot or empty) of data disks, which get the devices ``vdb``, ``vdc`` and so on.
-    ``existing``: existing free data disks, attached after those.
+    ``disks``: new data disks as (size in bytes, snapshot id or empty); they get the devices ``vdb``, ``vdc`` and so on.
+    ``existing``: existing unattached data disks, which are attached after the new disks.
     """
 
     token: str
@@ -78,7 +78,10 @@ class ResizeInstance:
 
 @record
 class MigrateInstance:
-    """Client to master: move a running instance to another host, or to any. Answered by :class:`Migrated` at its end."""
+    """Client to master: migrate a running instance to ``host``, or to any other host if ``host`` is empty.
+
+    Answered by :class:`Migrated` when the migration ends.
+    """
 
     user: str
     instance: str
@@ -114,7 +117,10 @@ class ChangeDisk:
 
 @record
 class CreateSnapshot:
-    """Client to master: make a snapshot of an attached disk. Answered by :class:`Created`; ready later."""
+    """Client to master: take a snapshot of an attached disk.
+
+    Answered by :class:`Created`; the snapshot becomes ready later.
+    """
 
     token: str
     user: str
@@ -156,7 +162,7 @@ class Described:
 class VacateHost:
     """Operator to master: drain a host, and place no more instances there.
 
-    Answered by :class:`Done` when it is empty. ``is_back``: place instances there again.
+    Answered by :class:`Done` when the host is empty. ``is_back``: return the host to service instead.
     """
 
     host: str
@@ -168,9 +174,9 @@ class VacateHost:
 
 @record
 class HelloHost:
-    """Host to master: register, with its resources and running boots. Answered by :class:`Welcome`.
+    """Host to master: register with the host's resources and running boots. Answered by :class:`Welcome`.
 
-    Without cores it is not a host at present: Fuxi has allocated its machine to others.
+    Zero ``millicores`` means that the machine is not a host at present, because Fuxi has allocated it to others.
     """
 
     machine: str
@@ -192,7 +198,7 @@ class HelloHost:
 class Welcome:
     """Master to host: the host is registered, and accepts only commands of this ``session``.
 
-    ``epoch``: the master's; ``sent_ns``: that of the message being answered.
+    ``epoch``: the master's epoch. ``sent_ns``: the send time of the message being answered.
     """
 
     epoch: int
@@ -211,7 +217,10 @@ class BeatHost:
 
 @record
 class Heard:
-    """Master to host: the master's epoch, or 0 if the host must register again. ``sent_ns``: that of the heartbeat."""
+    """Master to host: reply to a heartbeat.
+
+    ``epoch``: the master's epoch, or 0 if the host must register again. ``sent_ns``: the heartbeat's send time.
+    """
 
     epoch: int
     sent_ns: int
@@ -228,9 +237,9 @@ class BootInstance:
 
 @record
 class EndInstance:
-    """Master to host: end a boot of an instance; after ``prepare_stop`` if it is ``gentle``. Answered when it is over.
+    """Master to host: stop one boot of an instance. Answered when the instance has stopped.
 
-    ``reason``: stopped, or moved (to boot on another host).
+    ``gentle``: call the program's ``prepare_stop`` first. ``reason``: stopped, or moved (to boot on another host).
     """
 
     session: int
@@ -252,7 +261,7 @@ class SendInstance:
 
 @record
 class PlugDisk:
-    """Master to host: set a device of a running instance to this disk, or to none.
+    """Master to host: attach ``disk`` at a device of a running instance, or detach the device's disk if None.
 
     ``number`` increases with each command of a session.
     """

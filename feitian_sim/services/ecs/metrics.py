@@ -22,7 +22,7 @@ _REACHABILITY = "ecs.host_reachability"
 
 
 def _integral(tables: Tables, column: str) -> float:
-    """The integral of a column of ecs.sampled over the time after the warm-up. Each row holds until the next."""
+    """Return the time integral of a column of ecs.sampled after the warm-up, treating it as a step function."""
     edges_s = np.append(tables.column(_SAMPLED, "time_s"), tables.duration_s)
     return float(np.sum(tables.column(_SAMPLED, column) * np.diff(np.maximum(edges_s, tables.warmup_s))))
 
@@ -44,14 +44,14 @@ def _core_watts(tables: Tables) -> Measured:
 
 
 def _facts(tables: Tables, kind: str) -> Iterator[dict[str, Any]]:
-    """The facts of a kind, each as its values by column."""
+    """Yield each fact of the given kind as a dictionary from column name to value."""
     columns = tables.columns(kind)
     for values in zip(*(column.tolist() for column in columns.values()), strict=True):
         yield dict(zip(columns, values, strict=True))
 
 
 def unreachable_hosts(tables: Tables) -> dict[str, list[Interval]]:
-    """When each host was running, but paused or cut off from most of the cluster."""
+    """Return, per host, the intervals in which it was running but paused or cut off from most of the cluster."""
     found: dict[str, list[Interval]] = {}
     for change in _facts(tables, _REACHABILITY):
         intervals = found.setdefault(change["host"], [])
@@ -85,9 +85,10 @@ def _outages_of(history: list[tuple[str, dict[str, Any]]], unreachable: dict[str
 
 
 def outages(tables: Tables) -> tuple[Floats, Floats]:
-    """When each outage of an instance started and ended, in the order of the starts; infinity if it did not end.
+    """Return the start and end times of all instance outages, ordered by start.
 
-    An outage is a time in which an instance that its user has not stopped is down, or on an unreachable host.
+    An outage is a period in which an instance that its user has not stopped is down, or is on an unreachable host. An
+    outage that did not end has an end time of infinity.
     """
     unreachable = unreachable_hosts(tables)
     histories: dict[str, list[tuple[str, dict[str, Any]]]] = {}
@@ -356,7 +357,7 @@ METRICS: tuple[Metric, ...] = (
 
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
-    """The layer of ECS in the timeline of an incident: outages of instances, and stalls of their disks."""
+    """Yield ECS's spans for an incident timeline: instance outages and disk stalls."""
     down_s, back_s = outages(incident.run)
     if (since := down_s >= incident.start_s).any():
         cause = f"{counted(int(since.sum()), 'outage')}, until reachable or rebooted"

@@ -1,4 +1,4 @@
-"""The master and the hosts of ECS as the simulation itself sees them: for elided heartbeats, and for metrics."""
+"""Direct observation of the ECS master and hosts by the simulator, for heartbeat elision and metrics."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class ActiveMaster(ActiveLeader[Term]):
     """The active master of one cell."""
 
     def elide(self, server: str, elided: bool) -> None:
-        """From now on the heartbeats of a host are elided, or are simulated again."""
+        """Set whether a host's heartbeats are elided (assumed to arrive) or simulated explicitly."""
         term = self.term
         if term is not None:
             term.controller.roster.elide(server, elided)
@@ -41,7 +41,7 @@ class ActiveMaster(ActiveLeader[Term]):
             term.controller.roster.record_contact(server, at_ns)
 
     def emit_hosts(self, sim: Simulation, hosts: Iterable[EcsHost], config: HostsConfig) -> None:
-        """Emit for checkers which running hosts the master knows with their current resources."""
+        """Emit, for checkers, which hosts are registered at the master with their current resources."""
         known = self.term.controller.roster.hosts if self.term is not None else {}
         registered, closed = [], []
         for host in hosts:
@@ -98,7 +98,10 @@ class ActiveMaster(ActiveLeader[Term]):
 
 
 class HostObserver:
-    """Emits what the instances on ``hosts`` experience, whether or not the master knows. ``hosts`` may grow."""
+    """Emits the reachability, CPU steal time and disk stalls of ``hosts``, independently of the master.
+
+    Entries may be added to ``hosts`` later.
+    """
 
     def __init__(self, datacenter: DataCenter, hosts: Mapping[str, EcsHost]) -> None:
         self._sim = datacenter.sim
@@ -112,7 +115,7 @@ class HostObserver:
         self._sim.final_probes.append(self._emit_open_stalls)
 
     def check_reachability(self, machine: Machine | None) -> None:
-        """Emit what has changed for the host on a machine; None: for all hosts."""
+        """Emit any change in the reachability of the host on ``machine``, or of all hosts if it is None."""
         if not self._sim.facts.wants(HostReachability):
             return
         for name in self._hosts if machine is None or machine in self._witnesses else (machine.name,):
@@ -122,7 +125,7 @@ class HostObserver:
                 self._sim.emit(HostReachability(name, is_unreachable))
 
     def _is_unreachable(self, host: EcsHost) -> bool:
-        """Whether it runs, but is paused or cannot exchange messages with half of the witnesses that are up."""
+        """Return whether a live host is paused or reaches fewer than half of the witness machines that are up."""
         if not host.daemon.alive or host.daemon.paused:
             return host.daemon.alive
         network, machine = self._network, host.machine

@@ -6,15 +6,15 @@ FOLDER = "/ecs/"
 
 
 def image_path(image: str) -> str:
-    """The layer with the content of an image."""
+    """Return the Pangu path of the layer that holds an image."""
     return f"{FOLDER}images/{image}"
 
 
 def disk_path(disk: str, number: int) -> str:
-    """A thin file of a disk."""
+    """Return the Pangu path of a disk's thin file with the given number."""
     return f"{FOLDER}disks/{disk}.{number}/"
 
 
 def layer_path(name: str) -> str:
-    """The layer with the blocks that a snapshot has copied."""
+    """Return the Pangu path of the layer that holds the blocks copied by a snapshot."""
     return f"{FOLDER}layers/{name}"

@@ -1,9 +1,9 @@
-"""Permissions of ECS: what a request needs, on the user's own part of the service, and on ports of instances.
+"""Permissions that ECS requires for requests and for calls to the ports of instances.
 
-What belongs to a user is the resource ``ecs://cell/users/<user>/``. The hosts and their operator have
-``ecs://cell/hosts``. A *security group* is the resource ``ecs://cell/groups/<group>/<port>``: ``read`` on it allows
-reaching that port of its instances. The port requires it for every message, in addition to what the program behind it
-requires; one capability must grant both.
+A user's instances and disks are the resource ``ecs://cell/users/<user>/``. The hosts and their operator use
+``ecs://cell/hosts``. A *security group* is the resource ``ecs://cell/groups/<group>/<port>``: ``read`` on it allows calls
+to that port of the group's instances. Every message to the port needs this permission in addition to the permission that
+the listening program requires; one capability must grant both.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
-"""The interface between an instance and the program that runs in it: a load, or the server of another service.
+"""The interface between an instance and its program: a load, or the server of another service.
 
-A host starts the program when the instance boots, and again at each later boot, on whatever host. What it must remember
-is on the instance's disks. All that it starts belongs to the instance's owner, and ends with the instance.
+A host starts the program at every boot of the instance, on whichever host that is. State that must survive a reboot has
+to be stored on the instance's disks. All activity that the program starts belongs to the instance's owner, and ends with
+the instance.
 """
 
 from __future__ import annotations
@@ -16,11 +17,11 @@ from feitian_sim.nuwa.client import NuwaClient
 
 
 class BlockDevice(Protocol):
-    """Disk of an instance: reads and writes of whole blocks anywhere in it. Each raises a SimulatedError if it fails."""
+    """An instance's disk, with random access to whole blocks. A failed operation raises a SimulatedError."""
 
     @property
     def size_bytes(self) -> int:
-        """Its size."""
+        """Size of the disk in bytes."""
         ...
 
     @property
@@ -29,7 +30,10 @@ class BlockDevice(Protocol):
         ...
 
     def read(self, offset: int = 0, length: int | None = None) -> Generator[Any, Any, tuple[bytes, ...]]:
-        """The values of whole blocks, one for each; empty where nothing was written. Default: up to the end."""
+        """Read whole blocks, by default up to the end of the disk, and return one value per block.
+
+        A block that was never written is empty.
+        """
         ...
 
     def write(self, offset: int, length: int, values: Sequence[bytes] = ()) -> Steps:
@@ -45,7 +49,7 @@ class BlockDevice(Protocol):
         ...
 
     def flush(self) -> Steps:
-        """Make every write durable that was acknowledged before."""
+        """Make all previously acknowledged writes durable."""
         ...
 
 
@@ -64,7 +68,7 @@ class RunningInstance(Protocol):
 
     @property
     def boot(self) -> int:
-        """Number of this boot among all of the instance; it only grows."""
+        """The sequence number of this boot of the instance; it increases monotonically."""
         ...
 
     @property
@@ -74,7 +78,7 @@ class RunningInstance(Protocol):
 
     @property
     def machine(self) -> Machine:
-        """The machine of its host; another one after a live migration."""
+        """The machine that currently hosts the instance; it changes after a live migration."""
         ...
 
     @property
@@ -110,18 +114,21 @@ class RunningInstance(Protocol):
 
 
 class InstanceProgram(Protocol):
-    """Program of instances. One object serves all instances: it must not keep anything of them."""
+    """A program that runs in instances. One object serves all instances, so it must keep no instance state."""
 
     @property
     def is_live(self) -> bool:
-        """Whether an instance can be moved to another host while the program runs. A program with open ports cannot: its
-        callers have connections to the host's machine. It is stopped, and boots on the other host."""
+        """Whether an instance that runs this program can be live-migrated.
+
+        A program with open ports cannot, because its callers are connected to the host's machine. Such an instance is
+        stopped and booted on the other host.
+        """
         ...
 
     def start(self, instance: RunningInstance) -> None:
-        """The instance has booted."""
+        """Start the program in an instance that has just booted."""
         ...
 
     def prepare_stop(self, instance: RunningInstance, done: Callable[[], object]) -> None:
-        """The instance is about to be stopped or moved: hand over what others need, then call ``done()``."""
+        """Prepare for the instance to be stopped or moved: hand over any duties, then call ``done()``."""
         ...

@@ -17,19 +17,22 @@ class IdleProgram:
     is_live = True
 
     def start(self, instance: Any) -> None:
-        """Nothing is to be done."""
+        """Do nothing."""
 
     def prepare_stop(self, instance: Any, done: Callable[[], object]) -> None:
-        """It can be stopped at any time."""
+        """Call ``done()`` immediately; the program can be stopped at any time."""
         done()
 
 
 class LoadProgram(IdleProgram):
     """Program that generates CPU, memory and disk load according to its settings.
 
-    ``cores`` that are busy all the time, or ``demand``: (nanoseconds after its boot, millicores from then on);
-    ``memory_write`` in bytes per second over ``working_set`` bytes; ``disk_writes`` per second, each of one block of the
-    system disk, flushed. After a reboot it verifies the blocks that it had flushed.
+    - ``cores``: the number of cores that are always busy.
+    - ``demand``: instead of ``cores``, pairs of (nanoseconds after boot, millicores from then on).
+    - ``memory_write``: bytes written per second, over ``working_set`` bytes.
+    - ``disk_writes``: flushed single-block writes to the system disk per second.
+
+    After a reboot the program verifies the blocks that it had flushed.
     """
 
     def __init__(self) -> None:
@@ -49,7 +52,7 @@ class LoadProgram(IdleProgram):
             instance.owner.process(self._write(instance, float(settings["disk_writes"])))
 
     def _follow(self, instance: Guest, demand: Sequence[tuple[int, int]], number: int, start_ns: int) -> None:
-        """Keep as many cores busy as a trace says, from one of its rows on."""
+        """Replay the CPU ``demand`` trace, starting at row ``number``."""
         after_ns, millicores = demand[number]
         if start_ns + after_ns > instance.sim.now:
             delay_ns = start_ns + after_ns - instance.sim.now

@@ -1,6 +1,6 @@
-"""Records of ECS: what its master knows of instances, disks and snapshots, and keeps in its log.
+"""Immutable records of instances, disks and snapshots, which the ECS master stores in its log.
 
-A record never changes; it is replaced by another one under the same id.
+An update replaces the record that has the same id.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Goal = Literal["running", "stopped", "deleted"]
 
 @record
 class Instance:
-    """Instance. Its host is empty while it has none; ``boot`` is the number of its latest boot."""
+    """The record of an instance. ``host`` is empty while unplaced; ``boot`` is the latest boot's number."""
 
     id: str
     user: str
@@ -43,9 +43,9 @@ class Instance:
 
 @record
 class Disk:
-    """Disk. Its content is in ``files``, each over those before it, and below them in ``layers``, which never change.
+    """The record of a disk, whose content is a stack of ``files`` on top of immutable ``layers``.
 
-    All but the last file are being copied into a snapshot.
+    Later files override earlier files. All but the last file are being copied into a snapshot.
     """
 
     id: str

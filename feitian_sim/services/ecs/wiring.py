@@ -43,7 +43,7 @@ _GATHER_NS = 20 * SECOND
 
 
 class EcsCell:
-    """ECS in a cell."""
+    """The ECS deployment in one cell: its masters, hosts and instance programs."""
 
     def __init__(self, context: CellContext, config: EcsConfig) -> None:
         self._context = context
@@ -148,8 +148,10 @@ class EcsCell:
             raise ScenarioError(f"ecs: Fuxi rejects the hosts: {answer}")
 
     def run(self, context: WorkContext) -> None:
-        """A worker of Fuxi is ready, so its machine is a host: see
-        :class:`~feitian_sim.fuxi.service.program.WorkerProgram`."""
+        """Make the machine of a newly started Fuxi worker an ECS host.
+
+        See :class:`~feitian_sim.fuxi.service.program.WorkerProgram`.
+        """
         amounts = self._resources.amounts()
         host = self._opened[context.machine.name] = self.hosts[context.machine.name]
         host.open(context.owner, amounts["cpu"], amounts["memory"])
@@ -194,7 +196,7 @@ class EcsCell:
     # Interface for other packages
 
     def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as instances can be made."""
+        """Call ``then`` as soon as instances can be created."""
         if self._waiting is None:
             then()
         else:
@@ -215,6 +217,6 @@ class EcsCell:
         return self.client_of(endpoint, user, name=name, load=load)
 
     def client_of(self, endpoint: Endpoint, user: str, *, name: str, load: str = "") -> InstanceClient:
-        """A client for the process that has this endpoint, which acts for a user."""
+        """Create a client that acts for ``user`` in the process that owns ``endpoint``."""
         directory = self._election.directory_on(endpoint.machine)
         return InstanceClient(self._sim, endpoint, directory, self.config, user=user, name=name, load=load)

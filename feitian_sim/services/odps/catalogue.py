@@ -9,9 +9,10 @@ from feitian_sim.services.odps.stored_table import StoredTable
 
 
 class ProjectCatalogue:
-    """The catalogue of a project. See :class:`~.sql.catalogue.Catalogue`. ``find``: a table by its name.
+    """The table catalogue of one project. See :class:`~.sql.catalogue.Catalogue`.
 
-    It notes which tables were looked up, so that a plan can be used again while those are the same.
+    ``find``: looks up a table by name. The catalogue records which tables were looked up, so that a plan can be reused
+    while those tables are unchanged.
     """
 
     def __init__(self, find: Callable[[str], StoredTable | None], names: Callable[[], tuple[str, ...]]) -> None:

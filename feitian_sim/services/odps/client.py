@@ -33,7 +33,7 @@ _WATCH_NS = 300 * SECOND
 
 @record
 class Answer:
-    """Answer of a statement. ``table``: its rows; None if there are none, or if they are not known."""
+    """The result of a statement. ``table``: the result rows; None if there are none or they are unknown."""
 
     query: str
     table: pa.Table | None
@@ -125,7 +125,7 @@ class OdpsClient:
         return pa.concat_tables(parts)
 
     def upload(self, table: Table, partitions: tuple[Partition, ...]) -> Steps:
-        """Make a table of files that are in Pangu already."""
+        """Create a table from files that are already in Pangu."""
         answer = yield from self.query(m.UploadTable(self.project, table, partitions), self._deadline_ns)
         if answer.reason:
             raise OdpsError(FORBIDDEN, answer.reason)

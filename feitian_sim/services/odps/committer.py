@@ -1,7 +1,7 @@
 """The committer of a query: its JobMaster reports the result files to the master before the job ends.
 
-A job may have written more files than those: attempts that failed or lost a race leave some behind. So only the files of
-committed attempts count. Their footers are read for the number of rows, as with any columnar file.
+A job may also leave files from attempts that failed or lost a race, so only the files of committed attempts are reported.
+Their footers are read for the number of rows, as with any columnar file.
 """
 
 from __future__ import annotations
@@ -30,10 +30,10 @@ _CALL_NS = 10 * SECOND
 
 @record
 class QueryCommitter:
-    """Committer of one query. See :class:`~feitian_sim.fuxi.job.data_program.JobCommitter`.
+    """Commits the result files of one query. See :class:`~feitian_sim.fuxi.job.data_program.JobCommitter`.
 
-    ``partition_values``: how many values the name of a file has. ``rows_estimate``: the rows of all files, where only
-    statistics are known.
+    ``partition_values``: the number of partition values encoded in each file name. ``rows_estimate``: the estimated total
+    number of rows, used when only statistics are known.
     """
 
     project: str

@@ -1,4 +1,4 @@
-"""The compiler of the master: a statement's text becomes a statement of a project, and a query becomes stages.
+"""The master's SQL compiler: it resolves a statement within a project, and plans a query as stages.
 
 Compiled statements are cached by text, as long as the tables that they read are unchanged. That saves wall-clock time
 only; the simulated master spends the compile time on every statement.
@@ -25,7 +25,7 @@ _MAXIMUM = 2000
 
 @dataclass(frozen=True, slots=True)
 class Compiled:
-    """A compiled statement. ``plan``: of its query, if it has one; ``tables``: what that reads, by name."""
+    """A compiled statement. ``plan``: the plan of its query, if any. ``tables``: the tables read, by name."""
 
     statement: s.Statement
     plan: QueryPlan | None
@@ -37,12 +37,15 @@ class Compiled:
 
     @property
     def has_rows(self) -> bool:
-        """Whether the rows of all tables that it reads are known."""
+        """Whether actual rows, rather than only statistics, are known for all tables that the statement reads."""
         return all(stored.table.has_rows for stored in self.tables.values())
 
 
 class Compiler:
-    """Compiler for all terms of all masters of a simulation. ``programs``: users' own, by their references."""
+    """A caching compiler that all masters of a simulation share.
+
+    ``programs``: user-defined MapReduce programs, by their references.
+    """
 
     def __init__(self, programs: Mapping[str, Any]) -> None:
         self._programs = programs

@@ -66,7 +66,7 @@ class ColumnStatisticsConfig(StrictModel):
 
 
 class TableConfig(StrictModel):
-    """Table that exists from the start: the rows of a file, or statistics alone."""
+    """A table that exists from the start of the run, defined by a data file or only by statistics."""
 
     name: str = Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$", description="Its name.")
     project: str = Field(default=DEFAULT_PROJECT, description="Its project; default: default.")

@@ -1,4 +1,4 @@
-"""EXPLAIN: the stages of a query, with the sizes and times that are expected of them."""
+"""EXPLAIN: lists the stages of a query with their estimated sizes and times."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ _NAMES = ("stage", "reads", "instances", "input", "rows out", "bytes out", "seco
 
 
 def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:
-    """Column names, and a row for each stage. Times are of the mean and the slowest instance, on a free machine."""
+    """Return the output of EXPLAIN: the column names, and one row per stage.
+
+    The times are those of the average and the slowest instance, on an idle machine.
+    """
     if compiled.plan is None:
         return ("statement",), (("it runs on the master alone",),)
     rows = []

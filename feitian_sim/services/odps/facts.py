@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("odps.statement")
 class StatementEnded(Fact):
-    """A client has the answer of a statement, or its error. ``error``: the code; empty if there was none."""
+    """A client has received a statement's result or error. ``error``: the error code; empty on success."""
 
     project: str
     load: str
@@ -20,7 +20,7 @@ class StatementEnded(Fact):
 
 @fact("odps.setup_statement", canonical=False)
 class SetupStatement(Fact):
-    """A statement of a load only creates a table. The metrics of latency and throughput leave it out."""
+    """Marks a load's statement that only creates a table. Latency and throughput metrics exclude it."""
 
     load: str
     name: str
@@ -28,7 +28,7 @@ class SetupStatement(Fact):
 
 @fact("odps.answer", canonical=False)
 class AnswerRead(Fact):
-    """The answer of a statement as its client has it, in the form of a CSV file. ``rows``: how many it has."""
+    """The result of a statement as read by its client, in CSV format. ``rows``: the number of result rows."""
 
     load: str
     name: str
@@ -38,9 +38,9 @@ class AnswerRead(Fact):
 
 @fact("odps.query_begun", canonical=False)
 class QueryBegun(Fact):
-    """A query has been compiled and its job is submitted, after it had waited for others of its project.
+    """A compiled query has been admitted under its project's quota, and its job is submitted.
 
-    ``by_size``: whether it runs on statistics alone.
+    ``by_size``: whether the query runs on statistics alone.
     """
 
     query: str
@@ -64,7 +64,10 @@ class QueryEnded(Fact):
 
 @fact("odps.table_changed")
 class TableChanged(Fact):
-    """The files of a table's partition have changed, or it is gone. ``reason``: insert, upload, drop, lifecycle ..."""
+    """The files of a table's partition have changed, or the partition was deleted.
+
+    ``reason``: insert, upload, drop, lifecycle ...
+    """
 
     table: str
     partition: str
@@ -75,7 +78,7 @@ class TableChanged(Fact):
 
 @fact("odps.projects", canonical=False)
 class ProjectSampled(Fact):
-    """A project at a moment: its queries that wait for others, those that run, and the size of its tables."""
+    """A sample of a project: the numbers of queued and running queries, and the size of its tables."""
 
     project: str
     waiting: int

@@ -44,7 +44,7 @@ def _parsed(text: str) -> Any:
 
 
 def _rows(select: Any, tables: dict[str, Any]) -> Any:
-    """The answer of a query on whole tables."""
+    """Run a query on whole tables in the reference engine, and return the result."""
     engine = _engine()
     for name, table in tables.items():
         engine.register(name, table)
@@ -56,7 +56,7 @@ def _rows(select: Any, tables: dict[str, Any]) -> Any:
 
 
 def _table(columns: str, text: str) -> Any:
-    """A table from the texts of its columns and of its rows."""
+    """Build an Arrow table from SQL column definitions and rows in CSV format."""
     import pyarrow as pa
 
     engine = _engine()
@@ -72,7 +72,7 @@ def _table(columns: str, text: str) -> Any:
 
 
 def _same(reported: list[str], right: tuple[Any, ...]) -> bool:
-    """Whether a row of an answer is that of the reference."""
+    """Return whether a result row equals the reference row, within a tolerance for floats."""
     for value, other in zip(reported, right, strict=True):
         if isinstance(other, float):
             if not value or not math.isclose(float(value), other, rel_tol=_ERROR, abs_tol=_ERROR):
@@ -83,7 +83,7 @@ def _same(reported: list[str], right: tuple[Any, ...]) -> bool:
 
 
 class AnswersAreRight(Invariant):
-    """OD1: checked against the rows that clients have read."""
+    """OD1: the rows that a client reads for a query match the result of the reference engine."""
 
     id = "OD1"
     name = "odps.correct-results"
@@ -150,7 +150,7 @@ class AnswersAreRight(Invariant):
         self.violate(now_ns, wrong)
 
     def _between(self, name: str, since_ns: int) -> Iterator[Any]:
-        """The states that a table has had since a time."""
+        """Yield each version of a table's rows that was current at or after ``since_ns``."""
         states = self._states[name]
         for number, (_, rows) in enumerate(states):
             if number + 1 == len(states) or states[number + 1][0] >= since_ns:
@@ -172,7 +172,7 @@ def _matches(reported: list[list[str]], right: list[tuple[Any, ...]], *, is_orde
 
 
 class OneOutputCounts(Invariant):
-    """OD2: checked against the files of each query's result."""
+    """OD2: a query's committed result contains the files of only one attempt per instance."""
 
     id = "OD2"
     name = "odps.one-attempt-commits"
@@ -199,7 +199,7 @@ class OneOutputCounts(Invariant):
 
 
 class QuotasHold(Invariant):
-    """OD3: checked against the master's usage reports for each project."""
+    """OD3: each project stays within its query and storage quotas, according to the master's usage reports."""
 
     id = "OD3"
     name = "odps.quota-limits"
@@ -219,7 +219,7 @@ class QuotasHold(Invariant):
 
 
 class StatementsEnd(Invariant):
-    """OD4: checked at the clients of ODPS."""
+    """OD4: with a healthy core, every statement is answered; checked at the clients of ODPS."""
 
     id = "OD4"
     name = "odps.statements-finish"
@@ -260,7 +260,7 @@ class StatementsEnd(Invariant):
         ]
 
     def at_end(self, now_ns: int) -> None:
-        """Check the open statements."""
+        """Report each statement that has been open for longer than the time bound."""
         for query in self._late(now_ns, self._bound_ns):
             if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - max(self._open[query], self._healed_ns)) / 1e9

@@ -32,7 +32,7 @@ def statements_compile(draft: LintContext) -> Iterator[Problem]:
 
 
 def loads_have_projects(draft: LintContext) -> Iterator[Problem]:
-    """Each load of queries names a project, and requests answers only where rows are known."""
+    """Check that each query load names an existing project, and requests results only if rows are known."""
     odps = draft.config(OdpsConfig)
     if odps is None or not draft.is_valid(("odps",)):
         return

@@ -55,12 +55,12 @@ class Pairs:
         self.size_bytes = sum(_PAIR_BYTES + len(text) + len(repr(value)) for text, _, value in pairs)
 
     def part(self, _: Pattern, number: int, parts: int) -> Pairs:
-        """The pairs with the keys of one reader."""
+        """Return the pairs whose keys hash to partition ``number`` of ``parts``."""
         return Pairs([pair for pair in self.pairs if crc32(pair[0].encode()) % parts == number])
 
 
 class ProgramStage(DataStage):
-    """Program of the map or reduce task of a user's program."""
+    """Runs the map stage or the reduce stage of a user-defined MapReduce program."""
 
     def __init__(self, own: MapReduceProgram, *stage: Any) -> None:
         super().__init__(*stage)
@@ -100,7 +100,7 @@ class ProgramStage(DataStage):
 def plan_of(
     text: str, catalogue: ProjectCatalogue, programs: Mapping[str, Any]
 ) -> tuple[s.Insert, QueryPlan, MapReduceProgram] | None:
-    """The statement, the stages and the program of a text that starts one; None for another text.
+    """Compile a ``jar`` statement into (insert statement, plan, program); return None for any other text.
 
     Raises :class:`OdpsError`.
     """

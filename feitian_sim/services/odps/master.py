@@ -48,7 +48,7 @@ class MasterContext:
 
 @dataclass(frozen=True, slots=True)
 class Term:
-    """One term of the master."""
+    """The state of one leadership term of the master."""
 
     epoch: int
     warehouse: Warehouse
@@ -60,7 +60,7 @@ Handler = Callable[[Term, IncomingCall], object]
 
 
 class OdpsMaster(ElectedServer[Term]):
-    """A process of the master."""
+    """One ODPS master process, which serves requests while it is the elected leader."""
 
     def __init__(self, sim: Simulation, machine: Machine, parts: MasterContext) -> None:
         process = ServerProcess(parts.kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT)
@@ -86,7 +86,10 @@ class OdpsMaster(ElectedServer[Term]):
         handler(term, call)
 
     def ended(self, term: Term) -> None:
-        """Fail the pending calls. If this process leads again, clients see no new address that would end them."""
+        """Close the log and fail the pending calls at the end of a term.
+
+        Otherwise, if this process were re-elected, clients would see no change of address and would keep waiting.
+        """
         term.warehouse.log.close()
         calls, self._calls = self._calls, deque()
         for call in calls:
@@ -122,6 +125,6 @@ class OdpsMaster(ElectedServer[Term]):
         self.announce()
 
     def _lost(self, epoch: int) -> None:
-        """The log cannot be written any more: another master has it, or Pangu does not answer."""
+        """Step down because the log is no longer writable: another master took it over, or Pangu is unresponsive."""
         if self.term is not None and self.term.epoch == epoch:
             self.step_down()

@@ -45,7 +45,10 @@ class AskQuery:
 
 @record
 class StatementIs:
-    """Master to client: the state of a statement. One that needs no job has its answer as ``rows`` of texts."""
+    """Master to client: the state of a statement.
+
+    For a statement that needs no job, ``rows`` holds the result as strings.
+    """
 
     query: Query | None
     names: tuple[str, ...] = ()
@@ -59,7 +62,7 @@ class StatementIs:
 
 @record
 class WrittenFile:
-    """File that a query has written: for the partition with these values, if it goes into a table."""
+    """A file that a query has written. ``values``: its partition values, if the file goes into a table."""
 
     path: str
     size_bytes: int
@@ -84,14 +87,14 @@ class CommitQuery:
 
 @record
 class Committed:
-    """Master to JobMaster: the files are committed, or the reason why not."""
+    """Master to JobMaster: the outcome of a commit. ``reason``: why it failed; empty on success."""
 
     reason: str = ""
 
 
 @record
 class UploadTable:
-    """Client to master: a table whose files the client has written. Answered by :class:`Committed`."""
+    """Client to master: create a table from files that the client wrote. Answered by :class:`Committed`."""
 
     project: str
     table: Table

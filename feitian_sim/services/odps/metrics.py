@@ -1,4 +1,4 @@
-"""Metrics of ODPS: how long the statements of loads take, what fails, and what waits for its project's quota."""
+"""Metrics of ODPS: statement latency, failures, and waits for project quotas."""
 
 from __future__ import annotations
 

@@ -49,7 +49,7 @@ class QueryContext:
 
 
 class Queries:
-    """The queries of one term."""
+    """Admits, runs and commits queries during one leadership term of the master."""
 
     def __init__(self, sim: Simulation, warehouse: Warehouse, fuxi: FuxiClient, parts: QueryContext) -> None:
         self._sim = sim
@@ -72,16 +72,16 @@ class Queries:
 
     @property
     def waiting(self) -> int:
-        """Queries that wait for others of their project."""
+        """The number of queries that are queued for their project's quota."""
         return sum(len(queue) for queue in self._waiting.values())
 
     def waiting_since_ns(self) -> list[int]:
-        """For each query that waits for others of its project, when it was accepted."""
+        """Return the time at which each queued query was accepted."""
         queries = self._log.all(Query)
         return [queries[query_id].started_ns for queue in self._waiting.values() for query_id in queue]
 
     def counts(self, project: str) -> tuple[int, int]:
-        """The queries of a project that wait, and those that run."""
+        """Return the numbers of queued and running queries in a project."""
         return len(self._waiting[project]), len(self._running[project])
 
     def _advance(self, query: Query) -> None:
@@ -167,7 +167,7 @@ class Queries:
     # Completion
 
     def _job_ended(self, query: str, status: object) -> None:
-        """The job has ended. If it has succeeded, its result has been committed before."""
+        """Handle the end of a query's job: fail the query unless its result has been committed."""
         if self._log.all(Query)[query].state == "running":
             reason = status.reason if isinstance(status, Status) else str(status)
             self._fail(
@@ -195,7 +195,7 @@ class Queries:
             self._sim.emit(QueryEnded(query.id, query.project, query.started_ns, query.code, rows))
 
     def _ended(self, query: Query) -> None:
-        """The end of a query is durable. The next one of its project may run."""
+        """Finish a query whose end is durable: admit the project's next query, and answer waiting calls."""
         project = query.project
         self._compiled.pop(query.id, None)
         if query.id in self._running[project]:
@@ -208,7 +208,7 @@ class Queries:
             call.reply(m.StatementIs(query))
 
     def query(self, call: IncomingCall) -> None:
-        """Answer when the query has ended."""
+        """Handle a long poll for a query: reply when the query has ended."""
         requested: m.AskQuery = call.message
         query = self._log.all(Query).get(requested.query)
         if query is None or query.project != requested.project:
@@ -327,7 +327,7 @@ def _app(query: str) -> str:
 
 
 def _replaces_all_rows(statement: s.Statement, table: Table, partitions: Mapping[tuple[str, ...], Partition]) -> bool:
-    """Whether the table has no other rows after the statement than those that it writes."""
+    """Return whether, after the statement, the table contains only the rows that the statement writes."""
     overwrites = isinstance(statement, s.Insert) and statement.overwrite and not table.partitioned_by
     return overwrites or not any(rows for partition in partitions.values() for _, _, rows in partition.files)
 

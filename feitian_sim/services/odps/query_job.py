@@ -29,7 +29,7 @@ class StageCost:
 
 
 class JobBuilder:
-    """Makes the jobs of queries. ``vector``: the resources of a worker."""
+    """Builds Fuxi jobs from query plans. ``vector``: the resources of a worker."""
 
     def __init__(self, config: OdpsConfig, vector: Vector) -> None:
         self._config = config
@@ -84,7 +84,7 @@ class JobBuilder:
         return found
 
     def read_bytes(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> int:
-        """Bytes of tables that a query reads: of the partitions and columns that it needs."""
+        """Return the table bytes that a query reads, counting only the partitions and columns that it needs."""
         scans = [source for stage in plan.stages for source in stage.inputs if isinstance(source, TableInput)]
         return sum(self._scanned_bytes(scan, tables) for scan in scans)
 
@@ -156,7 +156,7 @@ class JobBuilder:
 
 
 def _edges(stage: Stage, places: Mapping[str, int], sources: Mapping[str, Stage], instances: int) -> tuple[EdgePlan, ...]:
-    """The edges from earlier stages. One that is read twice in the same way is sent once."""
+    """Return a stage's edges from earlier stages. A stage read twice with the same pattern gets one edge."""
     edges = []
     for source in stage.inputs:
         if isinstance(source, StageInput):

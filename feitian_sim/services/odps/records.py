@@ -1,4 +1,4 @@
-"""Records of ODPS: what its master knows of tables, partitions and queries, and keeps in its log."""
+"""Records of tables, partitions and queries, which the ODPS master stores in its log."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ class Table:
 
 @record
 class Partition:
-    """Partition of a table; a table that is not partitioned has one without values.
+    """The record of a table partition. An unpartitioned table has a single partition with no values.
 
-    The id is that of the table with the values: ``project.table/ds=20240101``.
+    The id is the table's id followed by the partition values: ``project.table/ds=20240101``.
     """
 
     id: str

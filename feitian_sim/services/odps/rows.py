@@ -24,10 +24,10 @@ _TEXT_BYTES = 20.0
 
 
 class Rows:
-    """Rows with the keys by which a shuffle partitions them. See :class:`~feitian_sim.fuxi.job.data_program.Content`.
+    """A set of rows with its shuffle keys. See :class:`~feitian_sim.fuxi.job.data_program.Content`.
 
-    The size follows from the types and from the lengths of texts. So it does not depend on how a library stores them, nor
-    on the last digit of a double.
+    The size is computed from the column types and string lengths. So it depends neither on how a library stores the rows,
+    nor on the last digit of a double.
     """
 
     __slots__ = ("_parts", "keys", "size_bytes", "table")
@@ -52,14 +52,14 @@ class Rows:
         return Rows(self.table.slice(first, end - first))
 
     def within(self, offset_bytes: int, length_bytes: int, size_bytes: int) -> pa.Table:
-        """The rows that belong to a part of a file of ``size_bytes``."""
+        """Return the slice of rows that corresponds to a byte range of a file of ``size_bytes``."""
         count = self.table.num_rows
         first, end = (count * at // size_bytes for at in (offset_bytes, offset_bytes + length_bytes))
         return self.table.slice(first, end - first)
 
 
 def column_bytes(column: pa.ChunkedArray) -> int:
-    """The size of a column: its values, and the lengths of texts."""
+    """Return the size of a column in bytes, including a length field for each string."""
     kind = column.type
     if pa.types.is_boolean(kind):
         return len(column)
@@ -73,7 +73,7 @@ def column_bytes(column: pa.ChunkedArray) -> int:
 
 
 def value_width(kind: str) -> float:
-    """The size of a value of a type, by the type's name, where its real size is not known."""
+    """Return the default size in bytes of a value of the named type, for use when the real size is unknown."""
     found = arrow_type(kind)
     return found.bit_width / 8 if pa.types.is_primitive(found) or pa.types.is_decimal(found) else _TEXT_BYTES
 

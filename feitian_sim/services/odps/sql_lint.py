@@ -22,7 +22,7 @@ from feitian_sim.services.odps.tables import first_schema
 
 @dataclass(frozen=True, slots=True)
 class _Source:
-    """A statement of a load. ``position``: of its YAML value, or of its first character in a SQL file."""
+    """A statement of a load. ``position``: where its YAML value, or its text in a SQL file, starts."""
 
     name: str
     text: str
@@ -31,7 +31,7 @@ class _Source:
     in_sql_file: bool = False
 
     def problem(self, error: SqlError) -> Problem:
-        """The warning that the statement will fail."""
+        """Build the lint warning that this statement will fail with ``error``."""
         position, detail = self.position, str(error)
         if self.in_sql_file and error.line:
             column = error.column + (position.column - 1 if error.line == 1 else 0)
@@ -115,7 +115,10 @@ def _sources(draft: LintContext, path: KeyPath, load: OdpsQueriesLoad) -> Iterat
 
 @lru_cache(maxsize=1000)
 def _compile(text: str, schemas: tuple[TableSchema, ...]) -> Statement | SqlError | None:
-    """The statement or its error; None for a user's program. Cached, since a study loads its scenario for each point."""
+    """Compile a statement and return it, or return its error; return None for a valid ``jar`` statement.
+
+    The result is cached, since a study loads its scenario once for each point.
+    """
     tables = Tables({schema.name: schema for schema in schemas})
     if program := PROGRAM_STATEMENT.match(text):
         missing = [name for name in (program[2].lower(), program[3].lower()) if tables.schema(name) is None]
@@ -127,7 +130,7 @@ def _compile(text: str, schemas: tuple[TableSchema, ...]) -> Statement | SqlErro
 
 
 def _apply(statement: Statement | None, tables: dict[str, TableSchema], *, ordered: bool) -> SqlError | None:
-    """Create or drop the statement's table; the error with which that fails, if it is certain."""
+    """Apply a CREATE or DROP to ``tables``; return an error if the statement is certain to fail, else None."""
     if isinstance(statement, CreateTable):
         name = statement.schema.name
         if ordered and name in tables and not statement.if_not_exists:

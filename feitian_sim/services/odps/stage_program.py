@@ -1,7 +1,7 @@
 """Programs of a query's tasks: what the instances of a stage read, compute and write.
 
-On tables with rows, an instance runs the SQL of its stage over what it has read. On tables of which only statistics are
-known, it computes and writes as much as the estimate says.
+If the tables' rows are known, an instance runs its stage's SQL over its input. If only statistics are known, its CPU time
+and output size come from the estimates.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def compute_time_ns(costs: CostConfig, scanned_bytes: int, taken_bytes: int) -> 
 
 @record
 class TableFile:
-    """File of a table that a stage reads: for which of its inputs, its size, and the partition's values by column."""
+    """A table file that a stage reads: the stage inputs that use it, its size, and its partition values."""
 
     inputs: tuple[str, ...]
     size_bytes: int
@@ -51,7 +51,7 @@ class TableFile:
 
 @record
 class Target:
-    """The table that a query writes to: types of its columns, and those of the partition columns that the rows have."""
+    """The table that a query writes to: its column types, and its static and dynamic partition columns."""
 
     columns: tuple[tuple[str, str], ...]
     #: The partition's values as far as the statement gives them.
@@ -61,9 +61,9 @@ class Target:
 
 
 class SizedStage:
-    """Program of a stage that runs by size alone.
+    """The program of a stage that is simulated from size estimates only, without actual rows.
 
-    ``width``: the share of a table's bytes that is in the columns that it reads.
+    ``width``: the share of a table's bytes that is in the columns that the stage reads.
     """
 
     def __init__(self, stage: Stage, costs: CostConfig, width: float) -> None:
@@ -72,25 +72,25 @@ class SizedStage:
         self._width = width
 
     def read_bytes(self, instance: InstanceSight) -> int:
-        """Bytes that it reads of its tables, whose files are columnar."""
+        """Return the bytes that an instance reads from table files, counting only the columns that it needs."""
         return int(self._width * sum(split.length_bytes for split in instance.files))
 
     def compute_ns(self, instance: InstanceSight) -> int:
-        """Computing time, by the bytes that it reads."""
+        """Return an instance's CPU time, computed from the bytes that it reads."""
         return compute_time_ns(self._costs, self.read_bytes(instance), sum(instance.taken.values()))
 
     def output_bytes(self, instance: InstanceSight) -> int:
-        """Its share of the estimated output: that of the keys that it receives."""
+        """Return an instance's share of the stage's estimated output bytes, allowing for key skew."""
         if shares := instance_shares(self.stage.output_skew, instance.instances):
             return max(1, int(self.stage.bytes_estimate * shares[instance.number]))
         return max(1, int(self.stage.bytes_estimate) // instance.instances)
 
 
 class DataStage(SizedStage):
-    """Program of a stage that runs over rows.
+    """The program of a stage that runs its SQL over actual rows.
 
-    ``files``: the files of its tables by path; ``types``: of the columns of each input that is a table; ``target``: of
-    the last stage of a statement that writes to a table.
+    ``files``: the files of its tables, by path. ``types``: the column types of each table input. ``target``: the output
+    table, set only for the last stage of a statement that writes to a table.
     """
 
     def __init__(
@@ -135,7 +135,7 @@ class DataStage(SizedStage):
         return self._written(compute_ns, table, self._target)
 
     def _scanned(self, scan: TableInput, files: Sequence[tuple[Split, Any]]) -> pa.Table:
-        """The rows of its parts of a table's files, with the values of their partitions."""
+        """Return the rows in an instance's splits of a table, with the partition columns filled in."""
         types = self._types[scan.name]
         schema = pa.schema([(name.lower(), arrow_type(types[name.lower()])) for name in scan.columns])
         parts = [schema.empty_table()]
@@ -163,7 +163,7 @@ class DataStage(SizedStage):
         return pa.concat_tables(parts, promote_options="permissive")
 
     def _written(self, compute_ns: int, table: pa.Table, target: Target) -> DataOutput:
-        """The rows in the target table's format: columns matched by position, one file for each partition."""
+        """Convert rows to the target table's format: columns matched by position, one file per partition."""
         own = len(target.columns)
         try:
             columns = [
@@ -196,5 +196,5 @@ class DataStage(SizedStage):
 
 
 def file_name(values: Sequence[str]) -> str:
-    """What is added to the name of an instance's file for the partition with these values."""
+    """Return the file name suffix that encodes these partition values."""
     return "".join(f",{quote(value, safe='')}" for value in values)

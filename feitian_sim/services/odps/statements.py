@@ -1,4 +1,4 @@
-"""Statements of clients to the master: those that run as queries, and those that it answers by itself."""
+"""Handling of clients' statements in the master, which runs each as a query or answers it directly."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _MAX_RESULT_BYTES = 1e14
 
 
 class Statements:
-    """Statements of one term."""
+    """Executes clients' statements during one leadership term of the master."""
 
     def __init__(self, sim: Simulation, warehouse: Warehouse, queries: Queries, parts: QueryContext) -> None:
         self._sim = sim
@@ -89,7 +89,10 @@ class Statements:
         self._change(requested.project, statement, finished, lambda: call.reply(m.StatementIs(finished)))
 
     def _is_there(self, requested: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
-        """Whether the table exists already. Raises an error unless the statement has IF NOT EXISTS."""
+        """Return whether the table to create already exists, and if so, reply to the call.
+
+        Raises :class:`OdpsError` if the table exists and the statement lacks IF NOT EXISTS.
+        """
         name = statement.schema.name
         if self._warehouse.find(requested.project, name) is None:
             return False
@@ -101,7 +104,7 @@ class Statements:
     # Read-only statements
 
     def _answer(self, project: str, compiled: Compiled) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]] | None:
-        """Names of the columns and the rows, for a statement that changes nothing; None for another one."""
+        """Return (column names, rows) for a read-only statement, or None for a statement that changes a table."""
         statement = compiled.statement
         match statement:
             case s.ShowTables():
@@ -126,7 +129,7 @@ class Statements:
     # Changes
 
     def _change(self, project: str, statement: s.Statement, record: Query, done: Done) -> None:
-        """Change a table. ``record``: that of the statement, which becomes durable with the change."""
+        """Execute a DDL statement. ``record``: the statement's record, which is logged together with the change."""
         match statement:
             case s.CreateTable():
                 table = table_of(project, statement)
@@ -174,7 +177,7 @@ class Statements:
         self._warehouse.change("drop partition", table, gone=gone, more=(record,), then=done)
 
     def upload(self, call: IncomingCall) -> None:
-        """Take over a table whose files a client has written."""
+        """Handle a request to register a table whose files a client has already written."""
         requested: m.UploadTable = call.message
         if self._rejects_project(call):
             return
@@ -186,7 +189,7 @@ class Statements:
 
 
 def _check_size(compiled: Compiled) -> None:
-    """Reject a query whose estimated output cannot be simulated, as that of a cross join of large tables."""
+    """Reject a query whose estimated output is too large to simulate, such as a cross join of large tables."""
     if compiled.plan is None:
         return
     writes_estimate = not compiled.has_rows and not isinstance(compiled.statement, s.Explain)

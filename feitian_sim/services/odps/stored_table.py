@@ -42,7 +42,7 @@ class StoredTable:
         return dict((*self.table.columns, *self.table.partitioned_by))
 
     def width(self, columns: Sequence[str]) -> float:
-        """The share of its bytes that is in these columns."""
+        """Return the fraction of the table's bytes that these columns take up."""
         widths = {name: width for name, _, width, *_ in self.table.figures if width is not None}
         sizes = {name: widths.get(name) or value_width(kind) for name, kind in self.table.columns}
         wanted = {name.lower() for name in columns}

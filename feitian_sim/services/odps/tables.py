@@ -25,7 +25,10 @@ FirstPartition = tuple[tuple[str, ...], tuple[tuple[int, int, Rows | None], ...]
 
 
 def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[Table, tuple[FirstPartition, ...]]:
-    """A table of the scenario. Raises :class:`ScenarioError` when its file cannot be read or does not fit."""
+    """Load an initial table of the scenario with its partitions.
+
+    Raises :class:`ScenarioError` if its file cannot be read or does not match the configuration.
+    """
     given = _columns(config)
     if config.file is None:
         return _by_size(config, given)
@@ -77,7 +80,7 @@ def first_schema(config: TableConfig, data_file: Callable[[str], Path]) -> Table
 
 
 def _columns(config: TableConfig) -> tuple[Column, ...]:
-    """The columns that the scenario gives."""
+    """Parse the column definitions in a table's configuration; empty if there are none."""
     if config.columns is None:
         return ()
     try:
@@ -122,7 +125,7 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
 
 
 def _nearest_type(kind: pa.DataType) -> pa.DataType:
-    """The service's type for a type of a file. Types without one, such as a time of day, become text."""
+    """Return the supported type closest to a file's column type, or string if there is none (time of day)."""
     if pa.types.is_dictionary(kind):
         return _nearest_type(kind.value_type)
     if pa.types.is_unsigned_integer(kind):
@@ -141,7 +144,7 @@ def _files(rows: pa.Table, count: int) -> tuple[tuple[int, int, Rows | None], ..
 
 
 def _distinct(statistics: ColumnStatisticsConfig, kind: str) -> float | None:
-    """The distinct values of a column: as given, or as many as its type and its bounds allow."""
+    """Return a column's distinct count: as configured, or else the maximum that its type and bounds allow."""
     if statistics.distinct is not None:
         return statistics.distinct
     arrow = arrow_type(kind)
@@ -155,7 +158,7 @@ def _distinct(statistics: ColumnStatisticsConfig, kind: str) -> float | None:
 
 
 def _by_size(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, tuple[FirstPartition, ...]]:
-    """A table of which only statistics are known."""
+    """Build a table and its single partition from statistics alone, without actual rows."""
     assert config.rows is not None, "a table without a file has a number of rows"
     known = {name.lower(): statistics for name, statistics in config.statistics.items()}
     for name in known:

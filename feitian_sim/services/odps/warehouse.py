@@ -19,7 +19,7 @@ from feitian_sim.services.odps.stored_table import StoredTable
 
 
 class Warehouse:
-    """Tables of one term."""
+    """Holds the tables of all projects during one leadership term of the master."""
 
     def __init__(
         self,
@@ -59,7 +59,7 @@ class Warehouse:
     # Lookups
 
     def find(self, project: str, name: str) -> StoredTable | None:
-        """A table. The same object is returned until the table changes."""
+        """Return a project's table by name, or None. The same object is returned until the table changes."""
         return self._stored.get(f"{project}.{name}")
 
     def tables(self, project: str) -> tuple[StoredTable, ...]:
@@ -82,9 +82,9 @@ class Warehouse:
         more: Sequence[Change] = (),
         then: Callable[[], object] = lambda: None,
     ) -> None:
-        """Create or change a table: its record, and the partitions that are added or removed.
+        """Create or update a table's record, add or replace ``partitions``, and remove the partitions ``gone``.
 
-        ``more``: records that change together with them. ``then()`` when all that is durable.
+        ``more``: other records to change in the same log write. ``then()`` is called when the whole change is durable.
         """
         before = self._stored.get(table.id)
         there = {} if before is None else {partition.id: partition for partition in before.partitions}
@@ -136,7 +136,7 @@ class Warehouse:
         then()
 
     def _delete(self, files: Sequence[str]) -> Generator[Any, Any, None]:
-        """Delete files that nothing refers to. A query that still reads one fails, as with the real service."""
+        """Delete unreferenced files. A query that is still reading such a file fails, as in the real service."""
         for path in files:
             self._contents.pop(path, None)
             try:

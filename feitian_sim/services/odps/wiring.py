@@ -31,7 +31,7 @@ _USER = "odps"
 
 
 class OdpsCell:
-    """ODPS in a cell."""
+    """The ODPS deployment in one cell: its masters, initial tables and clients."""
 
     def __init__(self, context: CellContext, config: OdpsConfig) -> None:
         self._context = context
@@ -76,7 +76,7 @@ class OdpsCell:
             then()
 
     def _write(self, machine: Machine, table: Table, partitions: tuple[FirstPartition, ...]) -> Generator[Any, Any, None]:
-        """Write the files of a table, each from another machine, and make the table of them."""
+        """Write a table's files, each from a different machine, then register the table with the master."""
         found: list[Partition] = []
         writing: list[Any] = []
         for values, files in partitions:
@@ -108,7 +108,7 @@ class OdpsCell:
     # Interface for other packages
 
     def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as the tables of the scenario are there."""
+        """Call ``then`` as soon as the scenario's initial tables have been loaded."""
         if self._waiting is None:
             then()
         else:
@@ -126,7 +126,7 @@ class OdpsCell:
         return self.client_of(endpoint, project, user, name, load)
 
     def client_of(self, endpoint: Endpoint, project: str, user: str, name: str, load: str = "") -> OdpsClient:
-        """A client for the process that has this endpoint."""
+        """Create a client for the process that owns ``endpoint``."""
         pangu: list[Any] = []
 
         def reader() -> Any:
@@ -163,7 +163,7 @@ class OdpsCell:
 
 
 def _reported(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TableTold:
-    """All rows of a table, for checkers."""
+    """Build the fact that reports all rows of a table to checkers."""
     parts = []
     for partition in partitions:
         for path, _, rows in partition.files:

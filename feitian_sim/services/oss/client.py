@@ -147,18 +147,18 @@ class ObjectClient:
         yield from self._operation("delete-bucket", bucket, self.query(m.DeleteBucket(bucket)))
 
     def set_versioning(self, bucket: str, versioning: Versioning) -> Steps:
-        """Keep the versions of a bucket's objects from now on (``Enabled``), or keep no more (``Suspended``)."""
+        """Set a bucket's versioning state: ``Enabled`` keeps new object versions, and ``Suspended`` does not."""
         yield from self._operation("set-versioning", bucket, self.query(m.SetVersioning(bucket, versioning)))
 
     def list_buckets(self) -> Generator[Any, Any, tuple[m.BucketInfo, ...]]:
-        """The buckets by name."""
+        """Return all buckets, sorted by name."""
         listed: m.BucketsListed = yield from self._operation("list-buckets", "", self.query(m.ListBuckets()))
         return listed.buckets
 
     # Objects
 
     def new_content(self, size_bytes: int) -> Content:
-        """Bytes that no object has yet."""
+        """Return new, unique content of ``size_bytes`` bytes."""
         self._written += 1
         return content_of(f"{self.name}#{self._written}", size_bytes)
 
@@ -197,7 +197,7 @@ class ObjectClient:
             raise
 
     def _in_parallel(self, messages: Sequence[object]) -> Generator[Any, Any, list[Any]]:
-        """The answers to requests, several of which are in flight at once. Raises the first error."""
+        """Send the requests with limited concurrency, and return their answers in order. Raises the first error."""
         answers: list[Any] = [None] * len(messages)
         ended, waiting, left = CallEvent(self._sim), iter(enumerate(messages)), len(messages)
 
@@ -273,7 +273,7 @@ class ObjectClient:
     def copy(
         self, source: tuple[str, str], bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        """Write an object with the content of another, ``source``, given by its bucket and name."""
+        """Copy the object ``source``, given as (bucket, name), to ``key`` in ``bucket``."""
         requested = m.CopyObject(bucket, key, *source, version, conditions)
         info: m.ObjectInfo = yield from self._operation("copy", bucket, self.query(requested))
         return info
@@ -283,7 +283,7 @@ class ObjectClient:
         yield from self._operation("delete", bucket, self.query(m.DeleteObject(bucket, key, version, conditions)))
 
     def delete_many(self, bucket: str, keys: Iterable[str]) -> Generator[Any, Any, tuple[str, ...]]:
-        """Delete up to 1,000 objects; for each an error code, empty if it is deleted."""
+        """Delete up to 1,000 objects; return an error code for each, which is empty on success."""
         requested = m.DeleteObjects(bucket, tuple(keys))
         deleted: m.ObjectsDeleted = yield from self._operation("delete-many", bucket, self.query(requested))
         return deleted.errors
@@ -319,7 +319,7 @@ class ObjectClient:
     def upload_part(
         self, bucket: str, key: str, upload: str, number: int, content: Content
     ) -> Generator[Any, Any, m.PartInfo]:
-        """Upload a part, in place of one with the same number."""
+        """Upload a part, replacing any existing part with the same number."""
         steps = self.query(m.UploadPart(bucket, key, upload, number, content))
         part: m.PartInfo = yield from self._operation("upload-part", bucket, steps, size_of(content))
         return part
@@ -332,7 +332,7 @@ class ObjectClient:
         parts: Iterable[m.PartInfo],
         conditions: m.Conditions | None = None,
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        """Make the object of these parts."""
+        """Complete a multipart upload by assembling the given parts into the object."""
         named = tuple([(part.number, part.etag) for part in parts])
         steps = self.query(m.CompleteUpload(bucket, key, upload, named, conditions))
         info: m.ObjectInfo = yield from self._operation("complete-upload", bucket, steps)
@@ -343,7 +343,7 @@ class ObjectClient:
         yield from self._operation("abort-upload", bucket, self.query(m.AbortUpload(bucket, key, upload)))
 
     def list_parts(self, bucket: str, key: str, upload: str) -> Generator[Any, Any, tuple[m.PartInfo, ...]]:
-        """The parts of an upload by number."""
+        """Return the parts of an upload, sorted by part number."""
         listed: m.PartsListed = yield from self._operation(
             "list-parts", bucket, self.query(m.ListParts(bucket, key, upload))
         )

@@ -34,7 +34,7 @@ _AT_ONCE = 100
 
 
 class Collector:
-    """Garbage collector in one incarnation of a server. ``pangu``: a client for transfers in the background."""
+    """The garbage collector of one incarnation of a server. ``pangu``: the client for background transfers."""
 
     def __init__(
         self,
@@ -59,7 +59,7 @@ class Collector:
         space.rewrite = self.rewrite
 
     def work(self, first_ns: int) -> Steps:
-        """Poll for notes that are due."""
+        """Periodically finish the work of overdue intent log entries, starting after ``first_ns``."""
         yield self._sim.timeout(first_ns)
         while True:
             # Work that fails is retried in the next pass.
@@ -74,7 +74,7 @@ class Collector:
                 self._sim.emit(LeftoverCollected(what))
 
     def _finish(self, what: str, key: RowKey, upload: str) -> Generator[Any, Any, bool]:
-        """Finish the work of one note; False if it is too early."""
+        """Finish the work of one intent log entry; return False if it is too early to do so."""
         if what == upload:
             return (yield from self._uploads.collect(key, upload))
         if file_in(what):
@@ -88,7 +88,10 @@ class Collector:
         return True
 
     def _is_named(self, path: str, key: RowKey, upload: str) -> Generator[Any, Any, bool]:
-        """Whether a file belongs to an object, or to an upload, whose parts become an object's before it ends."""
+        """Return whether the object ``key``, or its multipart upload, references the file ``path``.
+
+        The upload is checked first, because its parts pass to the object before the upload ends.
+        """
         if upload:
             parts = yield from self._uploads.pieces(key, upload)
             if any(piece.file == path for piece in parts):
@@ -99,7 +102,10 @@ class Collector:
     # Shared files
 
     def _count_again(self, note: str) -> Generator[Any, Any, bool]:
-        """Recount a shared file: a server died before it had persisted its count of deleted bytes."""
+        """Recount a shared file's deleted bytes after a server died without persisting its count.
+
+        Return False if the file is not full yet or is being compacted.
+        """
         path = file_in(note)
         row: Any = yield from self._index.tables.get(FILES, (path,))
         if row is not None and not (row["size"] and (yield from self._intents.claim(path))):
@@ -163,7 +169,7 @@ class Collector:
         return records
 
     def _living(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[Living]]:
-        """The records of a shared file that belong to objects."""
+        """Return the live records of a shared file: those that objects still reference."""
         reported: dict[int, tuple[Content, RowKey]] = {}
         offset_bytes = 0
         for record in records:

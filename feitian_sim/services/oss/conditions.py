@@ -1,4 +1,4 @@
-"""Conditional requests: what must hold of an object, or nothing is done. Pure (RFC 9110, section 13)."""
+"""Precondition checks for conditional requests (RFC 9110, section 13). Pure."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.services.oss.object_rows import Version
 
 
 def check_to_write(conditions: Conditions | None, current: Version | None) -> None:
-    """Raises :class:`OssError` if an object may not be written. ``current``: its newest version, if it exists."""
+    """Raise :class:`OssError` if a write's preconditions fail. ``current``: the newest version, if any."""
     if conditions is None:
         return
     is_another = conditions.if_match and not _matches(conditions.if_match, current)
@@ -17,7 +17,7 @@ def check_to_write(conditions: Conditions | None, current: Version | None) -> No
 
 
 def check_to_read(conditions: Conditions | None, found: Version) -> None:
-    """Raises :class:`OssError` if an object may not be read, or if the client has it already."""
+    """Raise :class:`OssError` if a read's preconditions fail, or if the client's copy is up to date."""
     if conditions is None:
         return
     unmodified_since_ns, modified_since_ns = conditions.if_unmodified_since_ns, conditions.if_modified_since_ns

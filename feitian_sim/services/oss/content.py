@@ -1,10 +1,10 @@
-"""Content of objects: runs of bytes that represent what clients wrote.
+"""Symbolic content of objects: runs of bytes that stand for the data that clients wrote.
 
-A client describes its bytes only as those of some source, such as ``photos-3#17``. What is stored, copied, sliced and
-concatenated is runs of such sources. So two contents are equal exactly when the bytes would be.
+No real bytes are stored. A *run* is a byte range of a named source, such as ``photos-3#17``, and content is stored,
+copied, sliced and concatenated as a sequence of runs. So two contents are equal exactly when the real bytes would be.
 
-In files of Pangu a content is cut into blocks. Each is a record that lists its runs, and what a read returns is decoded
-from the records that a replica has sent.
+In Pangu files, content is split into blocks. Each block is a record that lists its runs, and the result of a read is
+decoded from the records that a replica has sent.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from feitian_sim.kernel import record
 
 @record
 class Run:
-    """Run of bytes: those of a source from ``start_bytes`` on."""
+    """A range of ``size_bytes`` bytes of a named source, starting at offset ``start_bytes``."""
 
     source: str
     start_bytes: int
@@ -41,7 +41,7 @@ def size_of(content: Content) -> int:
 
 
 def joined(contents: Iterable[Content]) -> Content:
-    """Concatenation of contents. Runs that continue each other become one."""
+    """Concatenate contents, merging adjacent runs that are contiguous in the same source."""
     runs: list[Run] = []
     for content in contents:
         for run in content:
@@ -70,7 +70,7 @@ def etag_of(content: Content) -> str:
 
 
 def etag_of_parts(etags: Sequence[str]) -> str:
-    """The entity tag of an object that was uploaded in parts: a hash of theirs, and how many they are."""
+    """Return the entity tag of a multipart object: a hash of the parts' tags, followed by the part count."""
     return f"{_hash(''.join(etags))}-{len(etags)}"
 
 
@@ -79,7 +79,10 @@ def _hash(text: str) -> str:
 
 
 def to_records(content: Content, block_bytes: int, note: Sequence[object] = ()) -> list[tuple[int, bytes]]:
-    """The records of a content: the size and value of each. ``note``: extra fields stored in each record."""
+    """Split content into blocks, and return a (size, encoded value) record for each block.
+
+    ``note``: extra fields stored in each record.
+    """
     size_bytes = size_of(content)
     records = []
     for start in range(0, size_bytes, block_bytes):
@@ -90,6 +93,6 @@ def to_records(content: Content, block_bytes: int, note: Sequence[object] = ()) 
 
 
 def from_record(value: bytes) -> tuple[Content, list[Any]]:
-    """The content of a record, and its note."""
+    """Decode a record into its content and the extra fields stored with it."""
     runs, *note = msgpack.unpackb(value)
     return tuple([Run(*run) for run in runs]), note

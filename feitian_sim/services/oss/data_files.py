@@ -47,7 +47,7 @@ class SharedFile:
 
 @record
 class Written:
-    """Durable bytes that the index must reference before ``until_ns``, or they are abandoned."""
+    """Data written durably to Pangu. The index must reference it before ``until_ns``, or it is abandoned."""
 
     pieces: tuple[Piece, ...]
     until_ns: int
@@ -55,9 +55,9 @@ class Written:
 
 
 class DataFiles:
-    """Data files of one incarnation of a server. ``name``: no other incarnation of any server has it.
+    """Writes and reads object data in Pangu for one incarnation of a server.
 
-    ``index_timeout_ns``: how long a write to the index may take.
+    ``name``: unique among all incarnations of all servers. ``index_timeout_ns``: how long a write to the index may take.
     """
 
     def __init__(
@@ -108,7 +108,7 @@ class DataFiles:
         return Written(pieces, until_ns, shared)
 
     def copy(self, pieces: Sequence[Piece], key: RowKey) -> Generator[Any, Any, Written]:
-        """Make files with the bytes of these, for the object with this key. Nothing is copied but the names of chunks."""
+        """Clone the pieces' files for the object ``key`` with Pangu snapshots, which copy only chunk references."""
         copied, until_ns = [], self._sim.now + 2 * self._timeout_ns
         for piece in pieces:
             path = self._new_path("objects")
@@ -137,9 +137,9 @@ class DataFiles:
     def name(
         self, written: Written, naming: Callable[[], Generator[Any, Any, bool | None]]
     ) -> Generator[Any, Any, bool | None]:
-        """Run ``naming()``, which adds the written bytes to the index.
+        """Commit written data to the index by running ``naming()``, and release the data if it is not committed.
 
-        It returns whether the index references them, or None if that is unknown.
+        Return the result of ``naming()``: whether the index references the data, or None if that is unknown.
         """
         if self._sim.now >= written.until_ns:
             self._settle(written, is_named=False)
@@ -198,7 +198,7 @@ class DataFiles:
             shared.waiting.arrived(None)
 
     def _close(self, shared: SharedFile) -> None:
-        """Stop appending to a shared file; it is closed once all its records are settled."""
+        """Stop appending to a shared file, and close it once the index updates for all its records have ended."""
         if self._shared is shared:
             self._shared = None
             self._intents.run(self._seal(shared))
@@ -217,7 +217,7 @@ class DataFiles:
     # Reading
 
     def read(self, pieces: Sequence[Piece], start_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
-        """Read an object from ``start_bytes`` up to ``end_bytes``, as the replicas have it."""
+        """Read an object's bytes from ``start_bytes`` up to ``end_bytes`` from the replicas in Pangu."""
         found: list[Content] = []
         at = 0
         for piece in pieces:

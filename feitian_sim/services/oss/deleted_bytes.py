@@ -37,18 +37,21 @@ class Count:
 
 
 def note_of(file: str, stamp: str) -> str:
-    """The name of a note about bytes that are not counted yet."""
+    """Return the name of the intent log entry that marks a file as having uncounted deleted bytes."""
     return f"{file} {stamp}"
 
 
 def file_in(note: str) -> str:
-    """The file in such a name; empty if it is the name of another note."""
+    """Return the file path from a name built by :func:`note_of`; empty for any other intent log entry."""
     file, separator, _ = note.partition(" ")
     return file if separator else ""
 
 
 class DeletedBytes:
-    """Counts of deleted bytes in one incarnation of a server. ``on_change(file)``: done when its row has changed."""
+    """Batches the counts of deleted bytes in shared files, for one incarnation of a server.
+
+    ``on_change(file)``: runs after a file's row has been updated.
+    """
 
     def __init__(
         self, sim: Simulation, index: Index, intents: IntentLog, every_ns: int, on_change: Callable[[str], Steps]
@@ -62,7 +65,10 @@ class DeletedBytes:
         self._is_waiting = False
 
     def expect(self, pieces: Iterable[Piece]) -> Generator[Any, Any, list[Count]]:
-        """Prepare for a possible deletion of these pieces. Pass the counts to :meth:`settle` afterwards."""
+        """Write intent log entries before these pieces may be deleted, and return their files' counters.
+
+        Pass the counters to :meth:`settle` afterwards.
+        """
         expected = []
         for file in dict.fromkeys([piece.file for piece in pieces if piece.shared]):
             count = self._counts.get(file)
@@ -104,7 +110,7 @@ class DeletedBytes:
                 self._counts[piece.file].size_bytes += piece.size_bytes
 
     def settle(self, counts: Iterable[Count], *, is_certain: bool = True) -> None:
-        """Release the counts of :meth:`expect`. ``is_certain``: whether the outcome of the change is known."""
+        """Release the counters from :meth:`expect`. ``is_certain``: whether the outcome of the change is known."""
         for count in counts:
             count.users -= 1
             count.is_certain &= is_certain
@@ -127,7 +133,7 @@ class DeletedBytes:
         yield from self._on_change(file)
 
     def write(self, file: str, deleted_bytes: int, size_bytes: int = 0) -> Steps:
-        """Add deleted bytes to those in a file's row. ``size_bytes``: the file is full and has this size."""
+        """Add ``deleted_bytes`` to the count in a file's row. A nonzero ``size_bytes`` records its final size."""
         while deleted_bytes or size_bytes:
             row: Any = yield from self._index.tables.get(FILES, (file,))
             if row is None:

@@ -41,7 +41,7 @@ class ErrorsCounted(Fact):
 
 @fact("oss.space", canonical=False)
 class SpaceSampled(Fact):
-    """Bytes in the files of the object store, without their replicas, and those of them that belong to objects."""
+    """A sample of space usage: the bytes in OSS files (without replicas), and the bytes of live objects."""
 
     stored_bytes: int
     living_bytes: int
@@ -49,7 +49,7 @@ class SpaceSampled(Fact):
 
 @fact("oss.file_rewritten")
 class FileRewritten(Fact):
-    """A shared file was rewritten and deleted, since little of it belonged to objects."""
+    """A shared file with little live data was compacted: its live data was moved and the file deleted."""
 
     file: str
     size_bytes: int
@@ -58,14 +58,17 @@ class FileRewritten(Fact):
 
 @fact("oss.collected")
 class LeftoverCollected(Fact):
-    """A server has cleaned up a file or an upload that another one abandoned."""
+    """A server has cleaned up a file or an upload that another server abandoned."""
 
     what: str
 
 
 @fact("oss.object_read", canonical=False, detail=True)
 class ObjectRead(Fact):
-    """A server has read the files of an object, or has missed one although the object's row has not changed."""
+    """A server has read an object's files.
+
+    ``is_whole``: False if a file was missing although the object's row in the index had not changed.
+    """
 
     bucket: str
     key: str

@@ -46,7 +46,7 @@ CLOSED_NS = 2 * MINUTE
 
 @record
 class Bucket:
-    """A bucket as a server has read it. ``id``: a bucket of the same name that is created later has another one."""
+    """A bucket's metadata as read by a server. ``id`` distinguishes it from later buckets of the same name."""
 
     name: str
     id: str
@@ -59,10 +59,10 @@ class Bucket:
 
 @record
 class Change:
-    """A change of an object.
+    """An object's row before and after a change.
 
-    ``is_own``: it was applied exactly as given here; otherwise another server may have applied it, or it was overwritten
-    already.
+    ``is_own``: whether this server applied the change exactly as given. If False, another server may have applied it, or
+    it has already been overwritten.
     """
 
     before: ObjectRow
@@ -78,7 +78,7 @@ def bucket_of(name: str, row: Row, read_ns: int) -> Bucket:
 
 
 class Index:
-    """The index for one incarnation of a server. ``name``: no other incarnation of any server has it."""
+    """Access to the index for one incarnation of a server. ``name``: unique among all server incarnations."""
 
     def __init__(self, sim: Simulation, tables: TableClient, name: str, remember_buckets_ns: int) -> None:
         self._sim = sim
@@ -96,7 +96,7 @@ class Index:
     # Buckets
 
     def bucket(self, name: str, *, fresh: bool = False) -> Generator[Any, Any, Bucket]:
-        """A bucket. Raises :class:`OssError` if there is none. ``fresh``: bypass the cache."""
+        """Look up a bucket; raise :class:`OssError` if it does not exist. ``fresh``: bypass the cache."""
         known = self._buckets.get(name)
         if known is not None and not fresh and self._sim.now - known.read_ns < self._remember_ns:
             return known
@@ -110,7 +110,7 @@ class Index:
         return bucket
 
     def bucket_to_write(self, name: str) -> Generator[Any, Any, Bucket]:
-        """A bucket to which something will be written. Raises :class:`OssError` if it is being deleted."""
+        """Look up a bucket for a write. Raises :class:`OssError` if the bucket is being deleted."""
         bucket = yield from self.bucket(name)
         if self._sim.now < bucket.closed_until_ns:
             bucket = yield from self.bucket(name, fresh=True)
@@ -134,13 +134,13 @@ class Index:
         return True
 
     def close_bucket(self, bucket: Bucket, until_ns: int) -> Steps:
-        """Start to delete a bucket: when this returns, no server writes to it any more."""
+        """Close a bucket to writes before its deletion, and wait until every server has stopped writing."""
         if self._sim.now < bucket.closed_until_ns:
             raise OssError(OPERATION_ABORTED, f"bucket {bucket.name} is being deleted")
         yield from self.change_bucket(bucket, {"closed_until": until_ns})
 
     def change_bucket(self, bucket: Bucket, cells: Row) -> Steps:
-        """Change a bucket, and wait until every server knows it."""
+        """Update a bucket's row, and wait until every server's cached copy has expired."""
         same = Condition(equals=(("id", bucket.id),))
         try:
             yield from self.tables.update(BUCKETS, (bucket.name,), cells, condition=same)
@@ -212,7 +212,7 @@ class Index:
                 return Change(before, after, is_done or (yield from self.object(key)).stamp == after.stamp)
 
     def _was_done(self, key: RowKey, request: str) -> Generator[Any, Any, bool]:
-        """Whether a server has made the change of a request; if not, none will."""
+        """Return whether a request's change was already applied; if not, prevent any server from applying it."""
         never = RowWrite("update", key, {}, condition=Condition(equals=((STAMP, ""),)))
         try:
             yield from self.tables.write_once(OBJECTS, never, request, final=True)
@@ -234,6 +234,6 @@ class Index:
 
 
 def key_in(bucket: Bucket, name: str) -> RowKey:
-    """The key of an object's row. Raises :class:`OssError` for a name that no object can have."""
+    """Return the key of an object's index row. Raises :class:`OssError` if the object name is invalid."""
     check_object_name(name)
     return row_key(path_of(bucket.id, name))

@@ -1,7 +1,7 @@
-"""Intent log: notes in a table of a server's unfinished work, so that others finish it if the server dies.
+"""Intent log: a table of notes about servers' unfinished work, so that others finish it after a crash.
 
 A file has a note from before it is written until the index references it, and from before the index drops it until it is
-deleted. An upload has one until it is completed or aborted. Overdue notes are handled by the :mod:`.collector`.
+deleted. An upload has a note until it is completed or aborted. Overdue notes are handled by the :mod:`.collector`.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ NOBODY: RowKey = (b"", b"")
 
 
 class IntentLog:
-    """Intent log of one incarnation of a server. What it does in the background belongs to ``owner``."""
+    """The intent log as used by one incarnation of a server. Background work runs under ``owner``."""
 
     def __init__(self, sim: Simulation, owner: Owner, index: Index, config: SpaceConfig) -> None:
         self._sim = sim
@@ -34,13 +34,13 @@ class IntentLog:
         self._due_ns: dict[str, int] = {}
 
     def write(self, what: str, key: RowKey, upload: str = "", *, within_ns: int | None = None) -> Steps:
-        """Note a file or an upload with the key of its object, or anything else."""
+        """Write an intent entry for ``what``, such as a file or an upload, with the ``key`` of its object."""
         due_ns = self._sim.now + (within_ns or self._config.collect_after)
         yield from self._tables.put(UNFINISHED, (what,), _row(key, upload, due_ns))
         self._due_ns[what] = due_ns
 
     def write_many(self, names: Sequence[str], key: RowKey) -> Steps:
-        """Note files that the index may stop referencing."""
+        """Write intent entries for files that the index may be about to stop referencing."""
         row = _row(key, "", self._sim.now + self._config.collect_after)
         writes = [RowWrite("put", (what,), row) for what in names]
         for first in range(0, len(writes), MAX_ROWS_WRITTEN):
@@ -49,7 +49,7 @@ class IntentLog:
                     raise OtsError(code, "files to delete could not be noted")
 
     def claim(self, what: str) -> Generator[Any, Any, bool]:
-        """Write a note unless it exists; returns whether it was written."""
+        """Write an intent entry for ``what`` unless one exists, and return whether it was written."""
         row = _row(NOBODY, "", self._sim.now + self._config.collect_after)
         try:
             yield from self._tables.put(UNFINISHED, (what,), row, Condition(exists=False))
@@ -60,12 +60,12 @@ class IntentLog:
         return True
 
     def remove(self, what: str) -> Steps:
-        """Remove the note of something that is finished."""
+        """Remove the intent entry for ``what``, whose work is finished."""
         self._due_ns.pop(what, None)
         yield from self._tables.delete(UNFINISHED, (what,))
 
     def finished(self, names: Iterable[str]) -> None:
-        """Remove notes in the background. A note that another server has rewritten stays."""
+        """Remove intent entries in the background, except entries that another server has rewritten."""
         for what in names:
             due_ns = self._due_ns.pop(what, None)
             condition = None if due_ns is None else Condition(equals=(("due", due_ns),))
@@ -74,11 +74,11 @@ class IntentLog:
     # Background work
 
     def run(self, steps: Steps) -> Any:
-        """Do something in the background; returns its SimPy process. What fails is left to the collector."""
+        """Run ``steps`` in the background and return the SimPy process. Failed work is left to the collector."""
         return self._owner.process(_forgiven(steps))
 
     def later(self, delay_ns: int, what: Callable[..., object], *args: Any) -> None:
-        """Call something later, unless the process has died."""
+        """Call ``what(*args)`` after ``delay_ns``, unless the process has died by then."""
         self._owner.timer(delay_ns, what, *args)
 
 

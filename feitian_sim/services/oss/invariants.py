@@ -24,7 +24,10 @@ _FOLDER = "/oss/"
 
 
 class ObjectsKeepTheirFiles(Invariant):
-    """OS4: to a client this loss looks like any other error of a server, so its history does not show it."""
+    """OS4: no file is deleted while the index still references it as part of an object.
+
+    Client histories cannot show this loss, because to a client it looks like any other server error.
+    """
 
     id = "OS4"
     name = "oss.no-dangling-objects"
@@ -39,7 +42,7 @@ class ObjectsKeepTheirFiles(Invariant):
 
 
 class DeletedSpaceComesBack(Invariant):
-    """OS3: checked once all buckets are deleted, against the files in the log of Pangu's masters."""
+    """OS3: no OSS file remains after all buckets are deleted; checked against the log of Pangu's masters."""
 
     id = "OS3"
     name = "oss.no-space-leaks"
@@ -83,7 +86,7 @@ class DeletedSpaceComesBack(Invariant):
             self._files[made] = None
 
     def settled(self, now_ns: int) -> bool:
-        """Nothing is left, or a bucket will stay."""
+        """Return whether there is nothing to wait for: no files are left, or a bucket still exists."""
         return bool(self._buckets) or not self._files
 
     def at_end(self, now_ns: int) -> None:
@@ -96,7 +99,7 @@ class DeletedSpaceComesBack(Invariant):
 
 
 class LinearizableObjects(Linearizable):
-    """OS1: linearizability of each object of OSS, also as lists show it."""
+    """OS1: operations on each OSS object are linearizable, including reads of the object through lists."""
 
     id = "OS1"
     name = "oss.linearizable"
@@ -138,7 +141,7 @@ class LinearizableObjects(Linearizable):
                 self.history.fail(operation, now_ns)
 
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
-        """Each object is checked separately."""
+        """Return an operation's history key and argument. Each object has its own key and is checked separately."""
         argument: Any = fact.key if op in ("get", "delete") else (fact.key, fact.argument)
         return f"{fact.load}/{fact.key}", argument
 
@@ -148,7 +151,7 @@ class LinearizableObjects(Linearizable):
 
 
 class ObjectsAreServedAgain(AnsweredAgain):
-    """OS2: NW15 for the objects of OSS."""
+    """OS2: with a healthy core, every operation on objects ends with a known outcome (NW15 for OSS)."""
 
     id = "OS2"
     name = "oss.available"

@@ -24,7 +24,7 @@ _OSS_HEADER_BYTES = PutObject("", "", (), None).wire_bytes
 
 
 def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
-    """The objects that are preloaded for loads are possible."""
+    """Check that loads have valid bucket names, and that their preloaded objects fit on disk and in memory."""
     pangu, cluster = draft.config(PanguConfig), draft.cluster
     if pangu is None or not draft.is_valid(("pangu", "replicas"), ("cluster",)):
         return
@@ -56,7 +56,10 @@ def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def initial_data_fits(draft: LintContext) -> Iterator[Problem]:
-    """The disks hold the dataset, the objects of loads and the images together; other checks take each alone."""
+    """Check that the dataset, the loads' objects and the images fit on the disks together.
+
+    Other checks consider each of them alone.
+    """
     pangu = draft.config(PanguConfig)
     if pangu is None or not draft.is_valid(("pangu",), ("cluster",), ("ecs",)):
         return
@@ -105,7 +108,7 @@ def _of_object_load(draft: LintContext, path: KeyPath, load: Any) -> Iterator[Si
 
 
 def upload_limits(draft: LintContext, path: KeyPath, what: str, size: int | Distribution | None) -> Iterator[SizeLimit]:
-    """The limits of objects, which a client sends in parts of ``oss.client.part``."""
+    """Yield the size limits for objects that a client uploads in parts of ``oss.client.part``."""
     oss = draft.config(OssConfig)
     assert oss is not None
     part_bytes = oss.client.part

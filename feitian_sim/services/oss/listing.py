@@ -1,7 +1,7 @@
 """Pagination of object lists: which rows of the index a page shows, and where the scan continues. Pure.
 
-With a delimiter, names that have it after the prefix are shown as one *common prefix*, like a folder. The scan then skips
-the folder's contents. It reads few rows at a time where there are folders, and more and more where there are none.
+Names that contain the delimiter after the prefix are grouped into one *common prefix*, like a folder, and the scan skips
+the folder's contents. The scan reads small batches where there are folders, and growing batches where there are none.
 """
 
 from __future__ import annotations
@@ -17,7 +17,10 @@ _FEWEST_ROWS = 16
 
 
 class Page:
-    """Page of a list. ``path_of``: the path of a name in the bucket; ``maximum``: entries of the page."""
+    """Builds one page of an object listing from index scans.
+
+    ``path_of``: maps an object name to its path in the index. ``maximum``: the maximum number of entries.
+    """
 
     def __init__(self, path_of: Callable[[str], bytes], prefix: str, delimiter: str, after: str, maximum: int) -> None:
         self._path_of = path_of
@@ -47,11 +50,11 @@ class Page:
 
     @property
     def wanted(self) -> int:
-        """Rows to read next: one more than there is room for shows whether there is another page."""
+        """The number of rows to read next. One extra row is requested to detect whether another page follows."""
         return min(self._maximum - self._entries + 1, self._at_once)
 
     def add(self, rows: Iterable[tuple[RowKey, Iterable[Version]]], *, is_last: bool) -> None:
-        """Add the rows of a scan, each with the versions to show. ``is_last``: there are none behind them."""
+        """Add the rows of a scan, each with the versions to show. ``is_last``: whether no more rows follow."""
         self._at_once *= 4
         for key, versions in rows:
             path = b"".join(key)
@@ -79,7 +82,7 @@ class Page:
             self.low = self.high
 
     def _folder_of(self, name: str) -> str:
-        """The common prefix as which a name is shown; empty if it is shown itself."""
+        """Return the common prefix under which a name is grouped, or an empty string if it is listed directly."""
         if not self._delimiter or not name.startswith(self._prefix):
             return ""
         place = name.find(self._delimiter, len(self._prefix))
@@ -89,7 +92,7 @@ class Page:
         self.low = max(self.low, behind(path) if is_folder else path + b"\0")
 
     def listed(self) -> ObjectsListed:
-        """The page."""
+        """Return the finished page as a reply message."""
         return ObjectsListed(tuple(self._objects), tuple(self._prefixes), self._last if self._is_cut else "")
 
 
@@ -101,6 +104,6 @@ def info_of(name: str, version: Version, *, is_latest: bool = True) -> ObjectInf
 
 
 def scan_key(path: bytes) -> tuple[bytes, ...]:
-    """A path as the bound of a scan."""
+    """Convert an index path to a key for use as the bound of a table scan."""
     first, rest = row_key(path)
     return (first, rest) if rest else (first,)

@@ -15,7 +15,10 @@ MAX_PARTS = 10_000
 
 @record
 class Conditions:
-    """Preconditions of a request: if one fails, nothing is done. Entity tags; ``*`` matches any object."""
+    """Preconditions of a request; if one fails, the request has no effect.
+
+    ``if_match`` and ``if_none_match`` are entity tags, where ``*`` matches any object.
+    """
 
     #: The object must be this one.
     if_match: str = ""
@@ -48,7 +51,7 @@ class DeleteBucket:
 
 @record
 class SetVersioning:
-    """Client to server: keep the versions of the bucket's objects from now on, or keep no more."""
+    """Client to server: enable or suspend versioning for a bucket."""
 
     bucket: str
     versioning: Versioning
@@ -70,7 +73,7 @@ class BucketInfo:
 
 @record
 class BucketsListed:
-    """The buckets by name."""
+    """Answer to :class:`ListBuckets`: the buckets, sorted by name."""
 
     buckets: tuple[BucketInfo, ...]
 
@@ -206,7 +209,8 @@ class CopyObject:
 class ListObjects:
     """Client to server: list at most ``maximum`` objects whose names start with ``prefix`` and follow ``after``.
 
-    Names that have the ``delimiter`` after the prefix are shown as one common prefix, which ends with it.
+    Names that contain the ``delimiter`` after the prefix are grouped into one common prefix, which ends with the
+    delimiter.
     """
 
     bucket: str
@@ -218,7 +222,10 @@ class ListObjects:
 
 @record
 class ListVersions:
-    """Client to server: as :class:`ListObjects`, with all versions of each object. ``most`` counts objects."""
+    """Client to server: list like :class:`ListObjects`, but with all versions of each object.
+
+    ``maximum`` counts objects, not versions.
+    """
 
     bucket: str
     prefix: str = ""
@@ -228,7 +235,10 @@ class ListVersions:
 
 @record
 class ObjectsListed:
-    """Objects and common prefixes by name. ``next``: the ``after`` of the next page; empty if this is the last."""
+    """One page of objects and common prefixes, sorted by name.
+
+    ``next``: the value to pass as ``after`` for the next page; empty on the last page.
+    """
 
     objects: tuple[ObjectInfo, ...]
     prefixes: tuple[str, ...]
@@ -256,14 +266,14 @@ class InitiateUpload:
 
 @record
 class UploadInitiated:
-    """Answer to :class:`InitiateUpload`: the id of the upload, which its other requests name."""
+    """Answer to :class:`InitiateUpload`: the upload id to use in later requests."""
 
     upload: str
 
 
 @record
 class UploadPart:
-    """Client to server: upload a part. One with the same number is replaced."""
+    """Client to server: upload a part, replacing any existing part with the same number."""
 
     bucket: str
     key: str
@@ -288,7 +298,7 @@ class PartInfo:
 
 @record
 class CompleteUpload:
-    """Client to server: make the object of these parts (number and entity tag), in the order of their numbers."""
+    """Client to server: assemble the object from ``parts``, (number, entity tag) pairs in ascending order."""
 
     bucket: str
     key: str
@@ -324,7 +334,7 @@ class ListParts:
 
 @record
 class PartsListed:
-    """The parts by number."""
+    """Answer to :class:`ListParts`: the parts, sorted by part number."""
 
     parts: tuple[PartInfo, ...]
 
@@ -354,7 +364,7 @@ class UploadInfo:
 
 @record
 class UploadsListed:
-    """The uploads by the names of their objects."""
+    """Answer to :class:`ListUploads`: the uploads, sorted by object name."""
 
     uploads: tuple[UploadInfo, ...]
 

@@ -1,8 +1,8 @@
-"""Names of buckets and objects: their rules, and the keys that objects have in the index. Pure.
+"""Naming rules for buckets and objects, and the keys of objects in the index. Pure.
 
-The rows of the index are in the order of the objects' names, since a list shows them so. The limit of a key column of
-OTS is 1 KiB, and an object's name may take 1,023 bytes beside its bucket. So a *path*, which is the number of the bucket,
-a ``/`` and the object's name, is cut into two columns. That changes nothing in its order.
+Index rows are sorted by object name, the order in which lists return them. An object's *path* is the bucket's id, a ``/``
+and the object's name. An OTS key column holds at most 1 KiB, while the name alone may take 1,023 bytes. So the path is
+split into two columns, which preserves the sort order.
 
 Source of the rules: Alibaba Cloud, Object Storage Service, "Terms" (alibabacloud.com/help/doc-detail/31827.html).
 """
@@ -22,7 +22,7 @@ _FIRST_COLUMN_BYTES = 1000
 
 
 def check_bucket_name(name: str) -> None:
-    """Raises :class:`OssError` for a name that no bucket can have."""
+    """Raise :class:`OssError` if the bucket name is invalid."""
     if _BUCKET.fullmatch(name) is None:
         raise OssError(
             INVALID_BUCKET_NAME,
@@ -31,7 +31,7 @@ def check_bucket_name(name: str) -> None:
 
 
 def check_object_name(key: str) -> None:
-    """Raises :class:`OssError` for a name that no object can have."""
+    """Raise :class:`OssError` if the object name is invalid."""
     if not 1 <= len(key.encode()) <= _LONGEST_KEY_BYTES or key[0] in "/\\":
         raise OssError(
             INVALID_OBJECT_NAME,
@@ -45,7 +45,7 @@ def path_of(bucket_id: str, key: str) -> bytes:
 
 
 def row_key(path: bytes) -> RowKey:
-    """The key of a path in the index."""
+    """Split a path into the two key columns of the index."""
     return path[:_FIRST_COLUMN_BYTES], path[_FIRST_COLUMN_BYTES:]
 
 

@@ -1,12 +1,12 @@
-"""Rows of the index: what it knows of one object, and how writes and deletions change that. Pure.
+"""Rows of the index: the metadata of one object, and how writes and deletions change it. Pure.
 
-A row has all versions of an object. So a change of the object is a change of one row, and takes effect whole or not at
-all. The cell ``current`` is the newest version, the others have cells of their own, and ``stamp`` names the last write.
-A server writes a row on condition that the stamp is still the one that it has read.
+A row holds all versions of an object, so every change of the object is an atomic change of one row. The cell ``current``
+is the newest version, older versions have their own cells, and ``stamp`` identifies the last write. A server writes a row
+only if the stamp is unchanged since the server read it.
 
-In a bucket without versions an object has one version, whose id is ``null``. In a bucket with versions every write adds
-one, and a deletion adds a *delete marker*. Where versions are suspended, a write replaces the version ``null`` and keeps
-the others.
+Without versioning, an object has one version, whose id is ``null``. With versioning, every write adds a version, and a
+deletion adds a *delete marker*. While versioning is suspended, a write replaces the version ``null`` and keeps the
+others.
 """
 
 from __future__ import annotations
@@ -31,10 +31,10 @@ CURRENT, STAMP = "current", "stamp"
 
 @record
 class Piece:
-    """Piece of an object: bytes in a file of Pangu, in records of ``block_bytes``, of which the last may be shorter.
+    """A piece of an object: a byte range in a Pangu file, stored as records of ``block_bytes``.
 
-    ``shared``: the file has bytes of other objects too. ``source``: for preloaded bytes, which are not in records, the
-    source of their content at the same offset; empty for bytes that were written.
+    The last record may be shorter. ``shared``: whether the file also holds other objects. ``source``: empty for written
+    data. Preloaded data has no records, so ``source`` names the content source, which is read at the same offset.
     """
 
     file: str
@@ -68,7 +68,7 @@ class Version:
 
 @record
 class ObjectRow:
-    """An object in the index: its versions, the newest first. It has none when there is no row."""
+    """An object's row in the index: its versions, newest first. There are no versions if the row is missing."""
 
     versions: tuple[Version, ...] = ()
     stamp: str = ""
@@ -83,27 +83,27 @@ class ObjectRow:
         return next((version for version in self.versions if version.id == version_id), None)
 
     def made_by(self, origin: str) -> Version | None:
-        """The version that a request or an upload has made."""
+        """Return the version created by the request or upload ``origin``, or None."""
         return next((version for version in self.versions if version.origin == origin), None)
 
     @property
     def pieces(self) -> tuple[Piece, ...]:
-        """Where the bytes of all versions are."""
+        """The storage locations of the data of all versions."""
         return tuple([piece for version in self.versions for piece in version.pieces])
 
     def added(self, version: Version) -> ObjectRow:
-        """The object after a version was written, in place of one with the same id."""
+        """Return a copy of the row with ``version`` as the newest, replacing any version with the same id."""
         sequence = self.versions[0].sequence + 1 if self.versions else 1
         others = tuple([other for other in self.versions if other.id != version.id])
         return ObjectRow((replace(version, sequence=sequence), *others))
 
     def without(self, origin: str) -> ObjectRow:
-        """The object without the version of this origin."""
+        """Return the row without the version that the request or upload ``origin`` created."""
         left = tuple([version for version in self.versions if version.origin != origin])
         return self if len(left) == len(self.versions) else ObjectRow(left)
 
     def moved(self, piece: Piece, to: tuple[Piece, ...]) -> ObjectRow:
-        """The object with the bytes of a piece in another place."""
+        """Return a copy of the row in which ``piece`` is replaced by the pieces ``to``."""
 
         def pieces(version: Version) -> tuple[Piece, ...]:
             return tuple([new for old in version.pieces for new in (to if old == piece else (old,))])
@@ -112,7 +112,7 @@ class ObjectRow:
 
 
 def given_up(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ...]:
-    """The pieces that an object has no more after a change."""
+    """Return the pieces that ``before`` references and ``after`` no longer does."""
     kept = dict.fromkeys(after.pieces)
     return tuple([piece for piece in before.pieces if piece not in kept])
 
@@ -126,7 +126,7 @@ def row_of(row: Row | None) -> ObjectRow:
 
 
 def change_of(before: ObjectRow, after: ObjectRow) -> tuple[dict[str, Cell], tuple[str, ...]]:
-    """The cells to set and to drop so that the row describes ``after``, which has versions."""
+    """Return the cells to set and to drop to turn ``before`` into ``after``, which must have versions."""
     old, new = _cells(before), _cells(after)
     return {name: cell for name, cell in new.items() if old.get(name) != cell}, tuple(
         [column for column in old if column not in new]

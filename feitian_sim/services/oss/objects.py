@@ -64,7 +64,7 @@ class Objects:
         return info_of(requested.key, (yield from self.publish(bucket, key, written, new, requested.conditions)))
 
     def new_version(self, bucket: Bucket, origin: str, etag: str, size_bytes: int, pieces: tuple[Piece, ...]) -> Version:
-        """A version of an object that is written now. ``origin``: the request or the upload that makes it."""
+        """Build a new object version with the current time. ``origin``: the request or upload that creates it."""
         origin = origin or self._index.new_stamp()
         version_id = origin if bucket.versioning == "Enabled" else NULL
         return Version(version_id, self._sim.now, etag, size_bytes, pieces, origin=origin)
@@ -72,9 +72,9 @@ class Objects:
     def publish(
         self, bucket: Bucket, key: RowKey, written: Written, new: Version, conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, Version]:
-        """Make the written bytes the newest version of an object.
+        """Commit the written data as the newest version of an object.
 
-        Returns that version, or the one that an earlier attempt of the same request made.
+        Return that version, or the version that an earlier attempt of the same request created.
         """
         made = new
 
@@ -140,7 +140,7 @@ class Objects:
         return m.Done()
 
     def delete_many(self, requested: m.DeleteObjects) -> Generator[Any, Any, m.ObjectsDeleted]:
-        """Delete objects, each by itself."""
+        """Delete several objects independently, and return an error code for each."""
         if not 1 <= len(requested.keys) <= MAX_DELETED:
             raise OssError(INVALID_ARGUMENT, f"1 to {MAX_DELETED} objects are deleted at once, not {len(requested.keys)}")
         errors = [INTERNAL_ERROR] * len(requested.keys)
@@ -174,7 +174,7 @@ class Objects:
         return got
 
     def _use(self, requested: m.GetObject, use: Callable[[Version], Steps]) -> Steps:
-        """Use the bytes of an object; retry if they were deleted or moved meanwhile."""
+        """Run ``use`` on the requested version; retry if the object's data was deleted or moved meanwhile."""
         bucket = yield from self._index.bucket(requested.bucket)
         key = key_in(bucket, requested.key)
         found = yield from self._index.object(key)
@@ -229,7 +229,7 @@ class Objects:
 
 
 def check_page_size(maximum: int) -> None:
-    """Raises :class:`OssError` for a number of entries that no page of a list can have."""
+    """Raise :class:`OssError` unless the page size is between 1 and ``MAX_LISTED``."""
     if not 1 <= maximum <= MAX_LISTED:
         raise OssError(INVALID_ARGUMENT, f"a page has 1 to {MAX_LISTED} entries, not {maximum}")
 

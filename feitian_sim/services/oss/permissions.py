@@ -1,7 +1,7 @@
-"""Permissions of OSS: what each request needs, on a bucket or on an object.
+"""Permissions that OSS requests require on buckets and objects.
 
-A bucket is the resource ``oss://cell/<bucket>/``, an object what follows it. So ``oss://cell/photos/**`` covers all
-objects of a bucket, and ``oss://cell/photos/2024/**`` a folder.
+A bucket is the resource ``oss://cell/<bucket>/``, and an object is that prefix followed by its name. So
+``oss://cell/photos/**`` covers all objects of a bucket, and ``oss://cell/photos/2024/**`` covers a folder.
 """
 
 from __future__ import annotations

@@ -66,7 +66,7 @@ class PreloadedObjects:
         self.file_sizes_bytes: Ints = np.concatenate([shared_sizes, part_sizes])
 
     def _lay_out_small(self, objects: Ints) -> Ints:
-        """Assign the objects to the servers in turn, each of which fills shared files. Returns the sizes of these."""
+        """Pack small objects into shared files, round-robin over the servers, and return the file sizes."""
         servers = self._config.servers
         for server in range(min(servers, len(objects))):
             written = objects[server::servers]
@@ -79,7 +79,7 @@ class PreloadedObjects:
         return np.array([self._sizes[members].sum() for members in self._members], dtype=np.int64)
 
     def _lay_out_large(self, objects: Ints) -> Ints:
-        """Give each part of the objects its own file. Returns the sizes of these."""
+        """Assign each part of the large objects its own file, and return the file sizes."""
         sizes, part_bytes = self._sizes[objects], self._config.client.part
         parts = -(-sizes // part_bytes)
         ends = np.cumsum(parts)
@@ -89,7 +89,7 @@ class PreloadedObjects:
         return file_sizes
 
     def tables(self) -> list[ComputedTable]:
-        """The initial rows of the index, for the tables that have any."""
+        """Return the index tables that have initial rows, with those rows computed on demand."""
         tables: tuple[tuple[str, int, Callable[[int], Key], Callable[[int], Row]], ...] = (
             (BUCKETS, len(self.buckets), lambda number: (self.buckets[number].name,), _bucket_row),
             (FILES, len(self._members), lambda number: (self._path(number),), self._file_row),
@@ -146,7 +146,7 @@ class PreloadedObjects:
 
 
 def _bucket_id(number: int) -> str:
-    """Ids ascend with the numbers, so that the objects of all buckets are in index order."""
+    """Return a preloaded bucket's id. Ids sort like the numbers, which keeps all objects in index order."""
     return f"p{number:06}"
 
 

@@ -43,16 +43,16 @@ class Stores(Protocol):
         ...
 
     def table_client(self, endpoint: Endpoint) -> TableClient:
-        """A client of OTS for the process that has this endpoint."""
+        """Create an OTS client for the process that owns ``endpoint``."""
         ...
 
     def pangu_client(self, endpoint: Endpoint, name: str, traffic_class: TrafficClass) -> PanguClient:
-        """A client of Pangu for the process that has this endpoint."""
+        """Create a Pangu client for the process that owns ``endpoint``."""
         ...
 
 
 class OssServer:
-    """Server process of OSS. ``number``: its own among the servers."""
+    """An OSS server process. ``number``: its index among the servers."""
 
     def __init__(
         self,

@@ -94,7 +94,7 @@ class Space:
         return True
 
     def expect(self, key: RowKey, pieces: Iterable[Piece]) -> Steps:
-        """Note the files that will be deleted when the index no longer references them."""
+        """Write intent log entries for the unshared files to delete once the index stops referencing them."""
         yield from self._intents.write_many([piece.file for piece in pieces if not piece.shared], key)
 
     def release(self, pieces: Iterable[Piece]) -> None:
@@ -104,7 +104,7 @@ class Space:
                 self._intents.run(self.delete_file(piece.file))
 
     def delete_file(self, path: str) -> Steps:
-        """Delete a file that no object has, and its note."""
+        """Delete a file that no object references, then remove its intent log entry."""
         try:
             yield from self._pangu.delete(path)
         except PanguRejected as rejected:
@@ -116,7 +116,7 @@ class Space:
     # Shared files
 
     def start_shared(self, path: str) -> Steps:
-        """Note a shared file before it is made."""
+        """Write the intent log entry and the table row for a shared file before the file is created."""
         yield from self._intents.write(path, NOBODY)
         yield from self._index.tables.put(FILES, (path,), {"size": 0, "deleted": 0})
 
@@ -133,7 +133,10 @@ class Space:
         yield from self._deleted.write(path, deleted_bytes, size_bytes)
 
     def check_one(self, path: str) -> Steps:
-        """Rewrite a shared file if little of it is live. A failed check is retried, since it may have no note."""
+        """Compact a full shared file if its share of live data is below the rewrite threshold.
+
+        A failed check is retried, because the file may have no intent log entry that would alert the collector.
+        """
         try:
             row: Any = yield from self._index.tables.get(FILES, (path,))
             if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.rewrite_threshold:

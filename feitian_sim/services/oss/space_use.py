@@ -1,4 +1,4 @@
-"""Use of space, as the simulation itself sees it: bytes in the store's files, and those that belong to objects."""
+"""Space usage as measured by the simulator: the bytes in OSS files, and the bytes of live objects."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ from feitian_sim.services.oss.preload import PreloadedObjects
 
 
 class SpaceUse:
-    """Counter of what all servers write, name and delete. What a server never learns is not counted."""
+    """Counts the bytes that OSS servers write to data files, reference from the index, and delete.
+
+    An operation whose outcome the server never learns is not counted.
+    """
 
     def __init__(self, sim: Simulation, preloaded: PreloadedObjects) -> None:
         self._sim = sim
@@ -22,13 +25,13 @@ class SpaceUse:
         sim.probes.append(self.sample)
 
     def written(self, pieces: Iterable[Piece]) -> None:
-        """Bytes were written."""
+        """Add newly written pieces to the stored bytes."""
         for piece in pieces:
             self._files[piece.file] = self._files.get(piece.file, 0) + piece.size_bytes
             self._stored_bytes += piece.size_bytes
 
     def deleted(self, file: str) -> None:
-        """A file was deleted."""
+        """Subtract a deleted file from the stored bytes."""
         if preloaded_bytes := self.preloaded.file_size_bytes(file):
             # The entry stays, since two servers may both delete the file.
             self._stored_bytes -= self._files.get(file, preloaded_bytes)
@@ -37,7 +40,7 @@ class SpaceUse:
             self._stored_bytes -= self._files.pop(file, 0)
 
     def changed(self, before: ObjectRow, after: ObjectRow) -> None:
-        """An object has changed."""
+        """Update the count of live bytes after an object's row has changed."""
         for state, sign in ((before, -1), (after, 1)):
             self._living_bytes += sign * sum([version.size_bytes for version in state.versions])
 

@@ -1,4 +1,4 @@
-"""OSS in the table of subsystems."""
+"""The entry that registers OSS in the table of subsystems."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 """Multipart uploads: an object in parts, which several processes may upload at once.
 
-An upload is a row of the index with a cell for each part, and each part has a file of its own. When the upload is
-completed, the object takes its parts over without a copy: one write of the object's row makes it appear whole. Before,
-the upload is marked, so that no part can change any more. If the server dies between the two, the client or the collector
-finishes it.
+An upload is a row of the index with a cell for each part, and each part has its own file. Completion takes two steps.
+First the upload is marked, so that its parts can no longer change. Then one write of the object's row adopts the parts
+without copying them, so the object appears atomically. If the server dies between the two steps, the client or the
+collector finishes the work.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ class Upload:
 
     @property
     def pieces(self) -> tuple[Piece, ...]:
-        """Where the parts are."""
+        """The storage locations of the data of all parts."""
         return tuple([piece for part in self.parts.values() for piece in part.pieces])
 
 
@@ -104,7 +104,7 @@ class Uploads:
         return m.UploadInitiated(upload)
 
     def put_part(self, requested: m.UploadPart) -> Generator[Any, Any, m.PartInfo]:
-        """Upload a part, in place of one with the same number."""
+        """Upload a part, replacing any existing part with the same number."""
         if not 1 <= requested.number <= m.MAX_PARTS:
             raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {m.MAX_PARTS}, not {requested.number}")
         bucket = yield from self._index.bucket(requested.bucket)
@@ -131,7 +131,7 @@ class Uploads:
                 return True
 
     def complete(self, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
-        """Make the object of its parts."""
+        """Complete a multipart upload by assembling the requested parts into the object."""
         numbers = [number for number, _ in requested.parts]
         if not numbers:
             raise OssError(INVALID_ARGUMENT, "an object has one part at least")
@@ -185,7 +185,7 @@ class Uploads:
         return info_of(requested.key, version)
 
     def _chosen(self, upload: Upload, requested: m.CompleteUpload) -> list[Version]:
-        """The parts that the object will have."""
+        """Validate the parts named in a completion request, and return them."""
         chosen = []
         for number, etag in requested.parts:
             part = upload.parts.get(number)
@@ -203,7 +203,7 @@ class Uploads:
         return self._objects.new_version(bucket, upload, etag_of_parts([part.etag for part in parts]), size_bytes, pieces)
 
     def end(self, key: RowKey, version: Version) -> Steps:
-        """End the upload of which a version was made, if its row is still there: the other parts are released."""
+        """Remove the completed upload that produced ``version``, if it still exists, and release unused parts."""
         upload = yield from self._find(key, version.origin)
         if upload is not None:
             kept = dict.fromkeys(version.pieces)
@@ -227,7 +227,7 @@ class Uploads:
         yield from self._remove(upload, upload.pieces)
 
     def collect(self, key: RowKey, upload_id: str) -> Generator[Any, Any, bool]:
-        """End an upload that has expired, or whose completion stopped half-way; False if it is too early."""
+        """Clean up an expired upload or an interrupted completion; return False if it is too early to do so."""
         upload = yield from self._find(key, upload_id)
         if upload is None:
             yield from self._intents.remove(upload_id)
@@ -272,7 +272,7 @@ class Uploads:
         return m.UploadsListed(tuple(uploads))
 
     def pieces(self, key: RowKey, upload_id: str) -> Generator[Any, Any, tuple[Piece, ...]]:
-        """Where the parts of an upload are; none if it has ended."""
+        """Return the storage locations of an upload's parts; empty if the upload has ended."""
         upload = yield from self._find(key, upload_id)
         return () if upload is None else upload.pieces
 
@@ -286,14 +286,14 @@ class Uploads:
         return Upload(key, upload_id, row[_STATE], row.get(_SINCE, 0), row.get(_CHANGED), parts)
 
     def _open(self, key: RowKey, upload_id: str) -> Generator[Any, Any, Upload]:
-        """An upload whose parts can change. Raises :class:`OssError` if there is none."""
+        """Return an upload that still accepts parts. Raises :class:`OssError` if there is none."""
         upload = yield from self._find(key, upload_id)
         if upload is None or upload.state:
             raise _no_upload(upload_id)
         return upload
 
     def _write(self, upload: Upload, cells: Row, condition: Condition) -> Generator[Any, Any, bool]:
-        """Change the row of an upload; False if it is not as the condition says."""
+        """Conditionally update an upload's row, and return whether the condition held."""
         try:
             yield from self._index.tables.update(UPLOADS, (*upload.key, upload.id), cells, condition=condition)
         except OtsError as error:
@@ -304,7 +304,7 @@ class Uploads:
 
 
 def _as_read(upload: Upload) -> Condition:
-    """Neither the state nor any part has changed since the upload was read."""
+    """Return the condition that neither the state nor any part has changed since the upload was read."""
     return Condition(equals=((_STATE, upload.state), (_CHANGED, upload.changed)))
 
 

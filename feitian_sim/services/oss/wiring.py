@@ -76,8 +76,10 @@ class OssCell:
     # Clients
 
     def client(self, machine: Machine, name: str, load: str = "", credential: Credential | None = None) -> ObjectClient:
-        """A client process on a machine. ``load``: the load whose operations it makes. ``credential``: by default that of
-        a user with this name."""
+        """Create a client process on a machine.
+
+        ``load``: the load that its operations belong to. ``credential``: by default, the credential of the user ``name``.
+        """
         self._clients += 1
         owner, port = self._sim.owner(f"oss.client.{name}"), _FIRST_CLIENT_PORT + self._clients
         endpoint = self._kuafu.endpoint(owner, machine, port, credential or self._identities.user(name))

@@ -1,7 +1,7 @@
-"""Catalogue of an instance: a table that has a row for each table, with its number and the columns of its key.
+"""The catalogue of an OTS instance: a system table with each table's number and key columns.
 
-A table that is being deleted is marked. When its rows are gone, only the number stays, so that the next table of this
-name gets another one.
+A table that is being deleted is marked. When its rows are gone, only its number is kept, so that the next table of the
+same name gets a different number.
 """
 
 from __future__ import annotations
@@ -23,13 +23,16 @@ DELETED: Row = {_IS_DELETED: 1}
 
 
 def entry_of(schema: TableSchema) -> Row:
-    """The row of a table."""
+    """Return the catalogue row that describes a table."""
     columns = ",".join(f"{column}:{kind}" for column, kind in schema.key.items())
     return {_NUMBER: schema.number, _KEY: columns}
 
 
 def schema_in(name: str, entry: Row | None, *, deleted: bool = False) -> TableSchema | None:
-    """The schema of a table by its row; None if there is none. ``deleted``: of one that is being deleted."""
+    """Decode a table's schema from its catalogue row; return None if there is no such table.
+
+    ``deleted``: return the schema only if the table is being deleted, rather than only if it is live.
+    """
     if entry is None or _KEY not in entry or (_IS_DELETED in entry) != deleted:
         return None
     types = {str(kind): kind for kind in get_args(KeyType)}
@@ -43,12 +46,12 @@ def names_in(entries: Iterable[tuple[str, Row]]) -> list[str]:
 
 
 def next_number(entry: Row | None) -> int:
-    """The number of a table that is created now, under a name that has this row."""
+    """Return the number for a new table, given the existing catalogue row for its name, if any."""
     return 0 if entry is None else _number(entry) + 1
 
 
 def unchanged(entry: Row | None) -> Condition:
-    """The condition that a name's row is still this one."""
+    """Return the write condition that the catalogue row still equals ``entry``, or is still absent."""
     if entry is None:
         return Condition(exists=False)
     return Condition(equals=tuple((column, entry.get(column)) for column in (_NUMBER, _KEY, _IS_DELETED)))

@@ -42,7 +42,7 @@ _NO_COLUMNS = ("",)
 
 
 class TableClient:
-    """Client of one process for one instance of OTS. ``name``: no other process has it, nor an earlier one."""
+    """One process's client for an OTS instance. ``name``: unique among all current and earlier processes."""
 
     def __init__(
         self, sim: Simulation, service: PartitionedService, instance: str, name: str, config: OtsClientConfig
@@ -63,12 +63,12 @@ class TableClient:
     def get_batch(
         self, table: str, keys: Sequence[Key], columns: Iterable[str] = ()
     ) -> Generator[Any, Any, list[Row | None]]:
-        """Rows in the order of ``keys``, each as it was at an instant of its own."""
+        """Read rows in the order of ``keys``. Each row is read atomically, but the batch is not a snapshot."""
         rows: list[Row | None] = yield from self._wait(self.rows.read, table, keys, columns=columns)
         return rows
 
     def put(self, table: str, key: Key, row: Row, condition: Condition | None = None) -> Steps:
-        """Write a row in place of what was there. Raises ``OTSConditionCheckFail`` if the condition does not hold."""
+        """Write a row, replacing any existing row. Raises ``OTSConditionCheckFail`` if the condition fails."""
         yield from self._write_one(table, RowWrite("put", key, row, condition=condition))
 
     def update(
@@ -97,18 +97,20 @@ class TableClient:
     def write_batch(
         self, table: str, writes: Sequence[RowWrite], together: bool = False
     ) -> Generator[Any, Any, list[str]]:
-        """For each write its error code, empty if it is done. ``together``: all or none; their keys must have the same
-        first column."""
+        """Write several rows, and return an error code for each write, which is empty on success.
+
+        ``together``: apply all writes or none; their keys must have the same first column.
+        """
         errors: list[str] = yield from self._wait(self.rows.write, table, writes, together=together)
         return errors
 
     def scan(
         self, table: str, low: Key, high: Key, limit: int | None = None, columns: Iterable[str] = ()
     ) -> Generator[Any, Any, list[tuple[Key, Row]]]:
-        """The keys and rows from ``low`` up to, not including, ``high``, in their order.
+        """Return the (key, row) pairs from ``low`` up to, but not including, ``high``, in key order.
 
-        Both may have fewer values than the key has columns: ``("a",)`` is before all keys that start with ``a``. An empty
-        ``high`` is the end of the table.
+        Either bound may be a key prefix: ``("a",)`` sorts before all keys that start with ``a``. An empty ``high`` means
+        the end of the table.
         """
         rows: list[tuple[Key, Row]] = yield from self._wait(
             self.rows.scan, table, low, high, limit=limit, columns=columns
@@ -203,7 +205,7 @@ class TableClient:
         return errors[0]
 
     def _wait(self, operation: Callable[..., object], *args: Any, **options: Any) -> Steps:
-        """The result of an operation, or raises its error."""
+        """Run a callback-style operation and wait for it; return its result or raise its error."""
         ended = CallEvent(self._sim)
         operation(*args, done=ended.arrived, **options)
         result = yield ended

@@ -20,7 +20,10 @@ class RequestFailed(Fact):
 
 @fact("ots.table_created")
 class TableCreated(Fact):
-    """A client has created a table; ``number``: among those that had this name; ``key``: its key columns."""
+    """A client has created a table.
+
+    ``number``: its sequence number among the tables that have had this name. ``key``: its key columns.
+    """
 
     instance: str
     table: str

@@ -14,20 +14,26 @@ from feitian_sim.checking.models import Deterministic, Rejection, State
 
 
 class RowGroup(Deterministic):
-    """Rows of a table that are always in one partition. State: a sorted tuple of (row, value).
+    """Sequential model of a group of rows that are always in one partition, for linearizability checks.
 
-    Operations and their results: get(row) value or None; put((row, value)), delete(row) None; insert((row, value)) None
-    or exists; swap((row, old, new)) None or bad-version; pair((row, other row, value)) None; scan the state.
+    The state is a sorted tuple of (row, value). The operations and their results are:
+
+    - get(row): the value or None.
+    - put((row, value)) and delete(row): None.
+    - insert((row, value)): None or exists.
+    - swap((row, old, new)): None or bad-version.
+    - pair((row, other row, value)): None.
+    - scan: the whole state.
     """
 
     reads = frozenset({"get", "scan"})
 
     def initial(self) -> State:
-        """No rows."""
+        """Return the initial state, which has no rows."""
         return ()
 
     def apply(self, state: tuple[tuple[str, str], ...], op: str, argument: Any) -> tuple[object, State]:
-        """See the class docstring."""
+        """Apply an operation and return (result, new state). The class docstring lists the operations."""
         if op == "scan":
             return state, state
         rows = dict(state)
@@ -72,7 +78,7 @@ class LinearizableRows(Linearizable):
     }
 
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
-        """The rows of a group are one object, since a scan reads all of them."""
+        """Return an operation's history key and argument. A group's rows share a key, as a scan reads them all."""
         group, _, row = fact.key.partition("/")
         match op:
             case "scan":
@@ -93,7 +99,7 @@ class LinearizableRows(Linearizable):
 
 
 class RowsAreServedAgain(AnsweredAgain):
-    """OT2: NW15 for the rows of OTS."""
+    """OT2: with a healthy core, every operation on rows ends with a known outcome (NW15 for OTS)."""
 
     id = "OT2"
     name = "ots.available"

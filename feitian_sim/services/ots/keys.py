@@ -30,7 +30,7 @@ _ESCAPED = b"\0\xff"
 
 
 def table_prefix(table: str, number: int = 0) -> bytes:
-    """The prefix of all keys of a table. The prefix of the next number is the first key after the table's."""
+    """Return the prefix of all keys of a table. The prefix for ``number + 1`` is their exclusive upper bound."""
     return table.encode() + _END + number.to_bytes(_NUMBER_BYTES)
 
 
@@ -40,10 +40,10 @@ def table_of(key: bytes) -> str:
 
 
 def encoded_key(prefix: bytes, values: Sequence[KeyValue]) -> bytes:
-    """The key of a row of the table with this prefix.
+    """Encode the key of a row in the table with this prefix.
 
-    With fewer values than the table has key columns: the prefix of all keys with these values. Integers must fit in 64
-    bits, signed.
+    If there are fewer values than key columns, the result is the common prefix of all keys that start with these values.
+    Integers must fit in 64 bits, signed.
     """
     key = prefix
     for value in values:
@@ -72,7 +72,7 @@ def decoded_key(key: bytes) -> Key:
 
 
 def first_column(key: bytes) -> bytes:
-    """A key up to the end of its first column: the smallest key of its table with this first column.
+    """Truncate a key after its first column, giving the table's smallest key with that first column.
 
     Rows with the same first column are always in the same partition, so partitions start at such keys.
     """

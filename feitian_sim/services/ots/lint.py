@@ -1,4 +1,4 @@
-"""Checks of the section ``ots``: machines have room for its workers, records of tables have files, loads fit tables."""
+"""Lint rules for the ``ots`` section: worker capacity, files for initial records, and load settings."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN, MAX_CELL_BYTES
 
 
 def records_have_files(draft: LintContext) -> Iterator[Problem]:
-    """The dataset has files for the initial records of tables. No two partitions share a file."""
+    """Check that the dataset has enough files for the initial records. No two partitions share a file."""
     ots, pangu = draft.config(OtsConfig), draft.config(PanguConfig)
     if ots is None or pangu is None or not draft.is_valid(("ots",), ("pangu", "dataset")):
         return
@@ -52,7 +52,7 @@ def records_have_files(draft: LintContext) -> Iterator[Problem]:
 
 
 def workers_have_room(draft: LintContext) -> Iterator[Problem]:
-    """All workers fit on the machines, if nothing else runs there."""
+    """Check that all workers fit on the machines, assuming that nothing else runs there."""
     ots, fuxi, cluster = draft.config(OtsConfig), draft.config(FuxiConfig), draft.cluster
     if ots is None or fuxi is None or not draft.is_valid(("ots",), ("fuxi",), ("cluster",)):
         return
@@ -73,7 +73,7 @@ def workers_have_room(draft: LintContext) -> Iterator[Problem]:
 
 
 def loads_fit_tables(draft: LintContext) -> Iterator[Problem]:
-    """The tables that loads of YCSB use exist, and have the records that the loads expect."""
+    """Check that each YCSB load's table exists and contains the records that the load expects."""
     ots = draft.config(OtsConfig)
     if ots is None or not draft.is_valid(("ots",)):
         return

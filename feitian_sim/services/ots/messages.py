@@ -19,7 +19,7 @@ from feitian_sim.services.ots.rows import Cell, Row
 
 @record
 class Condition:
-    """Condition of a write: what must hold of the row, or it is not written."""
+    """Precondition that the row must satisfy for a write to be applied."""
 
     #: Whether the row must exist; None: either way.
     exists: bool | None = None
@@ -27,7 +27,7 @@ class Condition:
     equals: tuple[tuple[str, Cell | None], ...] = ()
 
     def holds(self, row: Row | None) -> bool:
-        """Whether it holds of this row; None: there is no row."""
+        """Return whether ``row`` satisfies the condition. ``row`` is None if the row does not exist."""
         if self.exists is not None and self.exists != (row is not None):
             return False
         return not self.equals or (row is not None and all(row.get(column) == value for column, value in self.equals))
@@ -49,8 +49,8 @@ class Write:
 class WriteRows:
     """Client to worker: write distinct rows of one partition, each atomically; all atomically if ``together``.
 
-    ``id``: identifies the request across retries. A partition remembers its writes for as long as requests are retried,
-    and deduplicates them (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
+    ``id`` identifies the request across retries. A partition remembers its writes for as long as clients may retry, and
+    deduplicates the retries (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
     """
 
     id: str
@@ -66,8 +66,10 @@ class WriteRows:
 
 @record
 class RowsWritten:
-    """Worker to client: for each write an error code, empty if it is done and durable. :data:`ELSEWHERE`: the row is in
-    another partition."""
+    """Worker to client: one error code per write, empty if the write succeeded and is durable.
+
+    :data:`ELSEWHERE` means that the row is in another partition.
+    """
 
     errors: tuple[str, ...]
     #: Whether some of the writes were executed by an earlier attempt.
@@ -76,7 +78,7 @@ class RowsWritten:
 
 @record
 class ReadRows:
-    """Client to worker: read rows of one partition. ``columns``: only these; empty: all."""
+    """Client to worker: read rows of one partition. ``columns`` selects the columns; empty means all."""
 
     keys: tuple[bytes, ...]
     columns: tuple[str, ...] = ()

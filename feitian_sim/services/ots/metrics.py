@@ -45,7 +45,10 @@ METRICS: tuple[Metric, ...] = (
 
 
 def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) -> float | None:
-    """When the last thing in ``gone`` returned; None if one did not. ``key`` is the column that names each thing."""
+    """Return the time by which every item in ``gone`` reappeared in ``back``, or None if some item never did.
+
+    ``key`` is the column that identifies an item.
+    """
     latest_s = 0.0
     for name, gone_s in zip(gone[key].tolist(), gone["time_s"].tolist(), strict=True):
         later_s = back["time_s"][(back[key] == name) & (back["time_s"] >= gone_s)] if back else ()
@@ -56,7 +59,7 @@ def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) ->
 
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
-    """The layer of OTS in the timeline of an incident: partitions that lost their worker, until they are loaded again."""
+    """Yield the OTS span of an incident timeline: from partitions losing their worker until they are reloaded."""
     lost = incident.after("fuxi.partition_unloaded", reason=("died", "lease"))
     if lost:
         cause = f"{counted(len(np.unique(lost['partition'])), 'partition')} to load on other workers"

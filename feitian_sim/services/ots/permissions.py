@@ -1,8 +1,8 @@
-"""Permissions that requests to partitions of OTS need: ``read`` or ``write`` on the table that its keys name.
+"""Permissions for OTS requests: each needs ``read`` or ``write`` on the table that its keys belong to.
 
-A table is the resource ``ots://cell/<instance>/<table>``. Its row in the catalogue needs the same permission: to describe
-a table is to read it, to create or delete it is to write it. To list all tables needs ``read`` on the instance, which is
-``ots://cell/<instance>/``; so do requests for rows of several tables.
+A table is the resource ``ots://cell/<instance>/<table>``. The same resource covers the table's catalogue row: describing
+a table needs ``read``, and creating or deleting it needs ``write``. Listing all tables needs ``read`` on the instance,
+``ots://cell/<instance>/``. Requests that span several tables are also checked against the instance.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ _CATALOGUE = table_prefix("")
 
 
 def table_resource(instance: str, keys: Sequence[bytes]) -> str:
-    """The resource of a request for these keys, or for all between two."""
+    """Return the resource to authorize for a request on these keys, or on the range between two keys."""
     first = keys[0]
     if first.startswith(_CATALOGUE):
         if len(keys) == 1 and len(first) > len(_CATALOGUE):

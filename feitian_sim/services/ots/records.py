@@ -58,7 +58,7 @@ def first_row(name: str, fields: int, field_bytes: int) -> Row:
 
 
 def record_bytes(prefix: bytes, fields: int, field_bytes: int) -> int:
-    """The size of a row with a record of the longest key, in bytes."""
+    """Return the size in bytes of a record's row, assuming the longest possible key."""
     name = "user" + "9" * _DIGITS
     return row_bytes(encoded_key(prefix, (name,)), first_row(name, fields, field_bytes))
 
@@ -110,7 +110,7 @@ class RecordNames:
 
 
 def name_at(place: int, count: int) -> str:
-    """The key at this place, from 0, in the order of the keys of the first ``count`` records."""
+    """Return the key at zero-based position ``place`` when the first ``count`` records are sorted by key."""
     return f"user{_in_order(count)[place]}"
 
 
@@ -126,7 +126,7 @@ def _padded_in_order(count: int) -> memoryview:
 
 
 def _hashes(count: int) -> npt.NDArray[np.uint64]:
-    """:func:`fnv_hash` of the numbers from 0 on."""
+    """Return :func:`fnv_hash` of each number from 0 to ``count - 1``."""
     numbers = np.arange(count, dtype=np.uint64)
     values = np.full(count, _OFFSET, dtype=np.uint64)
     for shift in range(0, 64, 8):
@@ -142,7 +142,7 @@ def _sorted_as_text(hashes: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64]:
 
 
 def _padded(numbers: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64]:
-    """Numbers with zeros at their end, so that they all have as many digits as the longest."""
+    """Pad each number with trailing decimal zeros to the maximum length of a hash."""
     padded = numbers.copy()
     for digits in (16, 8, 4, 2, 1):
         padded[padded < np.uint64(10 ** (_DIGITS - digits))] *= np.uint64(10**digits)

@@ -1,7 +1,7 @@
-"""Requests for rows, beneath the client: they are checked by the table's schema, and sent to the partitions.
+"""Low-level row requests of the client: validated against the table's schema and sent to the partitions.
 
-Every operation ends with one call of ``done(result)``; the result of one that failed is an :class:`OtsError`. They are
-callbacks only, since loads make many of them.
+Every operation ends with one call of ``done(result)``; on failure the result is an :class:`OtsError`. The interface uses
+only callbacks, for speed, because loads issue many operations.
 """
 
 from __future__ import annotations
@@ -69,14 +69,16 @@ class PartitionedService(Protocol):
         ...
 
     def partition_of(self, key: bytes) -> int:
-        """The number of the key's partition, as far as it is known."""
+        """Return the number of the key's partition, according to the client's partition map."""
         ...
 
 
 @record
 class RowWrite:
-    """Write to one row: ``put`` replaces it by ``row``, ``update`` sets the cells of ``row`` and drops others,
-    ``delete`` removes it."""
+    """Write to one row: ``put`` replaces it, ``update`` changes some columns, ``delete`` removes it.
+
+    ``row`` holds the cells to write, and ``drop`` the columns that an update removes.
+    """
 
     kind: Literal["put", "update", "delete"]
     key: Key
@@ -110,8 +112,10 @@ class RowRequests:
     # Operations
 
     def read(self, table: str | TableSchema, keys: Sequence[Key], done: Done, columns: Iterable[str] = ()) -> None:
-        """``done(rows)``: for each key its row or None, each as it was at an instant of its own. ``columns``: only these
-        cells; default all."""
+        """Read rows and call ``done(rows)`` with the row, or None, for each key.
+
+        The rows may be read at different instants. ``columns`` selects the columns; the default is all.
+        """
         self._with_schema("read", table, _Reading(self, keys, columns, done).start, done)
 
     def write(
@@ -124,12 +128,13 @@ class RowRequests:
         request: str = "",
         final: bool = False,
     ) -> None:
-        """``done(errors)``: for each write its error code, empty if it is done. ``together``: all or none; their keys
-        must have the same first column.
+        """Write rows and call ``done(errors)`` with one error code per write, empty on success.
 
-        ``request``: a name under which other clients may write too. What one of them has written is not written again,
-        and :data:`DONE_BEFORE` in place of an error says so. ``final``: if a condition does not hold, none of them writes
-        later; they get :data:`REJECTED_BEFORE`.
+        With ``together`` the batch is atomic, and all keys must have the same first column.
+
+        ``request`` is a deduplication id that several clients may share. A write that one client has already applied is
+        not repeated, and returns :data:`DONE_BEFORE`. With ``final``, a failed condition is permanent: later attempts by
+        any of these clients return :data:`REJECTED_BEFORE`.
         """
         writing = _Writing(self, writes, together, request, final, done)
         self._with_schema("write", table, writing.start, done)
@@ -144,9 +149,9 @@ class RowRequests:
         limit: int | None = None,
         columns: Iterable[str] = (),
     ) -> None:
-        """``done(rows)``: the keys and rows from ``low`` up to, not including, ``high``, in their order.
+        """Scan from ``low`` to ``high`` (exclusive) and call ``done(rows)`` with (key, row) pairs in key order.
 
-        Both may have fewer values than the key has columns. An empty ``high`` is the end of the table.
+        Either bound may be a key prefix. An empty ``high`` means the end of the table.
         """
 
         def start(schema: TableSchema) -> None:
@@ -167,11 +172,11 @@ class RowRequests:
     # Schemas
 
     def schema(self, table: str, done: Done) -> None:
-        """``done(schema)``: the schema of a table."""
+        """Look up a table's schema and call ``done(schema)``."""
         self._with_schema("describe", table, done, done)
 
     def forget(self, table: str) -> None:
-        """Look a table up again before it is used next."""
+        """Remove a table's schema from the cache, so that the next operation looks it up again."""
         self._schemas.pop(table, None)
 
     def _with_schema(self, op: str, table: str | TableSchema, start: Callable[[TableSchema], object], done: Done) -> None:
@@ -263,7 +268,7 @@ class _Batch(ABC):
         """Request rows from one partition."""
 
     def _answered(self, positions: Sequence[int], reply: Answered | None, _: int) -> None:
-        """A request has ended."""
+        """Handle a partition's reply or a timeout: resend rows that have moved, or finish if nothing is pending."""
         self._open -= 1
         elsewhere = self._take(positions, reply)
         if elsewhere:
@@ -454,7 +459,7 @@ def _check_columns(columns: tuple[str, ...]) -> None:
 
 
 def _error(reply: Answered | None) -> OtsError:
-    """The error of a request without a result: a timeout, or the worker denied permission."""
+    """Return the error for a failed request: a timeout if there is no reply, otherwise permission denied."""
     if reply is None:
         return OtsError(TIMEOUT, "no worker has answered in time")
     return OtsError(NO_PERMISSION, str(reply.body))

@@ -1,6 +1,6 @@
 """Rows of OTS: cells of named columns, and their sizes in logs and files.
 
-A cell is an integer, a string, bytes, or a :class:`Blob`, which stands for more bytes than it carries.
+A cell is an integer, a string, bytes, or a :class:`Blob`, a small placeholder for a large value.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Schemas of tables, which are the columns of their keys, and the limits of names, keys, rows and requests.
+"""Table schemas, which define the key columns, and the limits on names, keys, rows and requests.
 
 Source of the limits: Alibaba Cloud, Tablestore, "General limits" (alibabacloud.com/help/doc-detail/91524.html) and
 "BatchWriteRow" (alibabacloud.com/help/doc-detail/27311.html).
@@ -37,9 +37,10 @@ _INTEGERS = range(-(1 << 63), 1 << 63)
 
 
 class TableSchema:
-    """Schema of a table: its name, the columns of its key in their order, and its number among the tables of this name.
+    """Schema of a table: its name and its ordered key columns.
 
-    Raises :class:`OtsError` for a name or for columns that a table cannot have.
+    ``number`` distinguishes successive tables with the same name. Raises :class:`OtsError` if the name or the columns are
+    invalid.
     """
 
     def __init__(self, name: str, key: Mapping[str, KeyType], number: int = 0) -> None:
@@ -61,9 +62,9 @@ class TableSchema:
                 raise _wrong(f"key column {column} is {kind!r}; it can be {', '.join(get_args(KeyType))}")
 
     def encoded_key(self, values: Key, *, is_whole: bool = True) -> bytes:
-        """The key of a row; unless ``is_whole``, the prefix of all keys with these values in the first columns.
+        """Encode a row key, or a key prefix from the leading columns if ``is_whole`` is False.
 
-        Raises :class:`OtsError` for values that do not fit the columns.
+        Raises :class:`OtsError` if the values do not match the key columns.
         """
         if len(values) > len(self._types) or (is_whole and len(values) < len(self._types)):
             raise OtsError(INVALID_KEY, f"the key of {self.name} has {len(self._types)} columns; found {len(values)}")
@@ -79,7 +80,7 @@ class TableSchema:
 
 
 def check_name(name: str, what: str) -> None:
-    """Raises :class:`OtsError` for a name that a table or column cannot have."""
+    """Raise :class:`OtsError` if ``name`` is not a valid table or column name."""
     if not isinstance(name, str) or not _is_name(name):
         raise _wrong(f"{name!r} names no {what}: a name has 1 to 255 letters, digits and _, and begins with no digit")
 
@@ -90,7 +91,7 @@ def _is_name(name: str) -> bool:
 
 
 def checked_bytes(key: bytes, row: Row) -> int:
-    """The size of a row that is written. Raises :class:`OtsError` for cells that cannot be written at once."""
+    """Validate a row to be written and return its size. Raises :class:`OtsError` if it violates a write limit."""
     if len(row) > MAX_CELLS:
         raise _wrong(f"a write sets at most {MAX_CELLS} columns; found {len(row)}")
     for name in row:

@@ -76,7 +76,7 @@ class StorageConfig(StrictModel):
 
 
 class CostConfig(StrictModel):
-    """CPU time of requests at a worker, excluding messages and files. By default that of a tablet server of 2006."""
+    """CPU time of requests at a worker, excluding network and file I/O. Defaults match a 2006 tablet server."""
 
     read: Duration = Field(
         default=written("185us"),

@@ -31,7 +31,7 @@ class Compaction(Fact):
 
 @fact("ots.stall")
 class Stall(Fact):
-    """Writes to a partition had to wait for compactions: how many requests, since when."""
+    """Writes to a partition waited for compactions: ``requests`` requests, starting at ``start_ns``."""
 
     app: str
     partition: int

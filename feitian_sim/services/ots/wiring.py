@@ -38,8 +38,8 @@ _SAMPLE = 64
 class OtsCell:
     """Instance of OTS in a cell.
 
-    ``service_tables``: the initial rows of tables that other services create. ``service_files``: the files that hold
-    exactly these rows, each as its number among Pangu's service files and its size in bytes.
+    ``service_tables`` holds the initial rows of tables that other services create. ``service_files`` lists the files that
+    store exactly these rows, as (index among Pangu's service files, size in bytes).
     """
 
     def __init__(
@@ -75,7 +75,7 @@ class OtsCell:
         context.at_start.append(self._submit)
 
     def client(self, endpoint: Endpoint, *, internal: bool = False) -> TableClient:
-        """A client for the process that has this endpoint. ``internal``: its requests are not those of a user."""
+        """Create a client for the process at ``endpoint``. ``internal`` marks its requests as non-user traffic."""
         self._clients += 1
         service = ServiceClient(
             endpoint, partial(self._session, endpoint), self.config.instance, self._fuxi.config.services.client

@@ -1,7 +1,7 @@
-"""Agent of RDS: a process on each host, through which the members there are upgraded and monitored.
+"""RDS agent: a process on each host that upgrades and monitors the database members on that host.
 
-Before the agent is upgraded, the members on its host stop: a primary hands over to its standby. They restart with the
-version of the next agent. It exports their replication lag and missing standbys to monitoring.
+Before the agent is upgraded, the members on its host stop, and a primary hands over to its standby. The members restart
+with the new agent's version. The agent exports their replication lag and missing standbys to monitoring.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _STOP_NS = 120 * SECOND
 
 
 class DatabaseAgent:
-    """Agent on one host. ``program``: what runs in the instances of databases."""
+    """RDS agent on one host. ``program`` is the program that runs in the database instances."""
 
     def __init__(self, process: ServerProcess, program: DatabaseProgram) -> None:
         self.process = process
@@ -35,7 +35,7 @@ class DatabaseAgent:
         self.daemon.export("rds.alone_count", lambda: program.alone_on(process.machine))
 
     def _stop(self, call: IncomingCall) -> None:
-        """Have all members here hand over, and stop."""
+        """Stop all members on this host, letting primaries hand over first, and reply when all have stopped."""
         members = self._program.on(self.process.machine)
         left = [len(members)]
 

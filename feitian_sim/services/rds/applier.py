@@ -1,7 +1,7 @@
-"""Parallel applier of a standby or replica: transactions are computed concurrently, and applied in log order.
+"""Parallel applier of a standby or replica: transactions are processed concurrently and applied in log order.
 
-Two transactions that write the same row are computed one after the other, as in MySQL with ``WRITESET`` dependencies and
-``replica_preserve_commit_order``. So readers never see the later one of two without the earlier.
+Two transactions that write the same row are processed sequentially, as in MySQL with ``WRITESET`` dependencies and
+``replica_preserve_commit_order``. Readers therefore never see a later transaction without the earlier ones.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from feitian_sim.services.rds.engine.storage import Storage
 
 
 class Applier:
-    """Applies redo records to the pages of a member, at most ``maximum`` at once; each row takes ``row_ns`` of a core."""
+    """Applies redo records to a member's pages, up to ``maximum`` at once, at ``row_ns`` of CPU time per row."""
 
     def __init__(
         self,

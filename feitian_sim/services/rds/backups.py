@@ -34,7 +34,7 @@ _CHECK_NS = 5 * SECOND
 
 
 class FullBackup(NamedTuple):
-    """A full backup. It has all changes up to ``first_lsn``, and perhaps some up to ``last_lsn``."""
+    """A full backup. It contains all changes up to ``first_lsn``, and possibly some up to ``last_lsn``."""
 
     at_ns: int
     first_lsn: int
@@ -44,7 +44,7 @@ class FullBackup(NamedTuple):
 
 
 class ArchivedLog(NamedTuple):
-    """A range of archived redo records. With it, the archive has all commits until ``until_ns``."""
+    """A range of archived redo records, which completes the archive for all commits up to ``until_ns``."""
 
     first_lsn: int
     last_lsn: int
@@ -52,7 +52,7 @@ class ArchivedLog(NamedTuple):
 
 
 class NotArchivedYet(RdsError):
-    """The log is not archived up to the instant."""
+    """The log has not been archived up to the requested restore time yet."""
 
 
 def restore_plan(
@@ -92,7 +92,7 @@ class BackupStore:
         self._objects_of = objects_of
 
     def start(self, member: Member) -> None:
-        """The member has become primary: it makes the backups from now on."""
+        """Start taking backups on a member that has become primary, if backups are configured."""
         if member.database.backup is not None:
             member.run(_BackupWork(member, self._objects_of(member.instance), member.database.backup).work())
 
@@ -150,7 +150,7 @@ def listed(
 
 
 def _names(objects: ObjectClient, bucket: str, prefix: str) -> Generator[Any, Any, list[tuple[int, ...]]]:
-    """The numbers in the object names after a prefix."""
+    """List the objects under ``prefix`` and return the numbers parsed from each name."""
     found: list[tuple[int, ...]] = []
     after = ""
     while True:
@@ -200,7 +200,7 @@ class _BackupWork:
         self._member.storage.log.keep_for("archive", self._sim.now + 2 * self._config.archive_every)
 
     def _resume(self) -> Generator[Any, Any, list[FullBackup]]:
-        """Resume the work of earlier primaries; returns their backups."""
+        """Find where earlier primaries stopped archiving, and return their backups."""
         try:
             yield from self._objects.create_bucket(self._config.bucket)
         except OssError as error:
@@ -211,7 +211,7 @@ class _BackupWork:
         return sorted(backups)
 
     def _archive(self) -> Generator[Any, Any, bool]:
-        """Archive the records since the last call; returns whether there is no gap."""
+        """Archive the records committed since the last call. Return False if this leaves a gap in the archive."""
         log, committed_lsn = self._member.storage.log, self._member.committed_lsn
         records = log.since(self._archived_lsn)
         is_whole = records is not None

@@ -102,7 +102,7 @@ class OpenTransaction:
     def update(
         self, table: str, key: Key, set: Row | None = None, add: Mapping[str, int | float] | None = None
     ) -> Generator[Any, Any, Row | None]:
-        """Set columns, or add to them; the new row, None if there is none."""
+        """Set columns or add to their values. Return the updated row, or None if the row does not exist."""
         (row,) = yield from self.do(Update(table, key, set, add))
         found: Row | None = row
         return found
@@ -228,7 +228,7 @@ class DatabaseClient:
             yield from self._pause(_LONGEST_PAUSE_NS, SERVER_LOST)
 
     def _pause(self, pause_ns: int, code: str) -> Steps:
-        """Back off before a retry; if the server was lost, only until another one is found."""
+        """Back off before a retry. If the primary was lost, stop waiting as soon as a new primary is found."""
         pause = self._sim.timeout(int(pause_ns * (0.5 + self._jitter.uniform())))
         if code in (SERVER_LOST, READ_ONLY):
             moved = CallEvent(self._sim)

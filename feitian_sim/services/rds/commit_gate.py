@@ -1,4 +1,4 @@
-"""Commit gate of semi-synchronous replication: a commit is acknowledged once its record is durable. Pure.
+"""Commit gate for semi-synchronous replication: acknowledges a commit once its record is durable. No I/O.
 
 The record must be on the primary's own disk and, unless the primary runs unreplicated, on the standby.
 """
@@ -21,7 +21,7 @@ class CommitGate:
 
     @property
     def committed_lsn(self) -> int:
-        """The last record whose commit can be answered."""
+        """The highest LSN whose commit can be acknowledged."""
         return self.durable_lsn if self.is_alone else min(self.durable_lsn, self.standby_lsn)
 
     def wait(self, lsn: int, now_ns: int, then: Callable[[], object]) -> None:
@@ -43,7 +43,7 @@ class CommitGate:
 
     @property
     def waiting_since_ns(self) -> int | None:
-        """Since when the oldest commit has waited, if only the standby holds it up; otherwise None."""
+        """The time at which the oldest commit began to wait, if it waits only for the standby; otherwise None."""
         if not self._waiting or self._waiting[0][0] > self.durable_lsn:
             return None
         return self._waiting[0][1]

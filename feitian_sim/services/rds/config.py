@@ -154,7 +154,7 @@ class TpccDataset(StrictModel):
 
 
 class BankDataset(StrictModel):
-    """Accounts of a bank, among which money is moved."""
+    """Dataset of bank accounts for money transfers."""
 
     kind: Literal["bank"]
     accounts: int = Field(default=8, ge=2, description="Accounts (count); default 8. Source: Jepsen's tests/bank.clj.")
@@ -242,7 +242,7 @@ class DatabaseConfig(StrictModel):
         return self
 
     def flavour_in(self, flavours: Mapping[str, FlavourConfig]) -> str | None:
-        """The flavour of its instances: as given, or the smallest with its cores and memory; None if there is none."""
+        """Return the configured flavour, or else the smallest with enough cores and memory; None if there is none."""
         if self.flavour is not None:
             return self.flavour if self.flavour in flavours else None
         sizes = [(flavour.cores, flavour.memory, name) for name, flavour in flavours.items()]
@@ -251,7 +251,7 @@ class DatabaseConfig(StrictModel):
 
     @property
     def members(self) -> tuple[tuple[str, str], ...]:
-        """The members: the name of each, and ``server`` or ``replica``. One of the servers is the primary."""
+        """The (name, role) of each member. The role is ``server`` (primary or standby) or ``replica``."""
         servers = 2 if self.standby else 1
         return (
             *((f"{self.name}-{number}", "server") for number in range(1, servers + 1)),

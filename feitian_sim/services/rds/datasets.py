@@ -60,6 +60,6 @@ def tables_of(database: DatabaseConfig) -> tuple[Table, ...]:
 
 
 def initial_bytes(database: DatabaseConfig, origin: DatabaseConfig) -> int:
-    """Bytes on a member's data disk at the start: the pages of ``origin``, and the redo log if it is there."""
+    """Return the initial bytes on a member's data disk: ``origin``'s pages, plus the redo log if on that disk."""
     log_bytes = 0 if database.log_disk else database.storage.log
     return (Layout(tables_of(origin)).end + _OVERHEAD_PAGES) * PAGE_BYTES + log_bytes

@@ -32,7 +32,7 @@ class TryFailed(Fact):
 
 @fact("rds.commit_answered", canonical=False)
 class CommitAnswered(Fact):
-    """A primary has answered a commit. ``lsn``: the number of its redo record; ``time_ns``: when it was written."""
+    """A primary acknowledged a commit. ``lsn`` identifies the redo record, written at ``written_ns``."""
 
     database: str
     member: str
@@ -60,7 +60,7 @@ class InstanceRefused(Fact):
 
 @fact("rds.member_recovered")
 class MemberRecovered(Fact):
-    """A member has recovered its state from its disks: up to the record ``lsn``, of which it replayed ``records``."""
+    """A member has recovered from its disks up to record ``lsn``, replaying ``records`` redo records."""
 
     database: str
     member: str
@@ -80,7 +80,7 @@ class PrimaryElected(Fact):
 
 @fact("rds.primary_ready")
 class PrimaryReady(Fact):
-    """The new primary serves. ``lsn``: its last record. ``is_lossy``: committed transactions may be missing."""
+    """The new primary has started serving. ``lsn``: its last record. ``is_lossy``: commits may be missing."""
 
     database: str
     member: str
@@ -127,7 +127,7 @@ class StandbyLeft(Fact):
 
 @fact("rds.standby_joined")
 class StandbyJoined(Fact):
-    """The standby has caught up: from now on it must have a transaction before its commit is answered."""
+    """The standby has caught up. From now on a commit is acknowledged only after the standby has received it."""
 
     database: str
     member: str
@@ -158,7 +158,7 @@ class Rewound(Fact):
 
 @fact("rds.copied")
 class Copied(Fact):
-    """A member has copied pages from the primary: all of them, or those that it had to replace."""
+    """A member has copied pages from the primary: either all pages, or only those that had diverged."""
 
     database: str
     member: str
@@ -195,7 +195,7 @@ class ReplicaApplied(Fact):
 
 @fact("rds.backed_up")
 class BackedUp(Fact):
-    """A full backup is complete: a database can be restored to its instant and to later ones."""
+    """A full backup is complete. The database can be restored to the backup time or later."""
 
     database: str
     backup: str
@@ -206,7 +206,7 @@ class BackedUp(Fact):
 
 @fact("rds.restored")
 class Restored(Fact):
-    """A new database has the state that another had at ``at_ns``, up to the record ``lsn``."""
+    """A new database has been restored to the state of ``source`` at ``at_ns``, up to the record ``lsn``."""
 
     database: str
     source: str

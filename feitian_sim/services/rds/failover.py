@@ -1,4 +1,4 @@
-"""Failover decision: whether a member that has won the primary lease is promoted. Pure.
+"""Pure decision logic for failover: whether to promote a member that has won the primary lease.
 
 Nuwa stores the *in-sync set*: the members that have every committed transaction. Promoting any other member would lose
 commits, so that is refused unless the database allows data loss. :mod:`.member` carries out the decision.
@@ -11,7 +11,7 @@ from enum import Enum, auto
 
 
 class Failover(Enum):
-    """What the lease holder does."""
+    """Action that a member takes after winning the primary lease."""
 
     PROMOTE = auto()
     #: Promote a member that may lack committed transactions.

@@ -1,9 +1,9 @@
-"""Standby or read replica: it receives the primary's redo records, writes them to its own log, and applies them.
+"""Standby or read replica: receives the primary's redo records, writes them to its log, and applies them.
 
-It requests the missing records from the primary. Records that the primary does not have are discarded: the pages that
-they changed are replaced by the primary's. If the primary no longer retains the missing records, all pages are copied. A
-copied page may be newer than the others, so the member can be read or promoted only when it has applied all records up to
-the newest copied page.
+The follower requests the records that it is missing. It discards its own records that the primary does not have, and
+replaces the pages that those records changed with the primary's pages. If the primary no longer retains the missing
+records, all pages are copied. A copied page may be newer than the others, so the member can be read or promoted only
+after it has applied all records up to the newest copied page.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ class _CopyRejected(SimulatedError):
 
 
 class Follower:
-    """One incarnation of a member while it is not primary."""
+    """Replication state of a member while it is a standby or read replica; recreated on each restart."""
 
     def __init__(self, member: Member) -> None:
         self._member = member
@@ -129,7 +129,7 @@ class Follower:
         return True
 
     def append(self, call: IncomingCall) -> None:
-        """Take records of the primary."""
+        """Handle ``AppendRedo``: append the primary's records to the local log."""
         message: m.AppendRedo = call.message
         log = self._storage.log
         is_early = message.epoch == self._epoch and message.before_lsn > log.last_lsn
@@ -159,13 +159,13 @@ class Follower:
             self.append(following)
 
     def _append_later(self, call: IncomingCall) -> Steps:
-        """The log is full: take the other records when a checkpoint has made room."""
+        """Wait until a checkpoint frees space in the full log, then append the remaining records."""
         yield from self._storage.log.room()
         self._is_full = False
         self.append(call)
 
     def durable(self) -> None:
-        """More records are durable here: acknowledge them to the primary, and apply them."""
+        """Acknowledge newly durable records to the primary, and queue them to be applied."""
         log = self._storage.log
         while self._unanswered and self._unanswered[0][0] <= log.durable_lsn:
             lsn, call = self._unanswered.popleft()
@@ -188,7 +188,7 @@ class Follower:
     def lag_ns(self) -> int:
         """Upper bound on the replication lag: the time since the commit of the first unapplied transaction.
 
-        If it knows of none, the time since the primary last reported that there was none.
+        If all received transactions are applied, this is the time since the follower was last known to be up to date.
         """
         oldest = self.applier.oldest
         return self._sim.now - (self.complete_ns if oldest is None else min(oldest.time_ns, self._sim.now))
@@ -196,7 +196,7 @@ class Follower:
     # Copies
 
     def _copy(self, address: str, followed: m.Followed, *, all_pages: bool) -> Steps:
-        """Replace the pages that differ from the primary's, or all."""
+        """Copy the diverged pages from the primary, or every page if ``all_pages`` is set."""
         storage, member, start_ns = self._storage, self._member, self._sim.now
         given_up = [] if storage.is_partial else list(storage.log.since(followed.common_lsn) or ())
         if storage.log.last_lsn > followed.common_lsn:
@@ -237,7 +237,7 @@ class Follower:
     # Promotion
 
     def finish(self, epoch: int) -> Steps:
-        """This member will be primary: take no more records of others, and apply all that are here."""
+        """Prepare for promotion: stop accepting records, and apply all records already received."""
         self._fence.admits(epoch)
         self._is_over = True
         self.recheck()

@@ -28,7 +28,7 @@ _MIN_DEFAULT_DISK_BYTES = 20 * _GIB
 
 @dataclass(frozen=True, slots=True)
 class MemberInstance:
-    """An instance that a database needs. Those of one database are on different racks, as far as there are."""
+    """An ECS instance that a database needs. A database's instances are spread over racks where possible."""
 
     settings: MemberSettings
     #: Size of each disk by its device, in bytes.
@@ -62,7 +62,7 @@ def _whole_gib(size_bytes: int) -> int:
 
 
 class DatabaseInstances:
-    """Makes the instances of all databases as soon as ECS can."""
+    """Creates the ECS instances of all databases as soon as ECS is ready."""
 
     def __init__(self, sim: Simulation, ecs: EcsCell, config: RdsConfig) -> None:
         self._sim = sim

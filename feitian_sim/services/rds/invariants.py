@@ -1,4 +1,4 @@
-"""Invariants of RDS: committed transactions, the one primary, and what clients of a bank read."""
+"""Invariants of RDS: durability of commits, a single primary, and consistent reads in the bank load."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ class Bank(Deterministic):
     reads = frozenset({"read"})
 
     def initial(self) -> tuple[int, ...]:
-        """There are no accounts yet."""
+        """Return the initial state, which has no accounts."""
         return ()
 
     def apply(self, state: tuple[int, ...], op: str, argument: Any) -> tuple[object, tuple[int, ...]]:
-        """See above."""
+        """Apply an operation and return its result and the new state."""
         match op:
             case "open":
                 return None, argument
@@ -49,12 +49,12 @@ class Bank(Deterministic):
         raise ValueError(f"a bank has no operation {op}")
 
     def observes(self, op: str, result: object) -> bool:
-        """Reads and rejected transfers change nothing."""
+        """Return whether the operation leaves the state unchanged, as reads and rejected transfers do."""
         return op in self.reads or result == _REJECTED
 
 
 class _Seen(NamedTuple):
-    """Operation of a client on a bank. What it saw is the state at some time from ``from_ns`` to ``to_ns``."""
+    """A client's bank operation, which observed the state at some time between ``from_ns`` and ``to_ns``."""
 
     from_ns: int
     #: None: its outcome is unknown.
@@ -67,10 +67,10 @@ class _Seen(NamedTuple):
 
 
 class SerializableBank(Invariant):
-    """RD1: strict serializability, checked on the history of a bank.
+    """RD1: strict serializability, checked on the history of the bank load.
 
-    A read from a replica may be as stale as the replica reported. A read from a restored database sees the instant to
-    which it was restored, as long as no money was moved there.
+    A read from a replica may be stale by up to the lag that the replica reported. A read from a restored database must
+    see the state at the restore time, provided that no transfers ran on the restored database.
     """
 
     id = "RD1"
@@ -158,7 +158,7 @@ class SerializableBank(Invariant):
 
 
 class MoneyIsConserved(Invariant):
-    """RD2: what a client reads of a bank has the same total each time, whatever fails."""
+    """RD2: every read of all bank accounts returns the same total, regardless of failures."""
 
     id = "RD2"
     name = "rds.balance-conserved"
@@ -244,7 +244,10 @@ class OnePrimaryCommits(Invariant):
 
 
 class LogsMatch(Invariant):
-    """RD6: the log matching property. Clients notice its violation only if that member is read, or takes over."""
+    """RD6: a follower's log contains only records that its primary has (log matching).
+
+    Clients notice a violation only if the diverged member is read or promoted.
+    """
 
     id = "RD6"
     name = "rds.log-matching"
@@ -270,7 +273,7 @@ class LogsMatch(Invariant):
 
 
 class DatabasesAreServedAgain(AnsweredAgain):
-    """RD5: NW15 for databases."""
+    """RD5: with a healthy core, every transaction ends with a known outcome (the database version of NW15)."""
 
     id = "RD5"
     name = "rds.available"

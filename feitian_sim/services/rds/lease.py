@@ -18,20 +18,20 @@ from feitian_sim.services.ecs.program import RunningInstance
 
 
 def service_of(database: str) -> str:
-    """The service ``nuwa://cell/rds/<database>``, under which its primary is found."""
+    """Return the service name under which the primary is registered, ``nuwa://cell/rds/<database>``."""
     return f"rds/{database}"
 
 
 def replicas_of(database: str) -> str:
-    """The service under which its read replicas are found."""
+    """Return the service name under which the database's read replicas are registered."""
     return f"rds/{database}.replicas"
 
 
 class PrimaryLease:
-    """One member's part in the election of its database. It has a session for as long as its instance runs.
+    """One member's participation in the primary election. It keeps a Nuwa session while its instance runs.
 
-    ``on_elected(epoch)`` and ``on_deposed()`` are called as those of a candidate; ``on_primary(address)`` when another
-    primary is found, with an empty address when there is none.
+    ``on_elected(epoch)`` and ``on_deposed()`` are called when the member wins or loses the lease. ``on_primary(address)``
+    is called when the primary changes, with an empty address if there is none.
     """
 
     def __init__(
@@ -131,7 +131,7 @@ class PrimaryLease:
     # The in-sync set
 
     def read_members(self, done: Callable[[tuple[str, ...] | None, bool], object]) -> None:
-        """``done(members, ok)``: those that have all committed transactions; None if the database is new."""
+        """Read the in-sync set and call ``done(members, ok)``. ``members`` is None for a new database."""
 
         def found(answer: Answer) -> None:
             members = tuple(json.loads(answer.value)["in_sync"]) if answer.ok else None

@@ -1,4 +1,4 @@
-"""Checks of the section ``rds``: there are flavours and racks for the members, OSS for backups, and tables for loads."""
+"""Lint rules for the ``rds`` section: flavours and racks for members, OSS for backups, tables for loads."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
 
 
 def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
-    """Each database has a flavour for its members, hosts and disk space for all of them, and OSS if it has backups."""
+    """Check that each database has a flavour, enough hosts and disk space, and OSS if it takes backups."""
     rds, ecs = draft.config(RdsConfig), draft.config(EcsConfig)
     if rds is None or ecs is None or not draft.is_valid(("rds",), ("ecs",), ("cluster",)):
         return
@@ -60,7 +60,7 @@ def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def loads_have_databases(draft: LintContext) -> Iterator[Problem]:
-    """Each database load names a database that exists and has a bank if, and only if, the load needs one."""
+    """Check that each load's database exists, and has the bank dataset exactly if the load needs it."""
     rds = draft.config(RdsConfig)
     if rds is None or not draft.is_valid(("rds",)):
         return

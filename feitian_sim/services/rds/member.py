@@ -54,10 +54,10 @@ class MemberSettings:
 
 
 class Backups(Protocol):
-    """Backups, as members use them."""
+    """Interface through which members take backups and restore from them."""
 
     def start(self, member: Member) -> None:
-        """The member has become primary."""
+        """Start taking backups on a member that has become primary."""
         ...
 
     def restore(self, member: Member) -> Steps:
@@ -66,7 +66,7 @@ class Backups(Protocol):
 
 
 class Member:
-    """One boot of a member. ``on_serving(database)`` is called when it has become primary."""
+    """Database server during one boot of its instance. Calls ``on_serving(database)`` on becoming primary."""
 
     def __init__(
         self,
@@ -126,7 +126,10 @@ class Member:
         }
 
     def _serve(self, handle: Callable[[IncomingCall], object], call: IncomingCall) -> None:
-        """The guard has checked the right to the database that the message names, so that must be this one."""
+        """Dispatch a call, or refuse it if it names another database.
+
+        Permissions were checked against the name in the message, so that name must match this database.
+        """
         if call.message.database == self.database.name:
             handle(call)
         else:
@@ -147,11 +150,11 @@ class Member:
     # Running steps
 
     def run(self, steps: Steps) -> None:
-        """Run steps as a process of the instance."""
+        """Run a generator as a process of the instance."""
         self.instance.owner.process(self._guarded(steps))
 
     def start(self, steps: Steps) -> None:
-        """Run steps inline. A process is created only if they wait."""
+        """Run a generator inline, creating a process only if it has to wait."""
         try:
             event = next(steps)
         except StopIteration:
@@ -221,17 +224,17 @@ class Member:
 
     @property
     def is_primary(self) -> bool:
-        """Whether it is the primary, and certain of it."""
+        """Whether this member is the primary and its lease is still valid."""
         return self._primary is not None and self.lease.holds
 
     @property
     def epoch(self) -> int:
-        """The epoch of its term as primary; 0 while it is none."""
+        """The epoch of this member's term as primary; 0 if it is not the primary."""
         return 0 if self._primary is None else self._primary.epoch
 
     @property
     def committed_lsn(self) -> int:
-        """As primary: the last record whose commit can be answered."""
+        """The highest LSN whose commit can be acknowledged; 0 if this member is not the primary."""
         return 0 if self._primary is None else self._primary.gate.committed_lsn
 
     def serves(self, primary: Primary) -> bool:
@@ -300,7 +303,7 @@ class Member:
         return (yield answered)
 
     def _campaign_later(self, pause_ns: int) -> None:
-        """Let another candidate go first."""
+        """Resign and campaign again after ``pause_ns``, so that another candidate can win first."""
         self.lease.resign()
         self.instance.owner.call_later(pause_ns, self._campaign)
 
@@ -309,7 +312,7 @@ class Member:
             self.lease.join_election()
 
     def _deposed(self) -> None:
-        """The lease is lost, or not certain any more."""
+        """Step down and restart, because the lease is lost or may have expired."""
         if self._end_term():
             self.run(self._restart())
 
@@ -391,7 +394,7 @@ class Member:
         self.instance.compute(cpu_ns, lambda: self.start(self._read_rows(call)))
 
     def _read_rows(self, call: IncomingCall) -> Steps:
-        """All reads see the state after the same transaction."""
+        """Serve a ``ReadRows`` request from one consistent snapshot."""
         message: m.ReadRows = call.message
         storage, follower = self.storage, self._follower
         if follower is None or not storage.is_consistent:
@@ -420,7 +423,7 @@ class Member:
 
     @property
     def is_alone(self) -> bool:
-        """Whether it is a primary that should have a standby, and answers commits without it."""
+        """Whether this member is a primary that acknowledges commits without its configured standby."""
         return self._primary is not None and self.database.standby and self._primary.gate.is_alone
 
     def _emit_lag(self) -> None:
@@ -431,7 +434,7 @@ class Member:
 
 
 def _continued(steps: Steps, event: Any) -> Steps:
-    """The rest of steps whose first event was taken already."""
+    """Resume a generator that has already yielded ``event``, and run it to completion."""
     while True:
         failure: SimulatedError | None = None
         try:

@@ -19,8 +19,8 @@ _STATEMENT_BYTES = 128
 class Execute:
     """Client to primary: execute statements of a transaction, and then optionally commit it.
 
-    ``connection`` has one transaction at a time, whose number ``transaction`` grows. ``is_first``: this message starts
-    it.
+    A ``connection`` runs one transaction at a time, with increasing ``transaction`` numbers. ``is_first`` marks the
+    message that starts the transaction.
     """
 
     database: str
@@ -87,7 +87,7 @@ class Fate:
 
 @record
 class ReadRows:
-    """Client to any member: the results of reads, all after the same transaction. A replica may be behind."""
+    """Client to any member: execute reads on one consistent snapshot. A replica's snapshot may be stale."""
 
     database: str
     statements: tuple[Statement, ...]
@@ -112,9 +112,9 @@ class RowsRead:
 
 @record
 class Follow:
-    """Standby or replica to primary: send me your redo records. What I have ends at ``last_lsn``.
+    """Standby or replica to primary: subscribe to redo records. The sender's log ends at ``last_lsn``.
 
-    ``epochs``: each epoch of my records with the number of its first one.
+    ``epochs`` lists each epoch in the sender's log with its first LSN.
     """
 
     database: str
@@ -129,9 +129,10 @@ class Follow:
 
 @record
 class Followed:
-    """Primary to standby or replica: the records after ``common_lsn`` follow, if you have no others.
+    """Primary to standby or replica: reply to ``Follow``. ``common_lsn`` is the last record both logs share.
 
-    ``is_kept``: whether all these records are still in memory. If not, all pages must be copied.
+    The later records are streamed only if the follower's log has not diverged. ``is_kept`` tells whether they are all
+    still in memory; if not, the follower must copy all pages.
     """
 
     epoch: int
@@ -166,7 +167,7 @@ class RedoTaken:
 
 @record
 class CopyPages:
-    """Standby or replica to primary: pages as they are now."""
+    """Standby or replica to primary: request the current contents of ``count`` pages, starting at ``first``."""
 
     database: str
     member: str

@@ -73,7 +73,10 @@ def _times_s(tables: Tables, kind: str, database: str, **values: object) -> Floa
 
 
 def failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
-    """For each failover, when the primary was lost, the next was elected, and that one served; infinity if not yet."""
+    """Yield three times per failover: primary lost, successor elected, successor serving.
+
+    A time is infinity if the event has not happened.
+    """
     unreachable = unreachable_hosts(tables)
     for name, terms in _by_database(tables.columns("rds.primary_located")):
         ready_s, epochs = [*terms["time_s"].tolist(), math.inf], [*terms["epoch"].tolist(), None]
@@ -91,7 +94,7 @@ def failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
 
 
 def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
-    """The time between two of the three instants of each failover (:func:`failover_times`)."""
+    """Return a metric function for the time between two of the three :func:`failover_times` events."""
 
     def measured(tables: Tables) -> Measured:
         found = list(failover_times(tables))
@@ -323,7 +326,7 @@ METRICS: tuple[Metric, ...] = (
 
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
-    """The layer of RDS in the timeline of an incident: failovers, until the new primary serves."""
+    """Yield the RDS span of an incident timeline: from the loss of a primary until the new primary serves."""
     failovers = [times_s for times_s in failover_times(incident.run) if times_s[0] >= incident.start_s]
     if failovers:
         lost_s, _, served_s = np.array(failovers).T

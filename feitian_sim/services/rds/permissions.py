@@ -1,5 +1,8 @@
-"""Permissions of databases: what each message needs on ``rds://cell/<database>``, or between members
-on ``rds://cell/<database>/.redo``."""
+"""Permissions that database messages require.
+
+Client messages are checked against ``rds://cell/<database>``, and messages between members against
+``rds://cell/<database>/.redo``.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ def _database(message: Any) -> str:
 
 
 def _redo(message: Any) -> str:
-    """What members send each other."""
+    """Return the resource that guards replication messages between members."""
     return f"{CELL}{message.database}/.redo"
 
 

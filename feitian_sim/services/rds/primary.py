@@ -120,7 +120,7 @@ class Primary:
             call.reply(m.Refused(SERVER_LOST, "this server is not the primary any more"))
 
     def _transaction(self, message: m.Execute) -> Transaction:
-        """The transaction of a request."""
+        """Find or start the transaction that a request belongs to."""
         connection, number = message.connection, message.transaction
         found = self._open.get(connection)
         if found is not None and found.id < number:
@@ -227,7 +227,7 @@ class Primary:
             self._beat(link)
 
     def copy(self, call: IncomingCall) -> None:
-        """A member copies pages."""
+        """Handle a follower's request to copy pages."""
         if call.message.epoch != self.epoch:
             call.reply(m.Refused(READ_ONLY, "this is another primary"))
         else:
@@ -243,7 +243,7 @@ class Primary:
         call.reply(m.PagesCopied(images, first_lsn, storage.applied_lsn, storage.end_page, epochs))
 
     def durable(self) -> None:
-        """More records are durable here: send them on."""
+        """Replicate newly durable records, and release the commits that can now be acknowledged."""
         self.gate.durable_lsn = self._storage.log.durable_lsn
         for link in list(self._links.values()):
             if not link.is_replica:
@@ -257,7 +257,10 @@ class Primary:
                 self._send(link)
 
     def _send(self, link: _Link, *, is_heartbeat: bool = False) -> None:
-        """Send a member its missing records. A replica gets only committed ones, so it never leads the next primary."""
+        """Send a follower the records that it is missing.
+
+        A read replica receives only committed records, so that it is never ahead of the next primary.
+        """
         log = self._storage.log
         end_lsn = self.gate.committed_lsn if link.is_replica else log.durable_lsn
         if link.sent_lsn >= end_lsn and not is_heartbeat:
@@ -368,7 +371,7 @@ class Primary:
     # Stepping down
 
     def end(self) -> None:
-        """This term is over: answer all that wait, without saying whether they have committed."""
+        """End this term: roll back open transactions, and answer waiting commits with an unknown outcome."""
         for transaction in list(self._open.values()):
             self._roll_back(transaction)
         self.gate.open()

@@ -12,8 +12,10 @@ ROLE = "rds.server"
 
 
 class DatabaseProgram:
-    """Server of databases. The settings of an instance are the name of its member, one of ``members``. ``backups``: where
-    there is OSS."""
+    """Program that runs a database member in an ECS instance.
+
+    An instance's settings hold the member's name, a key of ``members``. ``backups`` is None if the cell has no OSS.
+    """
 
     #: Not live-migrated, since clients have connections to its port: it hands over and is stopped.
     is_live = False
@@ -42,7 +44,7 @@ class DatabaseProgram:
     # For others
 
     def _serves(self, database: str) -> None:
-        """A primary serves."""
+        """Run the callbacks that wait for the database's first primary to serve."""
         for then in self._waiting.get(database) or ():
             then()
         self._waiting[database] = None
@@ -65,9 +67,9 @@ class DatabaseProgram:
         return [member for member in self._members.values() if member.instance.machine is machine]
 
     def lag_ns_on(self, machine: Machine) -> int:
-        """The largest lag of the members on a machine; 0 where no member follows."""
+        """Return the largest replication lag among the members on a machine; 0 if it hosts no follower."""
         return max([member.lag_ns or 0 for member in self.on(machine)], default=0)
 
     def alone_on(self, machine: Machine) -> int:
-        """Number of primaries on a machine that should have a standby and answer commits without it."""
+        """Count the primaries on a machine that acknowledge commits without their configured standby."""
         return len([member for member in self.on(machine) if member.is_alone])

@@ -43,7 +43,7 @@ class Insert:
 
 @record
 class Update:
-    """Set columns, and add to the numbers in others. The result is the new row; None if there is none with this key."""
+    """Assign the columns in ``set`` and increment those in ``add``. The result is the updated row, or None."""
 
     table: str
     key: Key
@@ -53,7 +53,7 @@ class Update:
 
 @record
 class Delete:
-    """Delete a row. The result is the row that it was, or None."""
+    """Delete a row. The result is the deleted row, or None."""
 
     table: str
     key: Key

@@ -1,4 +1,4 @@
-"""RDS in the table of subsystems."""
+"""Declaration of the RDS subsystem."""
 
 from __future__ import annotations
 

@@ -28,7 +28,10 @@ _ITEM_STRIDE = 61_803
 
 @dataclass(frozen=True, slots=True)
 class _Rows:
-    """Rows of a table whose keys count through ranges of these sizes, each from ``firsts`` on; default 1."""
+    """Generated table rows whose keys enumerate every combination of the key column values.
+
+    Column ``i`` takes ``sizes[i]`` consecutive values, starting at ``firsts[i]`` (default 1).
+    """
 
     sizes: tuple[int, ...]
     make: Callable[[Key], Row]
@@ -65,7 +68,7 @@ def _order_of(customer: int) -> int:
 
 
 def _item_price(item: int) -> int:
-    """Cents, from 1 to 100 dollars."""
+    """Return an item's price in cents, between 1 and 100 dollars."""
     return 100 + item * 7907 % 9901
 
 

@@ -54,7 +54,7 @@ class RdsCell:
         self.program.when_served(database, then)
 
     def primary_machine(self) -> str | None:
-        """The machine with the primary of the first database that has one now."""
+        """Return the machine of the first database's primary, skipping databases that currently have none."""
         found = (self.program.primary_of(database.name) for database in self.config.databases)
         return next((member.instance.machine.name for member in found if member is not None), None)
 
@@ -66,7 +66,7 @@ class RdsCell:
         return ObjectClient(self._sim, instance.owner, caller, oss.config.client, name=name)
 
     def client(self, machine: Machine, database: str, name: str, load: str = "") -> DatabaseClient:
-        """A client process on a machine. ``load``: the load whose transactions it makes."""
+        """Create a client process on a machine. ``load`` names the load that its transactions belong to."""
         self._clients += 1
         owner, port = self._sim.owner(f"rds.client.{name}"), _FIRST_CLIENT_PORT + self._clients
         endpoint = self._kuafu.endpoint(owner, machine, port, self._identities.user(name))

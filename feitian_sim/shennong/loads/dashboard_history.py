@@ -44,7 +44,7 @@ class DashboardHistory:
         self._recorder.start()
 
     def check(self) -> list[str]:
-        """See :class:`RunningLoad`: the invariants check the operations that have not ended."""
+        """Return no errors: the invariants check for unfinished operations. See :class:`RunningLoad`."""
         return []
 
     @property
@@ -53,7 +53,7 @@ class DashboardHistory:
         return self._recorder.finished
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
-        """See :class:`HistoryClient`: the metric, each in turn."""
+        """Return the metric to query, in round-robin order. See :class:`HistoryClient`."""
         return self._metrics[number % len(self._metrics)] if op == "figure" and self._metrics else ""
 
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:

@@ -1,4 +1,4 @@
-"""Alarm rules: the table of their kinds, and how a scenario writes them."""
+"""Alarm rules: the registry of rule kinds, and their configuration in a scenario."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _OWN = "own"
 
 
 class OwnRule(RuleOptions):
-    """Rule of the user's own class; the keys that are not common to all rules are fields of the class."""
+    """Configuration of a user-defined rule class. Keys beyond the common options set the class's fields."""
 
     model_config = ConfigDict(extra="allow")
 
@@ -43,7 +43,7 @@ class OwnRule(RuleOptions):
 
 
 def _form(value: Any) -> str | None:
-    """The tag of a rule in the union."""
+    """Return the discriminator tag that selects a rule's configuration class."""
     kind = value.get("kind") if isinstance(value, Mapping) else getattr(value, "kind", None)
     return _OWN if isinstance(kind, str) and ".py:" in kind else kind
 
@@ -62,8 +62,10 @@ def rules_in_force(
     rule_set: str | None = None,
     key: str = "shennong.rules",
 ) -> list[Rule]:
-    """The rules of a scenario that belong to ``rule_set`` or to no set; ``own`` gives an object of the user's class at a
-    key (``CellContext.policy``)."""
+    """Return the scenario's rules that belong to ``rule_set`` or to no set.
+
+    ``own`` instantiates the user-defined class configured at a scenario key (``CellContext.policy``).
+    """
     return [
         rule if isinstance(rule, Rule) else own(f"{key}[{place}]")
         for place, rule in enumerate(configured)

@@ -11,10 +11,10 @@ from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, S
 
 
 class AbsenceRule(Rule):
-    """Absence: the score is the time since the subject's last sample.
+    """Absence rule: the score is the time since the subject's last sample.
 
-    A subject that has never sent a sample gets the full limit from its first evaluation. Until then it has no score, so
-    that an inherited alarm keeps firing.
+    For a subject that has never sent a sample, the time counts from its first evaluation. Such a subject has no score
+    until the limit has passed, so that an inherited alarm keeps firing.
     """
 
     kind: Literal["absence"]

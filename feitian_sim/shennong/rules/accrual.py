@@ -42,7 +42,7 @@ class AccrualRule(Rule):
     )
 
     def evaluator(self) -> RuleEvaluator:
-        """Evaluator that remembers the moments of each subject's intervals."""
+        """Return an evaluator that tracks the mean and variance of each subject's sample intervals."""
         return _Suspicion(self)
 
 

@@ -39,7 +39,7 @@ class BaselineRule(ComparisonRule):
     )
 
     def evaluator(self) -> RuleEvaluator:
-        """Evaluator that remembers the moments of each subject."""
+        """Return an evaluator that tracks the moving mean and variance of each subject."""
         return _Distances(self)
 
 

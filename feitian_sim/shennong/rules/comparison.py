@@ -12,7 +12,7 @@ _NOISE = {"_bytes_per_s": 1e6, "_bytes": 1e7, "_s": 1e-4, "_ratio": 0.01, "_core
 
 
 class ComparisonRule(Rule):
-    """Rule that compares values of its metric."""
+    """Base class for rules that compare a value with a reference, subject to a noise floor."""
 
     noise: float | str | None = Field(
         default=None,

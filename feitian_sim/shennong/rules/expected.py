@@ -1,10 +1,10 @@
-"""The rule ``expected``: a value compared with what is usual at the same load.
+"""The rule ``expected``: compares a value with the typical value at the same load.
 
-A disk that is slow under high load is healthy; one that is slow under low load is failing. What is usual is found by
-regression over all peers, as in Perseus (Lu and others, FAST 2023), which finds fail-slow disks by latency and
-throughput. There outliers are taken out before the fit. Here the fit is the one with the least absolute residuals, which
-outliers hardly move: a polynomial by iteratively reweighted least squares (Schlossmacher, JASA 68, 1973). It is fitted to
-the logarithms of the values, which must be positive.
+A disk that is slow under high load is healthy; a disk that is slow under low load is failing. The typical value comes
+from a regression over all peers, as in Perseus (Lu and others, FAST 2023), which finds fail-slow disks by latency and
+throughput. Perseus removes outliers before fitting. This rule instead minimizes the absolute residuals, which is robust
+to outliers, fitting a polynomial by iteratively reweighted least squares (Schlossmacher, JASA 68, 1973). The fit uses the
+logarithms of the values, which must be positive.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _RIDGE = 1e-9
 
 
 class ExpectedRule(Rule):
-    """Comparison with what is usual at this load: the score is the value over that which the peers' regression gives."""
+    """Scores each value by its ratio to the value that a regression over the peers predicts at the same load."""
 
     kind: Literal["expected"]
     load: str = Field(
@@ -84,7 +84,7 @@ class _Regression:
 
 
 def _residuals(values: Floats, load: Floats, codes: Ints, degree: int) -> Floats:
-    """The values less the polynomials of their groups at the same load."""
+    """Fit a polynomial of ``load`` to each group's values, and return the residuals."""
     terms, largest = degree + 1, np.zeros(int(codes.max()) + 1)
     np.maximum.at(largest, codes, np.abs(load))
     scaled = load / np.where(largest > 0, largest, 1.0)[codes]
@@ -109,7 +109,7 @@ def _polynomial(factors: Floats, powers: Floats, codes: Ints) -> Floats:
 
 
 def _thinned(codes: Ints) -> Ints:
-    """The positions of equally spaced members of each group, enough that more would hardly change the fit."""
+    """Return the indexes of an evenly spaced subsample of each group, large enough for a stable fit."""
     order, sizes = np.argsort(codes, kind="stable"), np.bincount(codes)
     rank = np.arange(len(codes)) - (np.cumsum(sizes) - sizes)[codes[order]]
     chosen: Ints = order[rank % (sizes // _ENOUGH + 1)[codes[order]] == 0]

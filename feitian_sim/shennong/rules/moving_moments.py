@@ -1,7 +1,7 @@
 """Moving mean and standard deviation of each subject's samples, in constant memory.
 
-The first ``window`` samples count alike. After that each new sample has the weight 1/window, and those before lose as
-much (Finch, "Incremental calculation of weighted mean and variance", 2009, sec. 9).
+The first ``window`` samples have equal weight. After that, each new sample has the weight 1/window, and the older weights
+decay by the same fraction (Finch, "Incremental calculation of weighted mean and variance", 2009, sec. 9).
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ class MovingMoments:
         return np.sqrt(self._variance)
 
     def add(self, values: Floats) -> None:
-        """Take one sample of each subject into account; NaN where there is none."""
+        """Update the statistics with one sample per subject. NaN marks a missing sample."""
         is_new = ~np.isnan(values)
         self.count = self.count + is_new
         weight = is_new / np.clip(self.count, 1, self._window)

@@ -1,4 +1,4 @@
-"""Peers: processes of one role, or disks or machines, on machines of one kind."""
+"""Peer groups: processes of the same role, or disks or machines, on the same kind of machine."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ Key = TypeVar("Key", bound=Hashable)
 
 
 class PeerGroups:
-    """The peers of each subject, found again only when the subjects change."""
+    """Assigns subjects to peer groups, and caches the result until the subjects change."""
 
     def __init__(self) -> None:
         self._subjects: Subjects | None = None
@@ -29,7 +29,7 @@ class PeerGroups:
 
 
 def numbered(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
-    """The different keys in the order in which they first appear, and the number of each subject's key."""
+    """Return the distinct keys in order of first appearance, and each input key's index in that list."""
     found: dict[Key, int] = {}
     codes = np.array([found.setdefault(key, len(found)) for key in keys], dtype=np.int64)
     return list(found), codes

@@ -16,9 +16,9 @@ _NORMAL = 1.4826
 
 
 class PeersRule(ComparisonRule):
-    """Comparison with peers: the score is the value over the median of the peers, or the distance from it.
+    """Scores each value by its ratio to, or its distance from, the median of its peers.
 
-    Peers are processes of one role, or disks or machines, on machines of one kind, among those that the rule watches.
+    Peers are the watched processes of the same role, or disks or machines, on the same kind of machine.
     """
 
     kind: Literal["peers"]

@@ -13,7 +13,7 @@ _PER_SECOND = {"B": "B/s", "": "per_s", "ratio": "per_s"}
 
 
 class RateRule(Rule):
-    """Rate of change: the score is the value less the one before, over the time between the two samples."""
+    """Rate of change: the score is the difference between two consecutive samples, per second."""
 
     kind: Literal["rate"]
 

@@ -1,4 +1,4 @@
-"""The rule ``ratio``: one metric over another."""
+"""The rule ``ratio``: one metric divided by another."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from feitian_sim.shennong.rules.rule import Floats, Rule, RuleEvaluator, Seen
 
 
 class RatioRule(Rule):
-    """Ratio of two metrics: the score is the value of the first over that of the second."""
+    """Ratio of two metrics: the score is ``metric`` divided by ``over``."""
 
     kind: Literal["ratio"]
     over: str = Field(

@@ -158,13 +158,15 @@ class RuleOptions(StrictModel):
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """The metrics that it needs. All have the same subjects, or are of the subjects' machines."""
+        """The metrics that the rule needs. Each measures the same subjects, or those subjects' machines."""
         return (self.metric,)
 
 
 class Rule(RuleOptions):
-    """Alarm rule. The fields that a class adds are its options. Check yours with
-    ``feitian_sim.testing.check_alarm_rule``."""
+    """Base class of alarm rules. A subclass's fields become the rule's options.
+
+    Test a custom rule with ``feitian_sim.testing.check_alarm_rule``.
+    """
 
     @abstractmethod
     def evaluator(self) -> RuleEvaluator:
@@ -203,7 +205,7 @@ def unit_of(metric: str) -> str:
 
 
 def quantity(given: float | str, unit: str, key: str) -> float:
-    """A quantity as a scenario gives it, in this unit. Raises ValueError, which names the key."""
+    """Parse a quantity from a scenario into ``unit``. Raises ValueError, naming ``key``, if it is invalid."""
     text = str(given).strip().removesuffix(".0")
     # Times and sizes have no sign, but a clock can be behind.
     sign, text = (-1.0, text[1:]) if text.startswith("-") else (1.0, text)
@@ -211,7 +213,7 @@ def quantity(given: float | str, unit: str, key: str) -> float:
 
 
 def grown(column: npt.NDArray[Item], count: int, fill: float) -> npt.NDArray[Item]:
-    """An evaluator's column extended to ``count`` rows: those of new subjects hold ``fill``."""
+    """Extend a per-subject array to ``count`` rows, padding with ``fill``."""
     if len(column) == count:
         return column
     assert len(column) < count, f"{len(column)} subjects have become {count}: a subject keeps its row"

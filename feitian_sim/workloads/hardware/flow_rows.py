@@ -84,7 +84,7 @@ def _flow(record: dict[str, str | None], machine_count: int) -> FlowRow:
 
 
 def start_ns(text: str) -> int:
-    """Seconds in decimal as whole nanoseconds, exactly. Raises ValueError."""
+    """Convert decimal seconds exactly to integer nanoseconds. Raises ValueError."""
     try:
         value = Decimal(text) * SECOND
     except InvalidOperation:

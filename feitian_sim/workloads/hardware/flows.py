@@ -13,7 +13,7 @@ from feitian_sim.workloads.trace_span import outside_the_run
 
 
 class FlowReplay:
-    """One replay; each flow that delivered all its bytes is a ``hardware.flow`` fact."""
+    """Replays one flow trace, and emits a ``hardware.flow`` fact for each completed flow."""
 
     def __init__(self, config: FlowsLoad, name: str) -> None:
         self.config = config

@@ -15,7 +15,7 @@ from feitian_sim.workloads.hardware.facts import RequestServed
 
 
 class RequestQueue:
-    """One stream of requests; each served request is a ``hardware.request`` fact."""
+    """Submits one stream of CPU requests, and emits a ``hardware.request`` fact for each served request."""
 
     def __init__(self, config: RequestsLoad, name: str) -> None:
         self.config = config
@@ -72,8 +72,7 @@ class RequestQueue:
         self._sim.emit(RequestEnded(self.name, arrived_ns, ok=True))
 
     def _emit_open(self) -> None:
-        """Report unfinished requests: first those lost in a crash of the machine, then those on a core, then the
-        waiting."""
+        """Report the unfinished requests at the end of the run: lost in a crash, running on a core, or waiting."""
         if self._limit_reached or (self.config.stop is not None and self._sim.now >= self.config.stop):
             self._sim.emit(LoadComplete(self.name))
         on_core, waiting = self._machine.cpu.jobs_of(self._owner)

@@ -1,7 +1,7 @@
-"""Load of Nuwa clients: each has a session, and reads and writes files of the load's directory.
+"""Load of Nuwa clients: each has a session, and reads and writes files in the load's directory.
 
-The load records what was acknowledged, so that it can check that none of it is lost: the newest acknowledged version of
-each file, and every acknowledged creation. At the end of the run they are looked up in the state of the servers.
+To detect lost writes, the load records the newest acknowledged version of each file, and every acknowledged creation. At
+the end of the run it looks them up in the servers' state.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ class NuwaClients:
         return client
 
     def _again(self, number: int) -> None:
-        """A session is over: open another."""
+        """Replace a client whose session has ended with a new client and session."""
         client = self._clients[number] = self._client(number)
         client.open(noop)
 
@@ -129,7 +129,7 @@ class NuwaClients:
 
 
 def _bounds(config: NuwaLoad) -> tuple[tuple[str, ...], tuple[float, ...]]:
-    """The operations, and for each the upper bound of the uniform draws that choose it."""
+    """Return the operation names and their cumulative probabilities."""
     weights = config.ratios.model_dump()
     total, sums, running = plain_sum(weights.values()), [], 0.0
     for weight in weights.values():

@@ -22,7 +22,7 @@ class NuwaAccount(Fact):
 
 @fact("nuwa.lock_acquired", canonical=False)
 class LockAcquired(Fact):
-    """A client of a lock load has acquired a lock, after waiting this long, sessions that ended meanwhile included."""
+    """A client has acquired a lock. ``waited_ns`` is its total wait, including time in earlier sessions."""
 
     load: str
     lock: str
@@ -32,9 +32,9 @@ class LockAcquired(Fact):
 
 @fact("nuwa.lock_held")
 class LockHeld(Fact):
-    """A client of a lock load no longer holds a lock, with the time it was held, and how it ended.
+    """A client has released or lost (``how``) a lock that it had held since ``start_ns``.
 
-    ``waited_ns``: from its request for the lock in the session in which it got it.
+    ``waited_ns`` covers only the wait in the session that acquired the lock.
     """
 
     load: str

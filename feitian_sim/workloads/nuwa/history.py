@@ -72,7 +72,7 @@ class NuwaHistory:
         self._recorder.start()
 
     def check(self) -> list[str]:
-        """See :class:`RunningLoad`: the invariants check the operations that have not ended."""
+        """Return no errors: the invariants check for unfinished operations. See :class:`RunningLoad`."""
         return []
 
     @property
@@ -143,4 +143,4 @@ class NuwaHistory:
 
 
 def _reported(_: object) -> None:
-    """A notification arrived; the client's library has recorded it."""
+    """Ignore a watch notification; the client library has already recorded it."""

@@ -94,7 +94,7 @@ class NuwaTenant(Tenant):
                 yield wrong(f"write more than {what} may have", "too-large", request, "put", file, bytes(limit + 1))
 
     def _below_ephemeral(self) -> Steps:
-        """Both changes use one session, so the ephemeral file exists when the second one is validated."""
+        """Try to create a file below an ephemeral file, using one session so that the parent still exists."""
         client = yield from self._session()
         path = f"/{self.new_name()}"
         for created in (path, f"{path}/file"):

@@ -11,7 +11,7 @@ from feitian_sim.workloads.paced_config import Load
 
 
 class LockLoad(Load):
-    """Clients that each request one of some locks, work while they hold it, release it, and pause."""
+    """Load whose clients repeatedly acquire a random lock, work while holding it, release it, and pause."""
 
     kind: Literal["lock"]
     clients: int = Field(ge=1, description="Number of clients (count).")

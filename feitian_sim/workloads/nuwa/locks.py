@@ -1,8 +1,7 @@
-"""Lock load: clients compete for locks of Nuwa and use the protected resources with a fencing token.
+"""Lock load: clients compete for Nuwa locks and access the protected resources with a fencing token.
 
-The resource that a lock protects is a process of its own, called over the network, which accepts work only with the
-newest token that it has seen. So a client that does not know that it has lost its lock does no harm, and its attempt is
-recorded.
+The protected resource is a separate process, called over the network, which rejects tokens older than the newest that it
+has seen. A client that has unknowingly lost its lock therefore does no harm, and its attempt is recorded.
 """
 
 from __future__ import annotations
@@ -112,7 +111,7 @@ class LockClients:
             self._sim.call_at(self.config.start, client.open)
 
     def check(self) -> list[str]:
-        """See :class:`RunningLoad`: the resources accepted tokens in ascending order only."""
+        """Check that the resources accepted tokens only in ascending order. See :class:`RunningLoad`."""
         wrong = [resource for resource in self._resources if resource.accepted != sorted(resource.accepted)]
         return [f"load {self.name}: a guarded resource took work under an old token"] if wrong else []
 
@@ -189,7 +188,7 @@ class LockClient:
             self._wants_ns = self._sim.now
 
     def emit_open(self) -> None:
-        """The run is over: report the lock that it holds, or the time that it has waited for one."""
+        """Report the client's unfinished lock hold or lock wait at the end of the run."""
         since_ns = max(self._held_ns, self._wants_ns)
         if since_ns >= 0:
             what = "wait" if self._held_ns < 0 else "hold"
@@ -272,4 +271,4 @@ class LockClient:
 
 
 def _ignore_error(_: CallError) -> None:
-    """A request that did not arrive is not counted."""
+    """Ignore a failed call to the protected resource."""

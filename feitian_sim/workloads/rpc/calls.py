@@ -1,9 +1,9 @@
-"""``rpc`` load: processes that call other processes, to study connections, flow control, balancing and discovery.
+"""``rpc`` load: processes call each other, to study connections, flow control, balancing and discovery.
 
-Each caller has its own port and calls some servers, drawn once and then in turn, or a service by its name. A server has
-one thread: it answers one call after the other. With more than ``counted_above`` machines nothing is sent; the
-connections that the same draws would open are counted instead, and a test checks that this number equals the simulated
-one.
+Each caller has its own port. It calls either a fixed random set of servers in round-robin order, or a service by name. A
+server has one thread, and answers calls one at a time. With more than ``counted_above`` machines nothing is sent; the
+load only counts the connections that the same random choices would open. A test checks that this count matches the
+simulation.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ class RpcServer:
             self.register()
 
     def register(self) -> None:
-        """Register under the service's name; again with a new session when one has ended."""
+        """Register under the service's name, and re-register with a new session whenever the session ends."""
         self._leaving = False
         self._load.emit_server(self, self._owner)
         self._enter()
@@ -98,7 +98,7 @@ class RpcServer:
             self.registration = self._load.registered(self._owner, self, self._enter)
 
     def leave(self, after_ns: int) -> None:
-        """Withdraw the name from service discovery, and end a little later."""
+        """Deregister from service discovery, and stop the process after ``after_ns``."""
         assert self.registration is not None, "it was found by name"
         self._leaving = True
         self._load.emit_over(self, serves=True)
@@ -205,7 +205,7 @@ class RpcProcesses:
         )
 
     def _drawn(self, number: int) -> list[int]:
-        """The numbers of the servers that a caller calls: drawn without repetition, none on its own machine."""
+        """Return a random set of distinct server numbers for a caller, excluding servers on its own machine."""
         here = self._caller_places[number]
         others = [server_number for server_number, machine in enumerate(self._server_places) if machine is not here]
         if not others:
@@ -273,7 +273,7 @@ class RpcProcesses:
         )
 
     def emit_run(self, server: RpcServer, call: IncomingCall, held_bytes: int) -> None:
-        """Trace for checkers: a request is being served, and this many bytes are unanswered at the server."""
+        """Report to checkers that a request is being served, with ``held_bytes`` unanswered at the server."""
         if self.sim.facts.wants(RpcRun):
             self.sim.emit(RpcRun(self.name, call.message.number, server.address, self.config.idempotent))
         if self.sim.facts.wants(InboxFilled):
@@ -302,7 +302,7 @@ class RpcProcesses:
     # Discovery
 
     def emit_server(self, server: RpcServer, owner: Owner) -> None:
-        """Trace for checkers: a server registers, and later ends."""
+        """Report to checkers that a server is registering, and arrange to report its death."""
         if self.sim.facts.wants(ServerBegan):
             assert self.config.discovery is not None, "a server registers only where it is looked for"
             discovery = self.config.discovery

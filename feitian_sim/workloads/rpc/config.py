@@ -46,7 +46,7 @@ class Discovery(StrictModel):
 
 
 class LargeRequests(StrictModel):
-    """Large requests among the others."""
+    """Frequency and size of occasional large requests."""
 
     every: int = Field(ge=2, description="One request in this many is large (count).")
     size: Size = Field(ge=64, description="Size of each large request, in size units.")

@@ -46,9 +46,9 @@ class RpcRun(Fact):
 
 @fact("kuafu.inbox_filled", canonical=False, detail=True)
 class InboxFilled(Fact):
-    """A server process of an rpc load received a request: the bytes that it holds unanswered, by its own count.
+    """An rpc server received a request. ``held_bytes`` is its own count of unanswered request bytes.
 
-    ``max_bytes``: the limit beyond which it should receive no more, except for a single larger request.
+    ``max_bytes`` is the limit beyond which it should receive no more, except for a single larger request.
     """
 
     server: str

@@ -13,7 +13,7 @@ DOES_NOT_PARSE = "does not parse"
 
 
 class BadRowError(Exception):
-    """A row that does not parse: the problem, without file and line."""
+    """A row does not parse. The message describes the problem, without file name or line number."""
 
 
 @dataclass(slots=True)
@@ -46,7 +46,7 @@ class TraceAccount:
     _bad: list[str] = field(default_factory=list)
 
     def arrives(self, time_ns: int) -> None:
-        """A job arrives at this time in the trace."""
+        """Extend the trace's recorded time span to include a job's arrival."""
         self.first_ns = time_ns if self.first_ns is None else min(self.first_ns, time_ns)
         self.last_ns = max(self.last_ns, time_ns)
 
@@ -56,7 +56,7 @@ class TraceAccount:
             self.dropped[reason] = self.dropped.get(reason, 0) + rows
 
     def unkeep(self, rows: int, tasks: int, instances: int, edges: int, reason: str) -> None:
-        """Move a job that was kept to the dropped ones, because it cannot be used after all."""
+        """Reclassify a kept job as dropped, because it turned out to be unusable."""
         self.kept -= rows
         self.jobs -= 1
         self.tasks -= tasks
@@ -80,7 +80,7 @@ class TraceAccount:
             self._reject("there may be more such rows")
 
     def close(self) -> None:
-        """End of a file. Raises ScenarioError when rows did not parse, unless ``keep_going``."""
+        """Finish a file. Raises ScenarioError if any rows did not parse, unless ``keep_going``."""
         if self._bad:
             self._reject("")
 

@@ -38,12 +38,15 @@ def read_2018(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
 
 def read_hour(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
-    """Jobs of the form with arrival times."""
+    """Yield the jobs of the ``alibaba-hour`` format, which gives an arrival time for each job."""
     return _read(path, account, _HOUR, _row_hour)
 
 
 def read_2017(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
-    """Jobs of cluster-trace-v2017 ``batch_task.csv``: independent tasks, which all arrive with the job's first."""
+    """Yield the jobs of cluster-trace-v2017 ``batch_task.csv``.
+
+    A job's tasks are independent, and all arrive with its earliest task.
+    """
     return _read(path, account, _2017, _row_2017)
 
 

@@ -20,7 +20,10 @@ class BadDocumentError(Exception):
 
 
 def read_document(path: Path, account: TraceAccount) -> Any:
-    """The document, or None if it is bad and reading continues. Raises ScenarioError otherwise."""
+    """Parse and return a JSON document.
+
+    If it is invalid, return None when ``account.keep_going`` is set, and raise ScenarioError otherwise.
+    """
     try:
         with open_text(path) as text:
             content = text.read()

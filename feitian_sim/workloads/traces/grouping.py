@@ -71,7 +71,7 @@ def _job(name: str, rows: list[TaskRow], account: TraceAccount) -> TraceJob | No
 
 
 def _connected(rows: list[TaskRow], used: list[TaskRow], account: TraceAccount) -> tuple[TraceTask, ...]:
-    """Tasks with positions as parents. If a parent was dropped, its own parents take its place."""
+    """Return the tasks with their parents resolved to indexes. A dropped parent is replaced by its own parents."""
     positions = {row.dag.number: position for position, row in enumerate(used) if row.dag.number is not None}
     through = {row.dag.number: row.dag.parents for row in rows if row.dag.number is not None}
     tasks = []

@@ -28,5 +28,5 @@ class InstanceRequest:
 
     @property
     def rows(self) -> int:
-        """Number of its rows in the file."""
+        """The number of trace rows that this request came from; always 1."""
         return 1

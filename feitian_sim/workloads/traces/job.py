@@ -41,7 +41,7 @@ class TraceJob:
     arrive_ns: int
     name: str
     tasks: tuple[TraceTask, ...]
-    #: Number of its rows in the file.
+    #: The number of trace rows that this request came from; always 1.
     rows: int = 1
 
     @cached_property
@@ -81,7 +81,7 @@ def depths(tasks: tuple[TraceTask, ...]) -> list[int]:
 
 
 def circle(tasks: tuple[TraceTask, ...]) -> list[str]:
-    """The names along a cycle of dependent tasks, the first again at the end; empty without one."""
+    """Return the task names along a dependency cycle, repeating the first at the end; empty if there is none."""
     state = [0] * len(tasks)
     for start in range(len(tasks)):
         path, turns = [start], [iter(tasks[start].parents)]

@@ -120,7 +120,7 @@ class Selection:
 
 @dataclass(frozen=True, slots=True)
 class TraceReading:
-    """The selected jobs by arrival, from time 0, which is ``start_ns`` on the trace's clock, and the row counts."""
+    """The selected jobs in arrival order, and the row counts. Time 0 is ``start_ns`` on the trace's clock."""
 
     jobs: tuple[TraceJob, ...]
     account: TraceAccount
@@ -129,7 +129,7 @@ class TraceReading:
 
 @dataclass(frozen=True, slots=True)
 class InstanceReading:
-    """The selected requests for instances by arrival, from time 0, and the row counts."""
+    """The selected instance requests in arrival order, with times relative to the window start, and row counts."""
 
     requests: tuple[InstanceRequest, ...]
     account: TraceAccount
@@ -202,7 +202,7 @@ def _cut(jobs: list[Row], end_ns: int, account: TraceAccount) -> list[Row]:
 
 
 def in_sample(name: str, share: float) -> bool:
-    """Whether the job with this name is in a sample of this size."""
+    """Return whether the job is in the deterministic sample that keeps the fraction ``share`` of all jobs."""
     if share >= 1:
         return True
     place = int.from_bytes(blake2b(name.encode(), digest_size=8).digest(), "big")

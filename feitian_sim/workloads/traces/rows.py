@@ -19,7 +19,7 @@ _LARGEST = 1 << 62
 
 @dataclass(slots=True)
 class _Lines:
-    """Lines of a file, with the number of the present one and whether it was complete."""
+    """Iterates over a file's lines, tracking the line number and whether the line ended with a newline."""
 
     path: Path
     account: TraceAccount
@@ -50,12 +50,12 @@ def table_rows(
     optional: tuple[str, ...] = (),
     unread: tuple[str, ...] = (),
 ) -> Iterator[tuple[int, list[str]]]:
-    """Line number and cells of each row, in the order of ``columns``.
+    """Yield each row's line number and cells, with the cells in the order of ``columns``.
 
-    A first row that contains one of the columns' names is a header, which may have the columns in any order; without a
-    header they are expected in this order. ``optional`` columns are last and may be missing. ``unread`` columns have
-    their place in rows without a header, but a header need not have them: their cells are then empty. Raises
-    ScenarioError when there is nothing to read.
+    The first row is a header if it contains any column name, and may then list the columns in any order. Without a header
+    they must be in the given order. ``optional`` columns come last and may be missing. ``unread`` columns must be present
+    in files without a header; a header may omit them, and their cells are then empty. Raises ScenarioError if the file
+    has no rows.
     """
     lines = _Lines(path, account)
     #: Position of each column in the header; None for an optional or unread one that is missing.
@@ -120,7 +120,7 @@ def _cells(lines: _Lines, delimiter: str) -> Iterator[list[str]]:
 
 
 def whole(text: str, what: str, minimum: int | None = None) -> int:
-    """An integer, also written as 1.0. Raises BadRowError."""
+    """Parse an integer, also accepting the form 1.0. Raises BadRowError."""
     try:
         value = int(text)
     except ValueError:
@@ -136,7 +136,7 @@ def whole(text: str, what: str, minimum: int | None = None) -> int:
 
 
 def real(text: str, what: str) -> float:
-    """A finite number. Raises BadRowError."""
+    """Parse a finite number. Raises BadRowError."""
     try:
         value = float(text)
     except ValueError:
@@ -147,7 +147,7 @@ def real(text: str, what: str) -> float:
 
 
 def seconds(text: str, what: str) -> int:
-    """Seconds as nanoseconds. Raises BadRowError."""
+    """Parse a number of seconds and return nanoseconds. Raises BadRowError."""
     try:
         value = int(text)
     except ValueError:

@@ -1,9 +1,10 @@
-"""Load of wrong requests: a tenant asks a service for what it must refuse, for ``feitian check``.
+"""Load of invalid requests for ``feitian check``: a tenant sends requests that a service must reject.
 
-The tenant first makes a few things of its own, the *fixture*: a table, a bucket, instances. Then it sends requests that
-are drawn from its service's table, each with the code that it must get. In the end it reads the fixture, which must be as
-it was made. A step whose answer decides nothing, such as a time-out, is repeated. The invariants of
-:mod:`feitian_sim.workloads.wrong_requests.invariants` judge the answers.
+The tenant first creates its *fixture*: a few resources such as a table, a bucket or instances. It then sends requests
+drawn from the service's list of invalid requests, each with an expected error code. Finally it reads the fixture, which
+must be unchanged. A step with an inconclusive result, such as a timeout, is retried. The invariants of
+:mod:`feitian_sim.workloads.wrong_requests.invariants` check the answers.
 
-Each service has its fixture and its table in its ``loads/invalid_requests.py``, named by ``Subsystem.invalid_requests``.
+Each service defines its fixture and its requests in its ``loads/invalid_requests.py``, named by
+``Subsystem.invalid_requests``.
 """

@@ -37,7 +37,7 @@ class WrongRequestAnswered(Fact):
 
 @fact("wrong_requests.fixture_read", canonical=False, detail=True)
 class FixtureRead(Fact):
-    """A tenant has read its fixture after its invalid requests: what it had ``made``, and what it has ``found``."""
+    """A tenant has reread its fixture after its invalid requests. ``made``: expected content; ``found``: actual."""
 
     load: str
     made: str

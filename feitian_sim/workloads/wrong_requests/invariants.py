@@ -16,7 +16,7 @@ _WRONG = ("invalid-requests",)
 
 
 class _VacatingBegan(Protocol):
-    """A fact of a higher layer."""
+    """Fields of the facts, defined in a higher layer, that report the start and end of a drain."""
 
     role: str
     machine: str
@@ -26,7 +26,7 @@ _VacatingEnded = _VacatingBegan
 
 
 class InvalidRequestsAreRejected(Invariant):
-    """TN1: checked against the tables of the load ``invalid-requests``."""
+    """TN1: each request of the ``invalid-requests`` load is rejected with its expected error code."""
 
     id = "TN1"
     name = "tenants.invalid-requests-rejected"
@@ -43,7 +43,7 @@ class InvalidRequestsAreRejected(Invariant):
 
 
 class RejectionsLeaveNothing(Invariant):
-    """TN2: checked against what a tenant reads after its invalid requests."""
+    """TN2: rejected requests have no effect, so the tenant's fixture is unchanged afterwards."""
 
     id = "TN2"
     name = "tenants.rejections-have-no-effect"
@@ -68,7 +68,7 @@ class RejectionsLeaveNothing(Invariant):
 
 
 class EndsInTime(Invariant):
-    """Work that must end within the bound, once the core is healed."""
+    """Base class for invariants that require work to finish within the time bound once the core is healed."""
 
     when: ClassVar[When] = "liveness"
 
@@ -116,7 +116,7 @@ class RejectionsArrive(EndsInTime):
 
 
 class VacatingEnds(EndsInTime):
-    """TN4: checked against the operator of the load ``maintenance``, for machines of the core."""
+    """TN4: every drain that the ``maintenance`` load requests on a core machine finishes in time."""
 
     id = "TN4"
     name = "tenants.evacuations-finish"

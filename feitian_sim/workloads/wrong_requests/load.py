@@ -39,7 +39,7 @@ class WrongRequests:
         self._sim.call_at(self.config.start, self._tenant.when_ready, lambda: self._sim.process(self._run()))
 
     def check(self) -> list[str]:
-        """See :class:`RunningLoad`: the invariants check the answers."""
+        """Return no errors: the invariants check the answers. See :class:`RunningLoad`."""
         return []
 
     def _run(self) -> Steps:

@@ -1,4 +1,4 @@
-"""Tenant: the fixture and the table of invalid requests of one service."""
+"""Tenant interface, through which a service defines its test fixture and its invalid requests."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ OVERTAKEN = "overtaken"
 
 @dataclass(frozen=True, slots=True)
 class WrongRequest:
-    """Row of a table. ``send()`` raises a :class:`ServiceError` if the request is rejected."""
+    """An invalid request and its expected errors. ``send()`` raises :class:`ServiceError` on rejection."""
 
     name: str
     #: The correct error codes, separated by spaces.
@@ -32,12 +32,12 @@ class WrongRequest:
 def wrong(
     name: str, expected: str, send: Callable[..., Steps], *args: Any, undecided: tuple[str, ...] = ()
 ) -> WrongRequest:
-    """The row of a table whose request is ``send(*args)``."""
+    """Build a :class:`WrongRequest` that calls ``send(*args)``."""
     return WrongRequest(name, expected, partial(send, *args), undecided)
 
 
 class Tenant(ABC):
-    """Tenant of one service. ``name``: that of its load."""
+    """Defines the test fixture and the invalid requests of one service. ``name`` is the load's name."""
 
     #: Inconclusive codes, which faults can cause for any request.
     undecided: ClassVar[tuple[str, ...]]
@@ -50,22 +50,22 @@ class Tenant(ABC):
 
     @abstractmethod
     def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as the service serves."""
+        """Call ``then`` as soon as the service is ready."""
 
     @abstractmethod
     def requests(self) -> Iterator[WrongRequest]:
-        """The table, without the requests that the scenario's settings do not allow. The fixture is made before."""
+        """Yield the invalid requests that apply under the scenario's settings. Called after :meth:`make`."""
 
     @abstractmethod
     def make(self) -> Generator[Any, Any, str]:
-        """Make the fixture; returns what :meth:`read` must find. It is called again after an error."""
+        """Create the fixture and return the text that :meth:`read` must later return. Retried after an error."""
 
     @abstractmethod
     def read(self) -> Generator[Any, Any, str]:
         """Read the fixture; returns it as a text."""
 
     def remove(self) -> Steps:
-        """Remove what would disturb other invariants."""
+        """Clean up any resources that would disturb other invariants."""
         yield from ()
 
     def new_name(self) -> str:
@@ -78,7 +78,7 @@ class Tenant(ABC):
         return self.context.endpoints(self.new_name(), 1, user)[0]
 
     def operator_endpoint(self) -> Endpoint:
-        """The endpoint of a new process of the cell's operator, who has no right to what tenants have."""
+        """Create an endpoint for the cell's operator, who has no permission on tenants' resources."""
         context, owner = self.context, self.sim.owner(f"load.{self.new_name()}")
         return context.kuafu.endpoint(owner, context.client_machine(0), context.ports(1), context.identities.operator())
 

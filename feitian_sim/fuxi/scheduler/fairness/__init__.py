@@ -1,6 +1,6 @@
-"""Fairness policies: one file each, and the table of those that come with Fuxi.
+"""Fairness policies, one per file, and the registry of the built-in policies.
 
-A user's own is ``file.py:Class``, a subclass of :class:`FairnessPolicy`, which the scenario loads.
+A custom policy is a subclass of :class:`FairnessPolicy`, named in the scenario as ``file.py:Class``.
 """
 
 from __future__ import annotations

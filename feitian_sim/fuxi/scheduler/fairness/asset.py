@@ -1,4 +1,4 @@
-"""``asset``: the smallest sum of shares."""
+"""The ``asset`` fairness policy: the party with the smallest sum of resource shares goes first."""
 
 from __future__ import annotations
 
@@ -11,8 +11,10 @@ from feitian_sim.kernel.portable_math import plain_sum
 
 
 class AssetFairness(FairnessPolicy):
-    """Asset fairness (Ghodsi et al., NSDI 2011, section 5.1): equal shares of different resources are worth the same,
-    and the party with the smallest sum goes first. A party can end with less than an equal part of every resource.
+    """Asset fairness: the party with the smallest sum of resource shares goes first.
+
+    Equal shares of different resources are worth the same (Ghodsi et al., NSDI 2011, section 5.1). A party can end up
+    with less than an equal part of every resource.
     """
 
     kind: Literal["asset"] = "asset"

@@ -1,4 +1,4 @@
-"""``drf``: the smallest dominant share."""
+"""The ``drf`` fairness policy: the party with the smallest dominant share goes first."""
 
 from __future__ import annotations
 

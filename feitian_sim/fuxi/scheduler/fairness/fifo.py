@@ -1,4 +1,4 @@
-"""``fifo``: the unit that has waited longest."""
+"""The ``fifo`` fairness policy: the unit that has waited longest goes first."""
 
 from __future__ import annotations
 
@@ -8,13 +8,14 @@ from feitian_sim.fuxi.scheduler.fairness.policy import Among, FairnessPolicy, Pa
 
 
 class FifoFairness(FairnessPolicy):
-    """Waiting time alone decides among equal priorities (Fuxi, VLDB 2014, section 3.3). Simple, and a large application
-    that came first keeps all others waiting.
+    """Orders requests of equal priority by waiting time alone (Fuxi, VLDB 2014, section 3.3).
+
+    This is simple, but a large application that arrives first keeps all others waiting.
     """
 
     kind: Literal["fifo"] = "fifo"
     compares: ClassVar[Among] = "nothing"
 
     def key(self, party: Party) -> float:
-        """All are equal."""
+        """Return the same key for every party, so that waiting time alone decides."""
         return 0.0

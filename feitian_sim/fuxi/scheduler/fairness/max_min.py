@@ -1,4 +1,4 @@
-"""``max-min``: the smallest share of one resource."""
+"""The ``max-min`` fairness policy: the party with the smallest share of one resource goes first."""
 
 from __future__ import annotations
 
@@ -10,8 +10,11 @@ from feitian_sim.fuxi.scheduler.fairness.policy import FairnessPolicy, Party
 
 
 class MaxMinFairness(FairnessPolicy):
-    """Max-min fairness of a single resource, as slot schedulers have it. What a party uses of others does not count, so
-    that with mixed demands it can be far from fair: the yardstick of dominant resource fairness."""
+    """Max-min fairness on a single resource, as in slot-based schedulers.
+
+    Other resources are ignored, so it can be far from fair with mixed demands. It is the baseline for comparison with
+    dominant resource fairness.
+    """
 
     kind: Literal["max-min"] = "max-min"
     resource: int = Field(
@@ -26,6 +29,6 @@ class MaxMinFairness(FairnessPolicy):
     )
 
     def key(self, party: Party) -> float:
-        """The share of that resource."""
+        """Return the party's share of the configured resource."""
         whole = party.totals[self.resource] if self.resource < len(party.totals) else 0
         return party.used[self.resource] / whole if whole else 0.0

@@ -1,8 +1,8 @@
-"""The contract of fairness policies: which of the waiting units with equal rights goes first.
+"""The interface for fairness policies, which order waiting units that are otherwise tied.
 
-A freed resource goes by quota first (what is owed to a group), then by priority, then by locality; among those that are
-equal in all of these the policy compares *parties*: applications, users or groups. The party with the smallest key goes
-first, and among parties with equal keys the unit that has waited longest.
+Freed resources are assigned by guaranteed quota first, then by priority, then by locality. To break ties, the policy
+compares *parties*: applications, users or groups. The party with the smallest key goes first; if keys are equal, the unit
+that has waited longest goes first.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Among = Literal["nothing", "app", "user", "group"]
 
 
 class Party:
-    """A party, which is an application, a user or a group: what it uses, of how much, and its guaranteed minimum."""
+    """An application, user or group under comparison: its usage, the cluster's capacity, and its minimum."""
 
     __slots__ = ("changing", "epoch", "known", "minimum", "name", "totals", "used")
 
@@ -40,11 +40,11 @@ class Party:
 class FairnessPolicy(StrictModel):
     """The base class of fairness policies; its fields are the options. Check yours with ``feitian_sim.testing``.
 
-    The policy orders those that wait. It also says who has too much: an application gives a worker back while its party
-    would keep at least the key that the receiving party gets (see :mod:`..reclaiming`).
+    The policy orders waiting requests. It also decides which parties hold too much: an application returns a worker as
+    long as its party's key would stay at least as high as the receiving party's new key (see :mod:`..reclaiming`).
 
-    ``key`` must not fall when the party uses more of anything while all else stays: a grant never brings a party nearer
-    to the front.
+    ``key`` must not decrease when a party's usage of any resource increases, all else being equal: a grant never moves a
+    party forward in the queue.
     """
 
     #: What is compared; a policy with a choice defines a field ``among`` instead.

@@ -1,4 +1,4 @@
-"""``quota-share``: the group that uses least of its own quota."""
+"""The ``quota-share`` fairness policy: the group that uses the least of its own quota goes first."""
 
 from __future__ import annotations
 
@@ -8,8 +8,9 @@ from feitian_sim.fuxi.scheduler.fairness.policy import Among, FairnessPolicy, Pa
 
 
 class QuotaShareFairness(FairnessPolicy):
-    """Groups borrow in proportion to their minimums: the group that uses the least for each part of its own quota goes
-    first; a group without a minimum comes last.
+    """Lets groups borrow in proportion to their guaranteed minimums.
+
+    The group with the lowest ratio of usage to minimum goes first; a group without a minimum comes last.
     """
 
     kind: Literal["quota-share"] = "quota-share"

@@ -1,6 +1,6 @@
-"""Machine choice policies: one file each, and the table of those that come with Fuxi.
+"""The built-in machine choice policies, one per file, and their registry.
 
-A user's own is ``file.py:Class``, a subclass of :class:`MachineChoice`, which the scenario loads.
+A scenario loads a custom policy as ``file.py:Class``, a subclass of :class:`MachineChoice`.
 """
 
 from __future__ import annotations

@@ -9,13 +9,15 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class PackChoice(MachineChoice):
-    """The fullest machine that has room, as full as it gets (best fit, to within 1/16 of a machine): leaves whole
-    machines free for large units, and loads few disks and links."""
+    """Best fit: fills the fullest machine that has room, measured to within 1/16 of a machine.
+
+    This leaves whole machines free for large units, and concentrates the load on few disks and links.
+    """
 
     kind: Literal["pack"] = "pack"
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
-        """Among the fullest, the machine that was chosen last; otherwise a drawn one."""
+        """Return one of the fullest candidates: the last chosen machine if possible, otherwise a random one."""
         for level in cluster.index.levels:
             fullest = candidates & level
             if fullest:

@@ -1,8 +1,7 @@
-"""The contract of machine choice policies: to which of the machines with room a unit goes, after locality was
-considered.
+"""The interface of machine choice policies, which place a unit after locality has been considered.
 
-A policy sees the machines as sets (the bits of an integer, see :mod:`..free_index`): those that have room, and those on
-each level of free share. It names one of them and how many units it puts there at once.
+A policy sees machines as bit sets (see :mod:`..free_index`): the machines that have room, and the machines at each level
+of free capacity. It returns one machine and the number of units to place there at once.
 """
 
 from __future__ import annotations
@@ -16,11 +15,11 @@ from feitian_sim.kernel import ScenarioError, Stream, StrictModel
 
 
 class Cluster(Protocol):
-    """Interface of the machines that policies see."""
+    """The view of the cluster that a machine choice policy receives."""
 
     @property
     def index(self) -> FreeIndex:
-        """Free resources, capacities, levels."""
+        """The index of the machines' free resources, capacities and levels of free capacity."""
 
     @property
     def latest(self) -> int:
@@ -36,21 +35,21 @@ class MachineChoice(StrictModel):
 
     @abstractmethod
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
-        """One of the machines of ``candidates``, which is not empty."""
+        """Return the index of one machine from the non-empty bit set ``candidates``."""
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """The number of units, up to the ``fit`` that have room, that go there before a machine is chosen again."""
+        """Return how many units, at most ``fit``, to place on ``machine`` before choosing a machine again."""
         return fit
 
 
 def drawn_machine(machines: int, stream: Stream) -> int:
-    """A machine of a set that is not empty, each equally likely wherever it is in the cluster's list."""
+    """Return a machine drawn uniformly at random from a non-empty bit set."""
     rank = stream.integer(machines.bit_count())
     return bisect_left(range(machines.bit_length()), -rank, key=lambda machine: -(machines >> machine + 1).bit_count())
 
 
 def chosen(policy: MachineChoice, cluster: Cluster, candidates: int, shape: Shape) -> int:
-    """The checked answer of ``policy.choose``. Raises ScenarioError for a machine that is no candidate."""
+    """Call ``policy.choose`` and return its result. Raises ScenarioError if the result is not a candidate."""
     machine = policy.choose(cluster, candidates, shape)
     if machine < 0 or not candidates >> machine & 1:
         own = vars(type(policy)).get("choose")

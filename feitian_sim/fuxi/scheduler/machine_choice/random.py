@@ -9,9 +9,10 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class RandomChoice(MachineChoice):
-    """Any machine with room, each equally likely, a unit at a time: the yardstick of the others.
+    """Places each unit on a uniformly random machine with room; the baseline for the other policies.
 
-    Large machines get no more than small ones while both have room."""
+    Large machines get no more units than small machines while both have room.
+    """
 
     kind: Literal["random"] = "random"
 
@@ -20,5 +21,5 @@ class RandomChoice(MachineChoice):
         return drawn_machine(candidates, cluster.stream)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """One, then another draw."""
+        """Return 1, so that a new machine is drawn for every unit."""
         return 1

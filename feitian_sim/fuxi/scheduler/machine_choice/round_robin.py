@@ -11,7 +11,7 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class RoundRobinChoice(MachineChoice):
-    """The next machine after the last one chosen that has room, whatever it has free beside."""
+    """Chooses the next machine with room after the last one chosen, regardless of its load."""
 
     kind: Literal["round-robin"] = "round-robin"
     units: int = Field(
@@ -26,5 +26,5 @@ class RoundRobinChoice(MachineChoice):
         return next_machine(candidates, cluster.latest + 1)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """``units`` of them."""
+        """Return ``fit``, limited to the ``units`` option if that is not 0."""
         return min(fit, self.units) if self.units else fit

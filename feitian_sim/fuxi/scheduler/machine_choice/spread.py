@@ -10,13 +10,18 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class SpreadChoice(MachineChoice):
-    """Machines of the highest level of free share in turn, each down to the next level: the load is even to within
-    1/16 of a machine, so that disks, links and failures are shared (worst fit)."""
+    """Worst fit: takes the emptiest machines in turn, filling each to the next lower level of free capacity.
+
+    The load is even to within 1/16 of a machine, which spreads disk load, link load and the impact of failures.
+    """
 
     kind: Literal["spread"] = "spread"
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
-        """In turn among the emptiest. A unit that needs a part of a core goes beside the last unit, if there is room."""
+        """Return the next of the emptiest machines, in round-robin order.
+
+        A unit that needs a fraction of a core is placed on the same machine as the previous unit, if there is room.
+        """
         shares_core = shape.vector[0] % MILLICORES > 0
         start = cluster.latest if shares_core else cluster.latest + 1
         for level in reversed(cluster.index.levels):
@@ -26,7 +31,7 @@ class SpreadChoice(MachineChoice):
         raise AssertionError("every machine is on a level")
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """As many units as bring the machine down to the next level."""
+        """Return the number of units that brings the machine down to the next lower level of free capacity."""
         free, capacity = cluster.index.free(machine), cluster.index.capacity(machine)
         floor = cluster.index.level(machine)
         maximum = fit

@@ -1,4 +1,4 @@
-"""``two-choices``: the emptier of two."""
+"""``two-choices``: the emptier of two randomly drawn machines."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ class TwoChoicesChoice(MachineChoice):
     )
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
-        """The emptiest of those drawn, the first drawn among equals."""
+        """Draw ``choices`` random candidates and return the emptiest; the first one drawn wins a tie."""
         drawn = [drawn_machine(candidates, cluster.stream) for _ in range(self.choices)]
         return max(drawn, key=cluster.index.level)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """One, then another draw."""
+        """Return 1, so that new machines are drawn for every unit."""
         return 1

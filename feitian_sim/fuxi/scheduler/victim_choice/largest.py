@@ -8,10 +8,10 @@ from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Vi
 
 
 class LargestFirst(PreemptionPolicy):
-    """The unit that takes most of the machine goes first: the fewest processes are killed."""
+    """Preempts the unit with the largest share of the machine first, so that the fewest processes are killed."""
 
     kind: Literal["largest"] = "largest"
 
     def rank(self, victim: Victim) -> tuple[float, ...]:
-        """By size, the largest first."""
+        """Rank victims by size, largest first."""
         return (-victim.share, -victim.submitted_ns)

@@ -8,10 +8,10 @@ from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Vi
 
 
 class LatestFirst(PreemptionPolicy):
-    """The most recently submitted application goes first: it has done the least work, so the least is redone."""
+    """Preempts the most recently submitted application first, because it has the least work to redo."""
 
     kind: Literal["latest"] = "latest"
 
     def rank(self, victim: Victim) -> tuple[float, ...]:
-        """By submission, the last one first."""
+        """Rank victims by submission time, most recent first."""
         return (-victim.submitted_ns, -victim.arrival)

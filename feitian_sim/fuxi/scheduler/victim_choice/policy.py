@@ -37,4 +37,4 @@ class PreemptionPolicy(StrictModel):
 
     @abstractmethod
     def rank(self, victim: Victim) -> tuple[float, ...]:
-        """The sort key among victims of equal priority: the smallest goes first; then the last to arrive."""
+        """Return the sort key among victims of equal priority: smallest key first, latest arrival on ties."""

@@ -8,10 +8,10 @@ from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Vi
 
 
 class SmallestFirst(PreemptionPolicy):
-    """The unit that takes least of the machine goes first: no more is taken back than is needed."""
+    """Preempts the unit with the smallest share of the machine first, to free no more than is needed."""
 
     kind: Literal["smallest"] = "smallest"
 
     def rank(self, victim: Victim) -> tuple[float, ...]:
-        """By size, the smallest first."""
+        """Rank victims by size, smallest first."""
         return (victim.share, -victim.submitted_ns)

@@ -1,9 +1,9 @@
-"""Autoscaler: how many instances an application needs for its load. Pure.
+"""Autoscaler: pure logic that computes how many instances an application needs for its load.
 
-Each report gives a recommendation: the total load over the target load of one instance (target tracking), or the current
-number if that is within the tolerance. Scale-in goes only to the highest recommendation of the last ``cool_down_in`` (the
-downscale stabilization window). The number at the start counts as a recommendation, so scale-in always rests on a full
-window of evidence.
+Each report yields a recommendation: the total load divided by the target load of one instance (target tracking), or the
+current number if that is within the tolerance. Scale-in goes only down to the highest recommendation of the last
+``cool_down_in`` (the downscale stabilization window). The initial number counts as a recommendation, so scale-in always
+rests on a full window of evidence.
 
 Source: horizontal pod autoscaler of Kubernetes, "Algorithm details". Scale-out differs: Kubernetes limits the size of
 each step; here steps have any size and are ``cool_down_out`` apart.
@@ -32,7 +32,7 @@ class Load:
 
 
 class Autoscaler:
-    """Autoscaler of one application. ``silence_ns``: a shorter gap between reports is not an outage."""
+    """Autoscaler of one application. A gap between reports shorter than ``silence_ns`` is not an outage."""
 
     def __init__(self, config: ScaleConfig, silence_ns: int = 0) -> None:
         self._config = config

@@ -24,7 +24,10 @@ _RETRY_NS = SECOND
 
 
 class Instances(Protocol):
-    """What the control server needs of ECS (:class:`~feitian_sim.services.ecs.client.InstanceClient`)."""
+    """The ECS operations that the control server uses.
+
+    See :class:`~feitian_sim.services.ecs.client.InstanceClient`.
+    """
 
     @property
     def run(self) -> Callable[..., Generator[Any, Any, str]]:
@@ -37,10 +40,10 @@ class Instances(Protocol):
 
 
 class Fleet:
-    """The instances of one application in one term.
+    """Manages the instances of one application during one term of the control server.
 
-    ``made(name, then)`` is called when ECS has created an instance, and calls ``then()`` when that is recorded;
-    ``gone(name)`` is called when one is deleted.
+    ``made(name, then)`` is called when ECS has created an instance, and must call ``then()`` once the creation is
+    recorded. ``gone(name)`` is called when an instance has been deleted.
     """
 
     def __init__(

@@ -38,7 +38,10 @@ _MISSED = 3
 
 
 class Reconciler:
-    """Reconciler of one application. ``file`` holds its record; ``lost()`` is called if another server wrote it."""
+    """Reconciler of one application, whose record is stored in ``file``.
+
+    ``lost()`` is called if another control server has written the file.
+    """
 
     def __init__(
         self,
@@ -133,7 +136,7 @@ class Reconciler:
         self._progress_ns = self._sim.now
 
     def started(self, message: m.Started, done: Callable[[], object]) -> None:
-        """An instance serves, perhaps after a reboot elsewhere."""
+        """Record and publish the address of an instance that has started serving, possibly on a new host."""
         instance = self.record.find(message.instance)
         if instance is None or instance.is_leaving or instance.address == message.address:
             done()
@@ -145,7 +148,7 @@ class Reconciler:
         self._change(self.record.with_instance(message.instance, address=message.address), enlist, done)
 
     def reported(self, router: str, report: m.PoolReport) -> None:
-        """A router reports load and health."""
+        """Handle a router's load and health report: update instance health, autoscale and reconcile."""
         self._reports[router] = self._sim.now, report
         versions = {instance.address: instance.version for instance in self.record.instances}
         for target in report.targets:
@@ -298,7 +301,7 @@ class Reconciler:
         self._change(self.record.with_instance(name, is_made=True), then)
 
     def gone(self, name: str) -> None:
-        """An instance is deleted."""
+        """Remove a deleted instance from the record."""
         left = tuple([instance for instance in self.record.instances if instance.name != name])
         self._change(replace(self.record, instances=left))
 

@@ -1,6 +1,6 @@
-"""Records of applications: what the control server knows of each, and keeps in Nuwa.
+"""The application records that the control server stores in Nuwa.
 
-A record never changes; it is replaced by another one.
+Records are immutable: each change creates a new record.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ _values = attrgetter(*[field.name for field in fields(AppInstance)])
 
 
 def packed(application: Application) -> bytes:
-    """A record as the content of a file."""
+    """Serialize an application record for storage in a Nuwa file."""
     app = application
     row = app.name, app.version, app.good, app.wanted, app.released_ns, app.last
     made: bytes = _pack((*row, [_values(instance) for instance in app.instances]))
@@ -74,6 +74,6 @@ def packed(application: Application) -> bytes:
 
 
 def unpacked(content: bytes) -> Application:
-    """The record in the content of a file."""
+    """Deserialize an application record from the content of a Nuwa file."""
     row = msgpack.unpackb(content)
     return replace(Application(*row[:-1]), instances=tuple([AppInstance(*values) for values in row[-1]]))

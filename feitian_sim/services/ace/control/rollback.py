@@ -15,19 +15,22 @@ MIN_REQUESTS = 20
 
 @dataclass(slots=True)
 class Answers:
-    """Requests that a version has answered, and those of them with an error."""
+    """Counts the requests that a version has answered, and how many of them were errors."""
 
     requests: int = 0
     errors: int = 0
 
     @property
     def errors_ratio(self) -> float:
-        """Share of the errors."""
+        """The share of answered requests that were errors."""
         return self.errors / self.requests if self.requests else 0.0
 
 
 def fault_of(new: Answers, old: Answers, maximum: float, min_requests: int = MIN_REQUESTS) -> str:
-    """Why a new version's error rate is too high; empty if it is not. ``maximum``: the maximum increase."""
+    """Return a reason if the new error rate exceeds the old by more than ``maximum``; otherwise "".
+
+    The result is also "" until the new version has answered ``min_requests`` requests.
+    """
     if new.requests < min_requests or new.errors_ratio <= old.errors_ratio + maximum:
         return ""
     return f"{new.errors} of its {new.requests} requests ended with an error"
@@ -51,9 +54,10 @@ def decide_release(
     has_traffic: bool,
     can_roll_back: bool,
 ) -> ReleaseDecision | None:
-    """Decide from the responses of the new and the last good version; None while the release stays open.
+    """Decide whether a release is done or must be rolled back. Return None while it stays open.
 
-    ``is_complete``: all instances run the new version and are available. ``is_late``: the progress deadline has passed.
+    ``new`` and ``good`` count the responses of the new and the last good version. ``is_complete`` means that all
+    instances run the new version and are available. ``is_late`` means that the progress deadline has passed.
     ``can_roll_back`` is false if the released version is the last good one.
     """
     fault = fault_of(new, good, error_margin, 1 if is_late else MIN_REQUESTS)

@@ -1,8 +1,8 @@
-"""Rolling release: which instances to add and remove next, so that the desired number always serves. Pure.
+"""Pure logic of a rolling release: picks instances to add and remove while the desired number serves.
 
-The instances of the released version are added first, as many at once as the surge allows. For each of them that has been
-healthy for a while, an instance of another version leaves. Where all have the same version, the same rule adds missing
-instances and removes surplus ones.
+Instances of the released version are added first, as many at once as the surge allows. For each new instance that has
+been healthy for a while, an instance of another version is removed. If all instances have the same version, the same rule
+adds missing instances and removes surplus ones.
 
 Source: Deployment of Kubernetes with maxUnavailable 0.
 """
@@ -26,9 +26,10 @@ class Step:
 def next_step(
     application: Application, available: Collection[str], in_flight: Mapping[str, int], surge: int
 ) -> Step | None:
-    """The next step, or None if there is nothing to do now.
+    """Return the next step of the rolling release, or None if there is nothing to do now.
 
-    ``available``: names of the instances that have been healthy for a while; ``in_flight``: the requests of each.
+    ``available`` names the instances that have been healthy for a while. ``in_flight`` holds the number of requests in
+    flight at each instance.
     """
     staying, wanted = application.staying, application.wanted
     new = [instance for instance in staying if instance.version == application.version]

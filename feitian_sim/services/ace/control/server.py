@@ -1,4 +1,4 @@
-"""Control server on its machine, through all its restarts. The elected one reads the records, then serves."""
+"""The ACE control server process, across its restarts. Once elected, it reads the records and serves."""
 
 from __future__ import annotations
 
@@ -94,7 +94,7 @@ class ControlServer(ElectedServer[Term]):
         self.announce()
 
     def deposed(self) -> None:
-        """End the term's in-flight work, even if it had not started to serve."""
+        """End the term's in-flight work, even if the server had not started to serve."""
         if self._elected_term is not None:
             self._elected_term.owner.kill()
 

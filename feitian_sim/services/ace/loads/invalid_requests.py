@@ -23,7 +23,7 @@ _DENIED, _NOT_FOUND = "denied", str(errors.NOT_FOUND)
 
 
 class AceTenant(Tenant):
-    """User and developer of applications."""
+    """Tenant that sends invalid requests to ACE, both as a visitor and as a developer of applications."""
 
     undecided = (errors.TIMED_OUT, _DENIED, *(code for code in errors.SERVER_ERRORS if code != _NOT_FOUND))
 

@@ -19,7 +19,7 @@ Points = Sequence[tuple[int, float]]
 
 
 class RateCurve:
-    """Factor of a rate over time. Before the first point and after the last it does not change."""
+    """A rate multiplier that is piecewise linear in time, and constant outside the given points."""
 
     def __init__(self, points: Points) -> None:
         self._times = [time_ns for time_ns, _ in points]
@@ -52,7 +52,7 @@ class RateCurve:
 
 
 def day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tuple[int, float]]:
-    """The points of days of the same shape, with a mean of 1."""
+    """Return curve points that repeat the daily ``factors`` until ``until_ns``, scaled to a mean of 1."""
     scale, step = len(factors) / plain_sum(factors), len(factors)
     count = until_ns * step // day_ns + 2
     return [(place * day_ns // step, factors[place % step] * scale) for place in range(count)]

@@ -35,7 +35,7 @@ class _View(NamedTuple):
 
 
 class WebVisitors:
-    """One load: the browsers of its users, and their visits."""
+    """A running web load: simulates the users' browsers and their visits."""
 
     def __init__(self, config: WebLoad, name: str) -> None:
         self.config = config
@@ -112,7 +112,7 @@ class WebVisitors:
         self._await_next()
 
     def _await_next(self) -> None:
-        """Schedule the next visit. Rates count pages, and a visit has several."""
+        """Schedule the next visit. The configured rate is in pages, so it is divided by the pages per visit."""
         mean_ns = SECOND * self.config.visit / self.config.arrival.rate
         area_ns = -steady.log(1.0 - self._arrivals.uniform()) * mean_ns
         time_ns = self._curve.after(self._time_ns, area_ns)
@@ -133,7 +133,7 @@ class WebVisitors:
         self._await_next()
 
     def _drawn(self) -> list[_View]:
-        """The pages of a visit."""
+        """Draw the random pages, items and think times of one visit."""
         draws, config, views = self._draws, self.config, []
         continues = 1 - 1 / config.visit
         while True:

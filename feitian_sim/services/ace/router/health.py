@@ -6,7 +6,7 @@ from feitian_sim.services.ace.config import HealthConfig
 
 
 class Health:
-    """Health of one instance. A new one is healthy as soon as it has passed a check."""
+    """Tracks the health of one instance. A new instance is healthy as soon as it has passed one check."""
 
     __slots__ = ("_config", "_in_a_row", "_is_new", "is_healthy")
 

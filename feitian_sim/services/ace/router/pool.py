@@ -27,7 +27,7 @@ _NOT_STARTED = ("refused", "unavailable", "denied", "too-large")
 
 
 class WindowedRate:
-    """Rate of a counter, between its last sample and the newest one that is at least ``window_ns`` older."""
+    """A counter's rate of increase, measured over a sliding window of at least ``window_ns``."""
 
     __slots__ = ("_samples", "_window_ns", "per_s")
 
@@ -38,7 +38,7 @@ class WindowedRate:
         self.per_s = 0.0
 
     def add(self, now_ns: int, total: int) -> None:
-        """Add a sample. A counter that has decreased was reset."""
+        """Add a sample of the counter. A decrease is treated as a counter reset."""
         samples = self._samples
         if samples and total < samples[-1][1]:
             samples.clear()
@@ -51,7 +51,7 @@ class WindowedRate:
 
 
 class Target:
-    """An instance as a router knows it. Counts are those since the last report."""
+    """A router's state for one instance. Request and error counts are since the last report."""
 
     __slots__ = ("address", "busy_ns", "errors", "health", "in_flight", "is_known", "requests")
 
@@ -80,10 +80,10 @@ class Request:
 
 
 class Pool:
-    """Pool of one application in one router.
+    """Balances one application's requests over its instances, within one router.
 
-    ``changed()``: called when an instance's health changes or, with ``at_once``, the number of requests. ``serves()``:
-    called when an instance becomes healthy.
+    ``changed()``: called when an instance's health changes or, with ``at_once``, when the number of requests changes.
+    ``serves()``: called when an instance becomes healthy.
     """
 
     def __init__(
@@ -236,7 +236,7 @@ class Pool:
         self._again(request, target, BAD_GATEWAY, may_repeat=True)
 
     def _again(self, request: Request, target: Target, status: int, may_repeat: bool) -> None:
-        """An instance did not answer: retry the request on another one, or give up."""
+        """Retry a request that ``target`` did not answer, or fail it with ``status`` if no retry is allowed."""
         request.tried.append(target)
         if may_repeat and len(request.tried) <= self._routing.retries and self._retries >= 1:
             self._retries -= 1
@@ -298,7 +298,7 @@ class Pool:
         self._answers.add(self._sim.now, self.answered)
 
     def report(self) -> m.PoolReport:
-        """The pool's load and health since the last report."""
+        """Return the pool's load and health since the last report, and reset the per-instance counts."""
         found = []
         for target in self._targets.values():
             counts = target.in_flight, target.requests, target.errors

@@ -103,14 +103,14 @@ class Router:
     # Reports
 
     def _measure(self) -> None:
-        """Report at each interval, also if nothing has changed."""
+        """Sample the pools and send the periodic report, even if nothing has changed."""
         for pool in self.pools.values():
             pool.measure()
         self.process.later(self._report_ns, self._measure)
         self._report()
 
     def _report(self) -> None:
-        """Report now, or as soon as the last report is answered."""
+        """Send a report to the control server now, or as soon as the previous report is answered."""
         if self._is_reporting:
             self._has_updates = True
             return

@@ -1,1 +1,1 @@
-"""A host of ECS: the process on a machine that runs instances, and what each instance is made of."""
+"""An ECS host: the process on a machine that runs instances, with their vCPUs, memory and disks."""

@@ -10,7 +10,10 @@ STALL_NS = SECOND
 
 
 class DiskStalls:
-    """The disk operations in flight of one boot of an instance. It only emits facts: the simulation does not use it."""
+    """Tracks the in-flight disk operations of one boot of an instance, in order to report stalls.
+
+    It only emits facts and does not affect the simulation.
+    """
 
     def __init__(self, sim: Simulation, instance: str) -> None:
         self._sim = sim
@@ -18,16 +21,16 @@ class DiskStalls:
         self._started_ns: dict[object, int] = {}
 
     def start(self, operation: object) -> None:
-        """The instance issues an operation."""
+        """Record the start of a disk operation."""
         self._started_ns[operation] = self._sim.now
 
     def end(self, operation: object, *, has_ended: bool = True) -> None:
-        """An operation has succeeded or failed. Unknown operations are ignored."""
+        """Record the end of an operation, and emit a fact if it stalled. Unknown operations are ignored."""
         start_ns = self._started_ns.pop(operation, self._sim.now)
         if self._sim.now - start_ns >= STALL_NS:
             self._sim.trace(DiskStalled, self._instance, start_ns, has_ended)
 
     def end_all(self, *, has_ended: bool = True) -> None:
-        """The instance has ended; with ``has_ended=False``, the run has."""
+        """Close all open operations because the instance stopped, or the run ended (``has_ended=False``)."""
         for operation in list(self._started_ns):
             self.end(operation, has_ended=has_ended)

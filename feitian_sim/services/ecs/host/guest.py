@@ -25,7 +25,10 @@ from feitian_sim.services.ecs.records import Instance
 
 
 class Guest:
-    """Guest; its program sees it as a :class:`~feitian_sim.services.ecs.program.RunningInstance`."""
+    """One boot of an instance on its host.
+
+    The instance's program sees it as a :class:`~feitian_sim.services.ecs.program.RunningInstance`.
+    """
 
     def __init__(
         self,
@@ -106,8 +109,11 @@ class GuestNetwork:
         self._ports = count(FIRST_GUEST_PORT)
 
     def endpoint(self, guest: Guest, port: int) -> Endpoint:
-        """See :meth:`Guest.endpoint`. The instances of a host can have the same port: each gets another one of the host,
-        which others learn from the endpoint's address. Callers need a permission of the instance's security group."""
+        """Open a port for an instance; see :meth:`Guest.endpoint`.
+
+        Instances on one host can use the same port number: each is mapped to a different host port, which callers learn
+        from the endpoint's address. Callers need a permission of the instance's security group.
+        """
         credential = self._identities.user(guest.record.user)
         endpoint = self._kuafu.endpoint(guest.owner, guest.machine, next(self._ports), credential)
         endpoint.admit_only(port_in(guest.record.security_group, port))

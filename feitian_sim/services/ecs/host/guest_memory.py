@@ -28,7 +28,7 @@ class GuestMemory:
         self._dirty_bytes += size_bytes
 
     def write_steadily(self, bytes_per_s: int, working_set_bytes: int) -> None:
-        """From now on pages of the working set are written at this rate, one after the other."""
+        """Set the steady rate at which the pages of the working set are dirtied, in sequence, from now on."""
         self._dirty_bytes += self._steady_bytes()
         self._rate, self._working_set, self._since_ns = bytes_per_s, working_set_bytes, self._sim.now
 
@@ -41,7 +41,7 @@ class GuestMemory:
         return min(self.size_bytes, self._dirty_bytes + self._steady_bytes())
 
     def copied(self) -> int:
-        """Start a copy of the dirty pages; returns their bytes. Later writes must be copied again."""
+        """Mark all dirty pages as clean at the start of a copy, and return their size in bytes."""
         dirty_bytes = self.dirty_bytes
         self._dirty_bytes, self._since_ns = 0, self._sim.now
         return dirty_bytes

@@ -1,11 +1,11 @@
 """Layered disk: an instance's copy-on-write block device over files of Pangu.
 
-The content of a block is that of the topmost file or layer that has it. On top is a thin file (:mod:`.thin_file`), which
-takes all writes. Below it there may be another one, while a snapshot of it is copied. Below these are *layers*: immutable
-files, written once with an index of their blocks, and shared by all disks that were made from them.
+A block is read from the topmost file or layer that contains it. On top is a thin file (:mod:`.thin_file`), which takes
+all writes. While a snapshot is being copied, the previous thin file lies below it. Below these files are *layers*:
+immutable files, written once with an index of their blocks, and shared by all disks that were created from them.
 
-Operations run in the host's process, not in the instance. So a live migration can wait for those in flight, close the
-files and reopen them on the other host, transparently to the instance.
+Operations run in the host's process, not in the instance. So a live migration can wait for in-flight operations, close
+the files and reopen them on the other host, transparently to the instance.
 """
 
 from __future__ import annotations
@@ -30,7 +30,10 @@ _PIECE = 256
 
 
 class Layer:
-    """Layer: an immutable file of Pangu. An image has no index: it has all its blocks, without content."""
+    """An immutable Pangu file with an index of the disk blocks that it contains.
+
+    An image has no index: it contains all its blocks, and their content is not modelled.
+    """
 
     def __init__(self, path: str, places: Sequence[int], index_bytes: int) -> None:
         self.path = path
@@ -54,7 +57,7 @@ class Layer:
 
     @staticmethod
     def write(pangu: PanguClient, path: str, blocks: Sequence[tuple[int, bytes]]) -> Steps:
-        """Write blocks, each with its place, as a new layer. Raises :class:`PanguError`."""
+        """Write (block number, content) pairs as a new layer. Raises :class:`PanguError`."""
         index = array("I", [place for place, _ in blocks]).tobytes()
         records = [(len(index), index), *((BLOCK_BYTES, value) for _, value in blocks)]
         yield from pangu.write_records(path, records)
@@ -90,9 +93,9 @@ class LayeredDisk:
     # Files
 
     def open(self, pangu: PanguClient, run: Callable[[Steps], object], images: Mapping[str, int]) -> Steps:
-        """Open the files, unless they are open; any other host that has them is fenced. Raises :class:`PanguError`.
+        """Open the disk's files if they are closed, fencing any other host that has them open.
 
-        ``images``: the size of each image in bytes, by its path.
+        ``images``: the size of each image in bytes, by its path. Raises :class:`PanguError`.
         """
         yield from self._in_turn(self._open(pangu, run, images))
 
@@ -133,7 +136,7 @@ class LayeredDisk:
             yield from file.close()
 
     def _in_turn(self, steps: Steps) -> Steps:
-        """Change the files once no other change is in progress."""
+        """Run ``steps``, which change the set of open files, once no other such change is in progress."""
         while self._changing is not None:
             yield self._changing
         changing = self._changing = CallEvent(self._sim)
@@ -147,7 +150,7 @@ class LayeredDisk:
         changing.arrived(None)
 
     def _open_paths(self) -> list[str]:
-        """The open files. Raises :class:`PanguRejected` if the disk is closed."""
+        """Return the paths of the open files. Raises :class:`PanguRejected` if the disk is closed."""
         if not self._files:
             raise PanguRejected(f"{self.path} was closed", "fenced")
         return [file.path for file in self._files]
@@ -161,7 +164,7 @@ class LayeredDisk:
             yield self._idle
 
     def _advance(self) -> None:
-        """Execute the operations that were held."""
+        """Resume I/O, starting the operations that were queued while the disk was quiesced or closed."""
         held, self._held = self._held, None
         for steps in held or ():
             self.run(steps)
@@ -169,7 +172,7 @@ class LayeredDisk:
     # Operations of the instance
 
     def read(self, offset: int = 0, length: int | None = None) -> Generator[Any, Any, tuple[bytes, ...]]:
-        """The values of whole blocks, one for each; empty where nothing was written."""
+        """Read whole blocks and return one value per block; a block that was never written is empty."""
         length = self.size_bytes - offset if length is None else length
         values: tuple[bytes, ...] = yield self._start(self._read(offset, length))
         return values
@@ -185,7 +188,7 @@ class LayeredDisk:
         yield self._start(self._preload(offset, length), is_setup=True)
 
     def flush(self) -> Steps:
-        """Make every write durable that was acknowledged before."""
+        """Make all previously acknowledged writes durable."""
         yield self._start(self._flush())
 
     def _start(self, steps: Steps, *, is_setup: bool = False) -> CallEvent:
@@ -243,7 +246,7 @@ class LayeredDisk:
         return tuple([b"" if value == WRITTEN else value for value in found])
 
     def _read_image(self, path: str, first: int, found: Sequence[bytes]) -> Steps:
-        """Read the blocks of the image that have not been overwritten; neighbours in one read."""
+        """Read the blocks not yet found from the base image, merging adjacent blocks into one read."""
         assert self._pangu is not None, f"{self.path} is not open"
         size_bytes = self._images[path]
         places = [place for place, value in enumerate(found, first) if not value and place * BLOCK_BYTES < size_bytes]
@@ -252,7 +255,7 @@ class LayeredDisk:
             yield from self._pangu.read_file(path, offset, min(count * BLOCK_BYTES, size_bytes - offset))
 
     def _read_layers(self, first: int, found: list[bytes]) -> Steps:
-        """Read the blocks that no file has from the topmost layer that does; neighbours in one read."""
+        """Fill each block missing in ``found`` from the topmost layer that contains it, merging adjacent reads."""
         assert self._pangu is not None, f"{self.path} is not open"
         for layer in reversed(self._layers):
             run: list[int] = []
@@ -294,7 +297,10 @@ class LayeredDisk:
         self._advance()
 
     def copy_below(self, layer: str) -> Generator[Any, Any, int]:
-        """Copy the blocks of the files below the topmost into a new layer; returns its bytes, 0 if there are none."""
+        """Copy the blocks of all files except the topmost into a new layer.
+
+        Return the size of the blocks in bytes, or 0 if there are none.
+        """
         assert self._pangu is not None, f"{self.path} is not open"
         blocks: dict[int, bytes] = {}
         self._open_paths()

@@ -18,7 +18,7 @@ from feitian_sim.services.ecs.host.guest import Guest
 
 
 class MigrationFailed(Exception):
-    """The memory could not be sent: the instance stays."""
+    """Raised when the memory could not be sent; the instance stays on the source host."""
 
 
 class PreCopy:
@@ -36,7 +36,10 @@ class PreCopy:
         self._sent_bytes = 0
 
     def run(self) -> Steps:
-        """Send the memory, and pause the instance for the rest. Raises :class:`MigrationFailed`."""
+        """Copy the memory in rounds, then pause the instance, send the remainder and close the disks.
+
+        Raises :class:`MigrationFailed`.
+        """
         guest, config = self._guest, self._config
         max_bytes = config.max_transfer_ratio * guest.memory.size_bytes
         guest.memory.copied()

@@ -62,7 +62,7 @@ class HostContext:
 
 
 class EcsHost:
-    """Host of one machine."""
+    """The host agent that runs instances on one machine."""
 
     def __init__(self, sim: Simulation, machine: Machine, parts: HostContext) -> None:
         self._sim = sim
@@ -97,12 +97,12 @@ class EcsHost:
 
     @property
     def held(self) -> tuple[int, int]:
-        """Millicores and bytes of memory that Fuxi holds for it."""
+        """The millicores and bytes of memory that Fuxi has reserved for this host."""
         return sum([cores for cores, _ in self._held.values()]), sum([memory for _, memory in self._held.values()])
 
     @property
     def cpu_time(self) -> tuple[int, int]:
-        """CPU time that its instances have wanted so far, and the part they did not get, in millicore-nanoseconds."""
+        """The cumulative CPU demand of the host's instances and its unmet part, in millicore-nanoseconds."""
         return self._cores.wanted.total, self._cores.stolen.total
 
     def _stolen_ratio(self) -> float:
@@ -110,7 +110,7 @@ class EcsHost:
         return stolen / wanted if wanted else 0.0
 
     def open(self, worker: Owner, millicores: int, memory_bytes: int) -> None:
-        """Add the resources that Fuxi holds for the host while this worker lives."""
+        """Add the resources of a Fuxi worker to the host's capacity, until that worker dies."""
         self._held[worker] = millicores, memory_bytes
         worker.on_death(partial(self._close, worker))
         self._resized()
@@ -196,7 +196,10 @@ class EcsHost:
         self._lease = self.process.later(max(0, self._lease_ns - self._sim.now), self._end_all, "lease")
 
     def _elided(self, elided: bool) -> None:
-        """Elided heartbeats count as answered, so the lease stays valid until heartbeats are explicit again."""
+        """Suspend lease expiry while heartbeats are elided (not simulated), and restart the lease afterwards.
+
+        Elided heartbeats count as answered.
+        """
         if not elided:
             self._lease_ns = self._sim.now + self._parts.config.hosts.lease
             self._await_end_of_lease()
@@ -416,7 +419,7 @@ class EcsHost:
         return m.Refused(INSTANCE_STATUS, error) if error else m.Done()
 
     def _hand_over(self, guest: Guest, target: str) -> Generator[Any, Any, str]:
-        """Hand an instance over to its new host; returns why it was lost, or an empty string."""
+        """Hand an instance over to its new host; return an error text if the instance was lost, else ``""``."""
         del self.guests[guest.id]
         until_ns = self._sim.now + self._parts.config.hosts.timeout
         while guest.owner.alive and guest.machine is self.machine:
@@ -522,7 +525,7 @@ class EcsHost:
         return m.Done()
 
     def _found(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
-        """The guest on this host that has the disk attached, and the disk; None if there is none."""
+        """Return the local guest to which this disk is attached and the open disk, or None if there is none."""
         disks = ((guest, disk) for guest in self.guests.values() for disk in guest.disks.values())
         return next((pair for pair in disks if pair[1].record.id == record.id), None)
 
@@ -541,7 +544,7 @@ class EcsHost:
         return (yield from self._copy_disk(disk, order))
 
     def _copy_disk(self, disk: LayeredDisk, order: m.CopyDisk) -> Steps:
-        """Copy what a disk has below its newest file into a layer."""
+        """Redirect a disk's writes to a new file, and copy the blocks of its older files into a layer."""
         yield from disk.grow(order.disk)
         return m.Copied((yield from disk.copy_below(order.layer)))
 

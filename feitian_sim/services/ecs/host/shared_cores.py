@@ -67,7 +67,7 @@ class VirtualCores:
             self.cores.wants(self.wanted - before)
 
     def compute(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
-        """Compute as soon as a vCPU is free, then call ``then``."""
+        """Run a computation of ``duration_ns`` as soon as a vCPU is free, then call ``then``."""
         computation = _Computation(duration_ns, then, args)
         if len(self._in_flight) >= self.count:
             self._waiting.append(computation)
@@ -92,7 +92,7 @@ class VirtualCores:
         # Otherwise the host has no cores: the computation waits until it gets some.
 
     def _settle(self, computation: _Computation) -> None:
-        """Count what was computed since the last change of speed."""
+        """Subtract the work done since the last speed change from a computation's remaining work."""
         assert self.cores is not None, "a paused instance does not compute"
         done_ns = self.cores.sim.now - computation.since_ns
         computation.left_ns = max(
@@ -126,13 +126,13 @@ class VirtualCores:
             self.cores.leave(self)
 
     def advance(self) -> None:
-        """Resume computing on the host that it has joined."""
+        """Resume the in-flight computations after these vCPUs have joined a host."""
         for computation in self._in_flight:
             self._go(computation)
 
 
 class SharedCores:
-    """Cores of one host."""
+    """The physical cores of one host, shared among its instances."""
 
     def __init__(self, machine: Machine) -> None:
         self.sim = machine.sim

@@ -1,7 +1,8 @@
 """Thin file: a thin-provisioned random access file of Pangu, which takes space only where it was written.
 
-It is a folder of segments, each a file of one chunk, created at the first write to its range. A segment is opened at its
-first use, which fences any other host that had it. So a large disk costs only as much as is used of it.
+A thin file is a folder of segments. Each segment is a file of one chunk, created at the first write to its range. A
+segment is opened on first use, which fences any other host that had it open. So the cost of a large disk depends only on
+the part that is used.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ class ThinFile:
         self._segments = {int(name): None for name in names}
 
     def _segment(self, number: int) -> Generator[Any, Any, BlockFile]:
-        """An open segment; created if it does not exist."""
+        """Return the open segment with this number, opening or creating it if necessary."""
         while True:
             found = self._segments.get(number)
             if isinstance(found, BlockFile):
@@ -89,7 +90,7 @@ class ThinFile:
             offset, length = offset + here, length - here
 
     def read(self, offset: int, length: int) -> Generator[Any, Any, list[bytes]]:
-        """The values of whole blocks; empty where nothing was written."""
+        """Read whole blocks and return one value per block; a block that was never written is empty."""
         values: list[bytes] = []
         for number, start, here in self._parts(offset, length):
             if number in self._segments:
@@ -124,7 +125,7 @@ class ThinFile:
         yield from segment.preload(start, length)
 
     def flush(self) -> Steps:
-        """Make every write durable that was acknowledged before."""
+        """Make all previously acknowledged writes durable."""
         numbers, self._unflushed = tuple(self._unflushed), {}
         yield from self._each(numbers, lambda segment: segment.flush())
 
@@ -135,7 +136,7 @@ class ThinFile:
         self._segments = dict.fromkeys(self._segments)
 
     def _each(self, numbers: Sequence[int], steps_of: Callable[[BlockFile], Steps]) -> Steps:
-        """Do the same with several open segments at once."""
+        """Run ``steps_of(segment)`` concurrently for each of the given segments that is open."""
         opened = [segment for number in numbers if isinstance(segment := self._segments.get(number), BlockFile)]
         yield from self._concurrently([steps_of(segment) for segment in opened])
 

@@ -15,7 +15,7 @@ from feitian_sim.workloads.traces.opendc import fragments_name
 
 
 class InstanceChanges(StrictModel):
-    """What users do with an instance while they have it, by weight."""
+    """Relative weights of the operations that users perform on an instance during its lifetime."""
 
     reboot: float = weight("restarts")
     stop: float = weight("stops, each followed by a start")

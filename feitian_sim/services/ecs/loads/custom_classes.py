@@ -1,4 +1,4 @@
-"""Users' own classes that the loads of ECS name; see ``LoadKind.classes``."""
+"""Finds the user-defined classes that ECS loads refer to; see ``LoadKind.classes``."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ HOST_POLICY = ("feitian_sim.services.ecs.placement.HostPolicy", ("choose",))
 
 
 def of_packing(path: KeyPath, load: PackingLoad, *_: object) -> Iterator[Named]:
-    """The host policy."""
+    """Yield the host policy of a packing load, if it is a user-defined class."""
     reference, options = taken_apart(load.policy)
     if is_reference(reference):
         top = (*path, "policy")

@@ -27,7 +27,7 @@ _REJECTED_NS = SECOND
 
 
 class InstanceUsers:
-    """One load: one client process for each user, that makes all its instances."""
+    """A running ``ecs-instances`` load: one client process creates all the instances of the load's user."""
 
     def __init__(self, config: InstancesLoad, name: str) -> None:
         self.config = config
@@ -198,7 +198,7 @@ class InstanceTrace:
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def _next(self, number: int, start_ns: int) -> None:
-        """Wait for the next arrival: only one is in the queue of events."""
+        """Schedule the next arrival; the event queue holds only one arrival at a time."""
         if number < len(self._arrivals):
             arrive_ns = start_ns + self._scaled(self._arrivals[number][0].arrive_ns)
             self._sim.call_at(arrive_ns, self._arrive, number, start_ns)

@@ -115,7 +115,7 @@ class EcsTenant(Tenant):
         )
 
     def _too_large(self) -> dict[str, dict[str, object]]:
-        """Requests for flavours that are above the quota together with the fixture, or above what any machine has."""
+        """Return requests for flavours that exceed the quota (counting the fixture) or every machine's memory."""
         config, found = self._cell.config, dict[str, dict[str, object]]()
         machine_bytes = max(kind.machine.memory for kind in self.context.datacenter.config.kinds)
         used = config.flavours[self._smallest].cores
@@ -131,13 +131,13 @@ class EcsTenant(Tenant):
         return found
 
     def _see(self, user: str) -> Steps:
-        """To another user the instance must appear not to exist."""
+        """Describe the stopped instance as another user; raise :class:`EcsError` if it is hidden, as it must be."""
         described: m.Described = yield from self._request(m.Describe(user, self._stopped, "stopped"))
         if described.found is None:
             raise EcsError(errors.NO_INSTANCE)
 
     def _stay(self) -> Steps:
-        """Migrate the instance to its first host. That is invalid as long as it has had no other."""
+        """Request a migration to the instance's first host, which is invalid if it has never left that host."""
         hosts = self._hosts[self._running]
         error = None
         if len(hosts) == 1:

@@ -32,7 +32,10 @@ from feitian_sim.workloads.traces import InstanceRequest, read_requests
 
 
 class InstancePacking:
-    """One replay; it emits the hosts' utilisation each time another tenth of the cluster has been requested."""
+    """A running packing load.
+
+    It emits the hosts' utilisation each time another tenth of the cluster's capacity has been requested.
+    """
 
     def __init__(self, config: PackingLoad, name: str) -> None:
         self.config = config
@@ -149,7 +152,7 @@ def need_of(request: InstanceRequest) -> Need:
 
 
 def _endless(requests: Sequence[InstanceRequest], draws: Stream, *, is_shuffled: bool) -> Iterator[InstanceRequest]:
-    """Each request once, then others drawn from them without end."""
+    """Yield each request once, then endlessly yield random draws from the same requests."""
     if is_shuffled:
         yield from (requests[place] for place in draws.child("order").permutation(len(requests)).tolist())
     else:

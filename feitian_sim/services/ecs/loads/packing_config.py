@@ -23,10 +23,10 @@ Multiple = Annotated[
 
 
 class PackingLoad(Load):
-    """Placement decisions alone: a trace's requests for instances on hosts, at one instant.
+    """A load that only places a trace's instance requests on hosts; no simulated time passes.
 
-    Either instances come and go in the order of the trace's clock, or none leaves and requests arrive until they reach a
-    share of the capacity (``demand``).
+    Either instances arrive and leave in the trace's time order, or no instance leaves and requests arrive until they
+    total a share of the capacity (``demand``).
     """
 
     kind: Literal["instance-packing"]

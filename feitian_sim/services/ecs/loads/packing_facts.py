@@ -9,9 +9,9 @@ from feitian_sim.kernel import Fact, fact
 class HostsPacked(Fact):
     """Utilisation of the hosts after a given share of the cluster has been requested.
 
-    ``requested_percent``: of the GPUs, or of the vCPUs where there are no GPUs. ``is_end``: whether it is the last fact
-    of the load. ``most_used_hosts``: peak number of hosts with instances. Stranded is the expected free capacity that the
-    next request cannot use.
+    ``requested_percent``: the share of the GPUs requested, or of the vCPUs if there are no GPUs. ``is_end``: whether this
+    is the load's last fact. ``most_used_hosts``: peak number of hosts with instances. Stranded capacity is the expected
+    free capacity that the next request cannot use.
     """
 
     load: str

@@ -1,4 +1,4 @@
-"""Metrics of ``instance-packing`` loads, from how full the hosts are at their end."""
+"""Metrics of ``instance-packing`` loads, computed from host utilisation at the end of each load."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from feitian_sim.kernel.metric import Direction, Measured, Metric, Tables, ratio
 
 
 def _at_the_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
-    """The sum of a column over all loads at their ends; as a share of that of another column, if there is one."""
+    """Return a function that sums ``column`` over the final facts of all packing loads.
+
+    If ``of`` is given, the result is divided by the sum of that column.
+    """
 
     def measured(tables: Tables) -> Measured:
         ends = rows(tables.columns("ecs.packing"), is_end=True)
@@ -25,7 +28,7 @@ def _at_the_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
 def _metric(
     name: str, label: str, better: Direction, what: str, column: str, of: str = "", *, headline: bool = False
 ) -> Metric:
-    """A count, or with ``of`` a share."""
+    """Build a packing metric: the total of ``column``, or its ratio to the column ``of`` if given."""
     return Metric(
         f"ecs.packing_{name}",
         "ratio" if of else "",

@@ -38,19 +38,19 @@ _LONGEST_AGAIN_NS = 60 * SECOND
 
 
 class Programs(Protocol):
-    """What the master must know of the programs of instances."""
+    """The master's view of the programs that instances can run."""
 
     def is_live(self, program: str) -> bool:
-        """Whether an instance with this program can move while it runs."""
+        """Return whether an instance that runs this program can be live-migrated."""
         ...
 
     def names(self) -> Iterator[str]:
-        """The programs that instances may have."""
+        """Return the names of the programs that instances can run."""
         ...
 
 
 class Controller:
-    """Controller of one term, which ends with :meth:`end` or with its process."""
+    """Reconciles instances during one leadership term, until :meth:`end` is called or the process dies."""
 
     def __init__(
         self,
@@ -97,7 +97,7 @@ class Controller:
         self.check()
 
     def end(self) -> None:
-        """End the term: another master leads, or may."""
+        """End the term, because another master is or may be the leader."""
         self._is_over = True
 
     # Hosts
@@ -122,7 +122,7 @@ class Controller:
 
     @property
     def now_ns(self) -> int:
-        """The present instant."""
+        """The current simulated time in nanoseconds."""
         return self._sim.now
 
     def compare(self, host: Host, hello: m.HelloHost) -> None:
@@ -206,7 +206,7 @@ class Controller:
             self._remove(instance)
 
     def add(self, instance: Instance, disks: tuple[Disk, ...], then: Callable[[], object]) -> None:
-        """Make an instance with its disks, and start it. Raises :class:`EcsError` if no host has room for it."""
+        """Create an instance with its disks and start it. Raises :class:`EcsError` if no host has room."""
         host = self.roster.place(instance)
         if not host:
             raise EcsError(NO_STOCK, f"no host has room for {instance.flavour}")
@@ -305,7 +305,7 @@ class Controller:
         self._send_command(host, lambda session: m.EndInstance(session, instance, boot, gentle), is_there, over, _LONG_NS)
 
     def _remove(self, instance: Instance) -> None:
-        """Delete an instance that has ended: its system disk goes with it, the others are free."""
+        """Delete a stopped instance and its system disk, and detach its other disks."""
         disks = [self.disks[name] for _, name in instance.disks]
         removed = tuple([disk for disk in disks if disk.is_system])
         changes: list[Change] = [(Instance, instance.id), *((Disk, disk.id) for disk in removed)]
@@ -317,13 +317,13 @@ class Controller:
         self._emit(instance.id)
 
     def set_goal(self, instance: Instance, goal: Any, then: Callable[[], object]) -> None:
-        """Set the desired state of an instance; ``then()`` when that is in the log."""
+        """Set the desired state of an instance, and call ``then()`` when the change is durable in the log."""
         if goal == "running":
             self._pending[instance.id] = "started"
         self._reconcile(self._replace(instance, then, goal=goal))
 
     def reboot(self, instance: Instance, then: Callable[[], object]) -> None:
-        """End an instance and boot it on its host again."""
+        """Shut an instance down and boot it again on the same host."""
         is_boot = partial(self._is_boot, instance)
 
         def over(_: object) -> None:
@@ -386,7 +386,10 @@ class Controller:
     # Migration
 
     def migrate(self, instance: Instance, target: str, then: Callable[[str], object]) -> None:
-        """Move an instance to a host, or to any other one; ``then(error)`` at the end. Raises :class:`EcsError`."""
+        """Migrate an instance to ``target``, or to any other host if ``target`` is empty.
+
+        Calls ``then(error)`` at the end. Raises :class:`EcsError`.
+        """
         if self.booted.get(instance.id) != instance.boot or instance.id in self._moving:
             raise EcsError(INSTANCE_STATUS, f"{instance.id} does not run, or is just being moved")
         if target == instance.host:
@@ -439,7 +442,10 @@ class Controller:
         self._placed(self._replace(instance, host=target, boot=boot), "moved")
 
     def switch(self, call: IncomingCall) -> None:
-        """Switch a paused instance to the target, which has all its memory. The log entry commits the switch."""
+        """Reassign a paused instance to the target host, which has received all its memory.
+
+        The log entry commits the switch.
+        """
         reported: m.SwitchHost = call.message
         instance = self.instances.get(reported.instance)
         if instance is None or instance.boot != reported.boot or instance.goal != "running":
@@ -469,7 +475,10 @@ class Controller:
     # Disks
 
     def host_for(self, disk: Disk) -> Host | None:
-        """The host that can read a disk: that of its instance, or any if nothing has it open."""
+        """Return a host that can read a disk: its instance's host, or any live host if the disk is not open.
+
+        Return None if no such host is available now.
+        """
         instance = self.instances.get(disk.instance)
         if instance is not None and instance.host:
             host = self.roster.hosts[instance.host]
@@ -479,8 +488,8 @@ class Controller:
     def command_host_of(self, name: str, make: Callable[[int, Instance], object], then: Callable[[], object]) -> None:
         """Send a command to the host of an instance, then call ``then``.
 
-        If the instance migrates or reboots first, its next host gets the command; if it has no host, nothing is left to
-        do.
+        If the instance migrates or reboots first, its next host gets the command. If the instance has no host, ``then``
+        is called without sending anything.
         """
         requested: list[object] = [None]
 
@@ -516,7 +525,7 @@ class Controller:
             self._move_next(host, self._sim.now + self.config.hosts.evacuation_timeout, then)
 
     def _move_next(self, host: Host, until_ns: int, then: Callable[[], object]) -> None:
-        """Move the instances one after the other, so that each has the whole network."""
+        """Migrate the next instance off a draining host; one at a time, so each gets the full bandwidth."""
         if self._is_over or not host.is_vacated:
             return
         advance = partial(self._move_next, host, until_ns, then)
@@ -548,7 +557,7 @@ class Controller:
         return "running" if self.booted.get(instance.id) == instance.boot else "starting"
 
     def await_state(self, name: str, state: str, then: Callable[[], object]) -> None:
-        """Call ``then()`` when an instance has a state."""
+        """Call ``then()`` as soon as the instance is in the given state."""
 
         def reached() -> bool:
             if self.state_of(self.instances.get(name)) != state:

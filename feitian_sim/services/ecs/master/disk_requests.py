@@ -1,8 +1,8 @@
-"""Requests of users to the master about disks and snapshots.
+"""Handling of users' disk and snapshot requests in the master.
 
-A snapshot needs no pause. The disk gets a new file, which takes all writes from then on; the content of the older file is
-copied into a *layer*, an immutable file, which then replaces it. A disk that is made from a snapshot has the same layers
-and a file of its own. A layer is deleted when nothing references it any more.
+Taking a snapshot does not pause the instance. The disk gets a new file, which takes all later writes. The content of the
+older file is copied into a *layer*, an immutable file, which then replaces the older file. A disk created from a snapshot
+shares the snapshot's layers and has one file of its own. A layer is deleted when nothing references it any more.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ _GIB = 1 << 30
 
 
 class DiskRequests:
-    """The requests of one term about disks and snapshots."""
+    """Handles disk and snapshot requests during one leadership term of the master."""
 
     def __init__(self, sim: Simulation, process: ServerProcess, controller: Controller, pangu: PanguClient) -> None:
         self._sim = sim
@@ -75,14 +75,14 @@ class DiskRequests:
         return disk
 
     def free(self, user: str, name: str) -> Disk:
-        """A disk that is not attached. Raises :class:`EcsError`."""
+        """Return the user's disk; raise :class:`EcsError` if it does not exist or is attached."""
         disk = self._disk(user, name)
         if disk.instance:
             raise EcsError(errors.DISK_STATUS, f"{name} is attached to {disk.instance}: detach it first")
         return disk
 
     def attachable(self, user: str, name: str) -> Disk:
-        """A disk that can be attached. Raises :class:`EcsError`."""
+        """Return the user's disk; raise :class:`EcsError` if it is missing, attached or being snapshotted."""
         disk = self.free(user, name)
         self._check_is_whole(disk)
         return disk
@@ -93,7 +93,7 @@ class DiskRequests:
             raise EcsError(errors.DISK_STATUS, f"a snapshot of {disk.id} is just being made")
 
     def create(self, call: IncomingCall) -> None:
-        """Make a disk."""
+        """Handle a request to create a disk."""
         requested: m.CreateDisk = call.message
         name = f"d-{requested.token}"
         check_token(self._disks.get(name), requested.user)
@@ -178,7 +178,7 @@ class DiskRequests:
             self._process.owner.process(self._delete((*disk.files, *disk.layers)))
 
     def _delete(self, paths: Iterable[str]) -> Steps:
-        """Delete files that no record names any more."""
+        """Delete those of the given files that no disk or snapshot references any more. Images are kept."""
         for path in paths:
             named = any(path in (*disk.layers, *disk.files) for disk in self._disks.values())
             if named or "/images/" in path or any(path in snapshot.layers for snapshot in self._snapshots.values()):
@@ -241,7 +241,7 @@ class DiskRequests:
             yield self._sim.timeout(_RETRY_NS)
 
     def _settle(self, snapshot: Snapshot, layer: str, size_bytes: int, start_ns: int) -> None:
-        """Replace the copied file with the layer."""
+        """Complete a snapshot: replace the disk's copied file with the new layer, and mark the snapshot ready."""
         disk = self._disks[snapshot.disk]
         layers = (*disk.layers, layer) if size_bytes else disk.layers
         settled = replace(disk, layers=layers, files=disk.files[-1:])
@@ -259,7 +259,7 @@ class DiskRequests:
         self._log.write((settled, replace(snapshot, layers=layers, is_ready=True)), durable)
 
     def delete_snapshot(self, call: IncomingCall) -> None:
-        """Delete a snapshot; its layers stay as long as a disk has them."""
+        """Delete a snapshot. Its layers are kept as long as a disk references them."""
         requested: m.DeleteSnapshot = call.message
         snapshot = self._snapshots.get(requested.snapshot)
         if snapshot is None or snapshot.user != requested.user:

@@ -34,7 +34,11 @@ _SESSION_BITS = 32
 
 @dataclass(slots=True)
 class Host:
-    """Host. ``session``: the number of its registration with this master; it rejects commands of earlier ones."""
+    """The master's state for one host.
+
+    ``session``: the number of the host's current registration with this master. The host rejects commands of earlier
+    sessions.
+    """
 
     name: str
     session: int = 0
@@ -48,9 +52,9 @@ class Host:
 
 
 class HostRegistry:
-    """The hosts of one term of a master.
+    """Tracks the hosts and their allocations during one leadership term of the master.
 
-    ``machines``: the number of each machine, by its name; ``epoch``: that of the term.
+    ``machines``: the number of each machine, by its name. ``epoch``: the term's epoch.
     """
 
     def __init__(
@@ -110,15 +114,15 @@ class HostRegistry:
         self.on_change()
 
     def record_contact(self, name: str, now_ns: int) -> None:
-        """A heartbeat of a host has arrived."""
+        """Record that a heartbeat from a host has arrived."""
         self._detector.record_contact(self._machines[name], now_ns)
 
     def elide(self, name: str, elided: bool) -> None:
-        """The heartbeats of a host are elided from now on, or explicit again."""
+        """Set whether a host's heartbeats are elided (assumed to arrive) or simulated explicitly."""
         self._detector.elide(self._machines[name], elided)
 
     def silent(self, now_ns: int) -> list[Host]:
-        """The hosts that this check newly declares dead."""
+        """Mark the hosts whose heartbeats have timed out as dead, and return the newly dead hosts."""
         found = [self.hosts[name] for name in self._silent_names(now_ns) if name in self.hosts]
         return [host for host in found if self.died(host)]
 
@@ -132,7 +136,7 @@ class HostRegistry:
         return was_alive or bool(host.instances)
 
     def next_check_ns(self, now_ns: int) -> int | None:
-        """When to check for silent hosts again."""
+        """Return the time of the next check for heartbeat timeouts, or None if no check is needed."""
         return self._detector.next_check_ns(now_ns)
 
     def vacate(self, name: str, is_vacated: bool) -> Host:
@@ -145,9 +149,9 @@ class HostRegistry:
     # Allocations of instances
 
     def place(self, instance: Instance, *, avoid: str = "", only: str = "") -> str:
-        """Find a host for an instance and allocate its resources there; empty when none has room.
+        """Allocate an instance's resources on a host; return the host's name, or ``""`` if no host has room.
 
-        ``avoid``: a host to exclude; ``only``: the only host to consider.
+        ``avoid``: a host to exclude. ``only``: the only host to consider.
         """
         rows = [self._row(avoid)] if avoid else []
         if only:
@@ -159,7 +163,7 @@ class HostRegistry:
         return host
 
     def restore(self, instance: Instance, name: str) -> None:
-        """Count an instance that is known to be on a host."""
+        """Restore the allocation of an instance that is known to be on the host ``name``."""
         host = self._host(name)
         group = group_of(instance)
         placed = Placed(self._row(host.name), Taken(need_of(instance)), group.name if group is not None else "")
@@ -211,5 +215,5 @@ def need_of(instance: Instance) -> Need:
 
 
 def group_of(instance: Instance) -> PlacementGroup | None:
-    """The group whose rule says where an instance may be."""
+    """Return the instance's placement group, or None if it has none."""
     return PlacementGroup(*instance.group) if instance.group else None

@@ -23,7 +23,10 @@ _GOALS: dict[str, Goal] = {"start": "running", "stop": "stopped", "delete": "del
 
 
 class InstanceRequests:
-    """The requests of one term. ``programs``: the names of the programs that instances may have."""
+    """Handles users' requests during one leadership term of the master.
+
+    ``programs``: returns the names of the programs that instances can run.
+    """
 
     def __init__(
         self,
@@ -129,7 +132,7 @@ class InstanceRequests:
         self._count(requested.user, 1, flavour.cores)
 
     def _new_disks(self, requested: m.RunInstance, name: str) -> tuple[tuple[Disk, ...], tuple[tuple[str, str], ...]]:
-        """The disks of a new instance: their records, and which device each is."""
+        """Return the disk records of a new instance, and its (device, disk id) pairs."""
         config, disks = self._config, self._disks
         if requested.snapshot:
             system = disks.made(f"d-{requested.token}", requested.user, 0, requested.snapshot)

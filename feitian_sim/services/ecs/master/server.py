@@ -1,6 +1,6 @@
-"""Server of the master of ECS on its machine, through all its restarts.
+"""The ECS master server on one machine, across all its restarts.
 
-The elected one takes the record log over, reads it, and serves.
+The elected master takes over the record log, reads it, and then serves requests.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class MasterContext:
 
 
 class Term:
-    """One term of the master: its epoch, the controller and the requests."""
+    """The state of one leadership term of the master: its epoch, controller and request handler."""
 
     def __init__(self, epoch: int, controller: Controller, requests: InstanceRequests) -> None:
         self.epoch = epoch
@@ -65,7 +65,7 @@ class Term:
 
 
 class EcsMaster(ElectedServer[Term]):
-    """A process of the master."""
+    """One ECS master process, which serves requests while it is the elected leader."""
 
     def __init__(self, sim: Simulation, machine: Machine, parts: MasterContext) -> None:
         process = ServerProcess(parts.kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT)
@@ -114,7 +114,7 @@ class EcsMaster(ElectedServer[Term]):
                     self._sim.emit(InstanceRecorded(change.id, change.boot, change.host))
 
     def _lost(self, epoch: int) -> None:
-        """The log cannot be written any more: another master has it, or Pangu does not answer."""
+        """Step down because the log is no longer writable: another master took it over, or Pangu is unresponsive."""
         if self.term is not None and self.term.epoch == epoch:
             self.step_down()
 

@@ -1,7 +1,7 @@
-"""Choice of hosts for instances: host policies, placement groups, and the placer that the master of ECS uses. Pure.
+"""Choice of hosts for instances: host policies, placement groups, and the ECS master's placer. Pure.
 
-There is one file for each policy, and the table of those that come with ECS. A user's own is ``file.py:Class``, a
-subclass of :class:`HostPolicy`, which the scenario loads.
+Each built-in policy has its own file and is listed in ``POLICIES``. A user-defined policy is a subclass of
+:class:`HostPolicy`, named as ``file.py:Class`` and loaded by the scenario.
 """
 
 from __future__ import annotations
@@ -50,5 +50,8 @@ POLICIES: Mapping[str, type[HostPolicy]] = MappingProxyType(
 
 
 def policy_from(value: str | Mapping[str, Any] | HostPolicy) -> HostPolicy:
-    """The policy named by an id, described by ``{kind: id, ...options}``, or given. Raises ValueError."""
+    """Return the policy for an id, a mapping ``{kind: id, ...options}`` or a policy object.
+
+    Raises ValueError.
+    """
     return kernel.policy_from(value, POLICIES, "host policy")

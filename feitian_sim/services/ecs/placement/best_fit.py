@@ -10,13 +10,14 @@ from feitian_sim.services.ecs.placement.policy import ResourcePolicy, lowest
 
 
 class BestFit(ResourcePolicy):
-    """The host that has the least left afterwards: the sum over the resources, each as a share of the largest host's.
+    """Chooses the host with the least free capacity left after the placement.
 
-    Source: BestFit in "Beware of Fragmentation", USENIX ATC 2023, sec. 6.1. Large hosts stay free for large instances.
+    Free capacity is summed over the resources, each as a share of the largest host's capacity. Large hosts stay free for
+    large instances. Source: BestFit in "Beware of Fragmentation", USENIX ATC 2023, sec. 6.1.
     """
 
     kind: Literal["best-fit"] = "best-fit"
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The allowed host with the least free. The instance needs the same on each host, so its need is ignored."""
+        """Return the allowed host with the least free capacity. ``need`` is ignored: it is equal on all hosts."""
         return lowest(hosts, self.free_share(hosts), allowed)

@@ -1,4 +1,4 @@
-"""``dot-product``: the host that has the least free of what the instance needs most."""
+"""``dot-product``: chooses the host with the least free capacity in the resources needed most."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``fragmentation``: the host on which an instance makes the fewest free GPUs useless to others (FGD)."""
+"""``fragmentation``: chooses the host where the instance strands the fewest free GPUs (FGD)."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ _SURE = 40.0
 
 
 class FragmentationGradientDescent(HostPolicy):
-    """Fragmentation gradient descent: the host whose *fragmentation* grows least.
+    """Fragmentation gradient descent: chooses the host whose GPU *fragmentation* grows least.
 
-    Fragmentation is the expected amount of free GPUs that the next instance cannot use, if it is drawn from the typical
-    requests (:attr:`HostTable.expected`). The score is the logistic function of the GPUs by which it falls, in whole
-    points (see :func:`points`). Source: "Beware of Fragmentation", USENIX ATC 2023, sec. 4, and the simulator published
-    with it.
+    Fragmentation is the expected amount of free GPUs that the next instance cannot use, if that instance is drawn from
+    the typical requests (:attr:`HostTable.expected`). The score is the logistic function of the decrease in
+    fragmentation, measured in GPUs, and is rounded to whole points (see :func:`points`). Source: "Beware of
+    Fragmentation", USENIX ATC 2023, sec. 4, and the simulator published with it.
     """
 
     kind: Literal["fragmentation"] = "fragmentation"
@@ -60,9 +60,10 @@ class FragmentationGradientDescent(HostPolicy):
         return int(self._growth(hosts, need, np.array([host]))[:, 0].argmin())
 
     def _growth(self, hosts: HostTable, need: Need, some: Integers) -> Floats:
-        """The growth in GPUs of the fragmentation of some hosts that have room for the instance.
+        """Return how much the placement would increase fragmentation, in GPUs, on each of the hosts ``some``.
 
-        There is a row for each GPU on which a fractional request may be placed.
+        All these hosts have room for the instance. The result has a row for each GPU on which a fractional request may be
+        placed.
         """
         usual = hosts.expected.most_frequent(self.coverage)
         parts = [some[at : at + _AT_ONCE] for at in range(0, len(some), _AT_ONCE)]
@@ -88,10 +89,10 @@ def _growth_of_few(hosts: HostTable, need: Need, some: Integers, usual: Frequent
 
 
 def _useless_gpus(hosts: HostTable, some: Integers, free: Integers, gpus: Integers, usual: FrequentNeeds) -> Integers:
-    """The thousandths of GPUs of some hosts that a request cannot use, summed over the usual requests.
+    """Return the free but unusable GPU thousandths on the hosts ``some``, summed over the typical requests.
 
-    ``free`` and ``gpus`` are as in the host table, with several cases for each host: their dimensions are the resource
-    or card, the case, the host.
+    ``free`` and ``gpus`` are as in the host table, but with several alternative states for each host. Their axes are
+    (resource or GPU, alternative, host).
     """
     cpu, memory, gpu, counts = usual.rows[:, :, None, None]
     share = np.minimum(gpu, WHOLE_GPU)

@@ -10,10 +10,10 @@ from feitian_sim.services.ecs.placement.hosts import HostTable, Integers, Mask
 
 @record
 class PlacementGroup:
-    """A group of instances with its rule.
+    """A named group of instances with its placement rule.
 
-    ``at_most_per_host`` and ``at_most_per_rack``: limits of its instances (anti-affinity), 0 for none. ``spread``: each
-    instance goes to a rack that has the fewest of the group, among those with room.
+    ``at_most_per_host`` and ``at_most_per_rack``: anti-affinity limits on the group's instances; 0 for no limit.
+    ``spread``: each instance goes to the rack with the fewest instances of the group, among the racks that have room.
     """
 
     name: str
@@ -23,9 +23,9 @@ class PlacementGroup:
 
 
 class GroupCounts:
-    """Counts of the instances of each group on hosts and racks, and the hosts that the rules of a group allow.
+    """Counts each group's instances per host and rack, and filters hosts by the group's rules.
 
-    What a decision costs grows with the hosts that are full for the group, not with its instances.
+    The cost of a decision grows with the number of hosts at the group's limit, not with the number of its instances.
     """
 
     def __init__(self, hosts: HostTable) -> None:
@@ -39,7 +39,7 @@ class GroupCounts:
         return self._on_host.get(group, {}).get(host, 0)
 
     def narrow(self, group: PlacementGroup, allowed: Mask) -> None:
-        """Clear the hosts of the mask that the group's rules forbid."""
+        """Set ``allowed`` to False for each host that the group's rules forbid."""
         if group.at_most_per_host:
             on_host = self._on_host.get(group.name, {})
             allowed[[host for host, count in on_host.items() if count >= group.at_most_per_host]] = False
@@ -61,7 +61,7 @@ class GroupCounts:
         self._change(group, host, 1)
 
     def leave(self, group: str, host: int) -> None:
-        """Forget an instance that has left a host."""
+        """Decrement a group's counts for an instance that has left a host."""
         self._change(group, host, -1)
 
     def _change(self, group: str, host: int, by: int) -> None:

@@ -95,9 +95,9 @@ class HostTable:
         self._changed: Integers = shown[_CHANGED]
 
     def add(self, name: str, rack: str, capacity: Capacity, identity: str = "") -> int:
-        """Add a host; its index, which it keeps. Raises ValueError for a name that is there already.
+        """Add a host and return its permanent index. Raises ValueError if the name already exists.
 
-        ``identity``: the key of the draw of its rank; by default its name.
+        ``identity``: the key from which the host's random rank is drawn; by default its name.
         """
         if name in self._index:
             raise ValueError(f"there is a host {name} already: restore it")
@@ -134,7 +134,7 @@ class HostTable:
         self._open[index] = 0
 
     def restore(self, index: int) -> None:
-        """Place instances on a host again."""
+        """Reopen a host for the placement of instances."""
         self._open[index] = 1
 
     def resize(self, index: int, capacity: Capacity) -> None:
@@ -176,7 +176,7 @@ class HostTable:
         return mask
 
     def fullest_gpu(self, index: int, thousandths: int) -> int:
-        """The fullest GPU of a host that has ``thousandths`` free. Raises ValueError when none has."""
+        """Return the host's fullest GPU that still has ``thousandths`` free. Raises ValueError if there is none."""
         free = self.gpu_devices[:, index].tolist()
         return min((left, gpu) for gpu, left in enumerate(free) if left >= thousandths)[1]
 
@@ -229,10 +229,10 @@ class HostTable:
         self._scores.clear()
 
     def scored(self, key: Hashable, allowed: Mask, score: Callable[[Integers], Any]) -> Floats:
-        """The cached scores of all hosts under ``key``; only those of the allowed hosts are valid.
+        """Return the scores of all hosts, cached under ``key``; only the allowed hosts' scores are valid.
 
-        ``score`` computes the scores of some hosts from their resources alone. It is called for hosts that have changed
-        since the last query with this key, and only once for hosts with equal resources.
+        ``score`` takes an array of host indices and computes their scores from their resources alone. It is called for
+        hosts that have changed since the last query with this key, and only once for hosts with equal resources.
         """
         # LRU order: the most recently used key is last; the first is evicted.
         kept = self._scores.pop(key, None)

@@ -27,7 +27,10 @@ class Need:
 
 @dataclass(frozen=True, slots=True)
 class FrequentNeeds:
-    """Needs with their frequencies. ``rows`` are CPU, memory, GPUs, frequencies, with a column for each need."""
+    """Resource requests with their frequencies.
+
+    ``rows`` has one column per request, and rows for CPU, memory, GPUs and frequency.
+    """
 
     needs: tuple[Need, ...]
     rows: npt.NDArray[np.int64]

@@ -21,9 +21,10 @@ class Placed:
 
 
 class Placer:
-    """Placer of instances: a host policy on a host table, under the rules of placement groups.
+    """Places instances on a host table with a host policy, subject to the rules of placement groups.
 
-    Its cost does not grow with the instances that are merely there. It spends one draw of the stream for each instance.
+    The cost of a placement does not grow with the number of instances already placed. Each placement uses one draw from
+    the random stream.
     """
 
     def __init__(self, hosts: HostTable, policy: HostPolicy, stream: Stream) -> None:
@@ -75,7 +76,7 @@ class Placer:
         self._next_lesson = 0
 
     def _learn(self, need: Need) -> None:
-        """Count the request, and update the host table each time the number of requests has doubled."""
+        """Count a request, and refresh the table's typical requests each time the request count has doubled."""
         self._requested[need] = self._requested.get(need, 0) + 1
         self._count += 1
         if self._count == self._next_lesson:

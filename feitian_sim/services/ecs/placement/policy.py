@@ -1,4 +1,4 @@
-"""The contract of host policies: on which host an instance is placed."""
+"""The interface of host policies, which choose the host for an instance."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class HostPolicy(StrictModel):
 
     @abstractmethod
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The index of one of the ``allowed`` hosts, which all have room; -1 when none is."""
+        """Return the index of one of the ``allowed`` hosts, which all have room, or -1 if none is allowed."""
 
     def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """The GPU of the chosen host for a fractional request: the fullest one that has room."""
@@ -32,7 +32,7 @@ class HostPolicy(StrictModel):
 
 
 class ResourcePolicy(HostPolicy):
-    """Base class of the policies that compare what hosts have free of each resource."""
+    """Base class of the policies that compare hosts by their free resources."""
 
     resources: tuple[Literal["cpu", "memory", "gpu"], ...] = Field(
         default=("cpu", "memory", "gpu"),
@@ -42,9 +42,9 @@ class ResourcePolicy(HostPolicy):
     )
 
     def free_share(self, hosts: HostTable, needs: tuple[int, int, int] | None = None) -> Floats:
-        """The sum of each host's free resources as shares of the largest capacity of any host.
+        """Return each host's free capacity, summed over the resources as shares of the largest host's capacity.
 
-        ``needs``: amounts of CPU, memory and GPUs whose shares are the weights in the sum.
+        ``needs``: requested amounts of CPU, memory and GPUs. If given, each resource is weighted by its requested share.
         """
         total: Floats = np.zeros(len(hosts))
         for resource in self.resources:
@@ -55,10 +55,10 @@ class ResourcePolicy(HostPolicy):
 
 
 def points(scores: Floats) -> Floats:
-    """Scores between 0 and 1 as whole points from 0 to 100, as Kubernetes schedulers compare them.
+    """Convert scores between 0 and 1 to whole points from 0 to 100, as Kubernetes schedulers do.
 
-    Ties always go to the same host (see :func:`lowest`), whereas Kubernetes draws for each pod. So instances that would
-    do nearly as well anywhere are packed together, and the other hosts stay whole.
+    Ties always go to the same host (see :func:`lowest`), whereas Kubernetes breaks them randomly for each pod. So
+    instances that score nearly the same everywhere are packed together, and the other hosts stay empty.
     """
     return np.floor(100 * scores)
 
@@ -77,7 +77,7 @@ def lowest(hosts: HostTable, scores: Floats, allowed: Mask) -> int:
 
 
 def chosen(policy: HostPolicy, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-    """The checked answer of ``policy.choose``. Raises ScenarioError for a host that is not allowed."""
+    """Call ``policy.choose`` and return its host. Raises ScenarioError if that host is not allowed."""
     host = policy.choose(hosts, need, allowed, uniform)
     if host != -1 and not (0 <= host < len(allowed) and allowed[host]):
         code = getattr(vars(type(policy)).get("choose"), "__code__", None)

@@ -15,12 +15,12 @@ _ENOUGH = 1 << 26
 
 
 class RandomFit(HostPolicy):
-    """Any host that has room, each equally likely, and any of its GPUs: the baseline for the other policies."""
+    """Chooses uniformly among the hosts with room, and among their GPUs; the baseline for other policies."""
 
     kind: Literal["random"] = "random"
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The host at a drawn place among the allowed ones, in the order of their ranks."""
+        """Return a uniformly random allowed host, using ``uniform`` to index the hosts in rank order."""
         candidates = np.flatnonzero(allowed)
         if not len(candidates):
             return -1
@@ -28,6 +28,6 @@ class RandomFit(HostPolicy):
         return int(candidates[np.argpartition(hosts.rank[candidates], place)[place]])
 
     def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
-        """Any GPU that has room. The draw chose the host by its leading digits; the next ones choose the GPU."""
+        """Return a random GPU that has room, using the digits of ``uniform`` after those that chose the host."""
         candidates = np.flatnonzero(hosts.gpu_devices[:, host] >= need.gpu_thousandths)
         return int(candidates[int(uniform * _ENOUGH % 1 * len(candidates))])

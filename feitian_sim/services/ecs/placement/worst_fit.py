@@ -10,13 +10,14 @@ from feitian_sim.services.ecs.placement.policy import ResourcePolicy, lowest
 
 
 class WorstFit(ResourcePolicy):
-    """The host that has the most free: the sum over the resources, each as a share of the largest host's.
+    """Chooses the host with the most free capacity.
 
-    It spreads the load: instances have few neighbours, and the loss of a host stops few of them.
+    Free capacity is summed over the resources, each as a share of the largest host's capacity. This spreads the load:
+    instances have few neighbours, and the loss of a host stops few instances.
     """
 
     kind: Literal["worst-fit"] = "worst-fit"
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The allowed host with the most free."""
+        """Return the allowed host with the most free capacity."""
         return lowest(hosts, -self.free_share(hosts), allowed)

@@ -1,4 +1,4 @@
-"""Configuration of the load of ODPS: statements of a file or of the scenario, in turn or drawn."""
+"""Configuration of the ODPS load: statements from a file or the scenario, run in turn or at random."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from feitian_sim.workloads.paced_config import PacedLoad
 
 
 class OdpsQueriesLoad(PacedLoad):
-    """Statements of SQL in the dialect of MaxCompute and Hive, which clients run in a project."""
+    """A load whose clients run SQL statements, in the dialect of MaxCompute and Hive, in one project."""
 
     kind: Literal["odps-queries"]
     project: str = Field(default=DEFAULT_PROJECT, description="Project of ODPS in which they run; default: default.")

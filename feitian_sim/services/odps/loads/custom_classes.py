@@ -1,4 +1,4 @@
-"""Users' own classes that the loads of ODPS name; see ``LoadKind.classes``."""
+"""Finds the user-defined classes that ODPS loads refer to; see ``LoadKind.classes``."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ MAP_REDUCE = ("feitian_sim.services.odps.map_reduce.MapReduceProgram", ("map", "
 
 
 def of_queries(path: KeyPath, load: OdpsQueriesLoad, *_: object) -> Iterator[Named]:
-    """The MapReduce programs."""
+    """Yield the user-defined MapReduce programs that the load's statements refer to."""
     for name, text in load.queries.items():
         if (found := PROGRAM_STATEMENT.match(text)) is not None:
             yield Named((*path, "queries", name), found[1], {}, *MAP_REDUCE)

@@ -24,9 +24,10 @@ _NAME = re.compile(r"--\s*name:\s*(\S+)")
 
 
 def statements_of(text: str) -> Iterator[tuple[str, str]]:
-    """The statements of a script, each with its name: that of the comment before it, else its number.
+    """Split a script into (name, statement) pairs.
 
-    After a quote or comment that is not closed, the rest of the script is one statement, which fails when it is run.
+    The name comes from the comment before the statement; otherwise it is the statement's number. After an unclosed quote
+    or comment, the rest of the script is one statement, which fails when it is run.
     """
     try:
         tokens, is_open = tokens_of(text), False
@@ -53,7 +54,7 @@ def _is_setup(text: str) -> bool:
 
 
 class QueryClients:
-    """One load: its clients, and the statements that they share."""
+    """A running ``odps-queries`` load: its clients and the statements that they share."""
 
     def __init__(self, config: OdpsQueriesLoad, name: str) -> None:
         self.config = config

@@ -1,22 +1,20 @@
-"""SQL of MaxCompute as stages of a job.
+"""Compiles MaxCompute SQL into the stages of a job.
 
-```
-text --parse--> statements --plan--> stages --run_stage--> rows
-```
+    text --parse--> statements --plan--> stages --run_stage--> rows
 
 `parse` reads a script in MaxCompute's dialect and checks it against a catalogue, whose names are in lower case. `plan`
-cuts a query into stages: SQL texts that DuckDB runs, each over one instance's part of the data. Between stages rows
-move by key (`split`), to every instance, or to a single one. The answer does not depend on the number of instances, nor
-on how tables are dealt out to them; `run_whole` gives the same answer by one engine. Everything here is pure: no clock,
-no chance, no simulation.
+splits a query into stages: SQL texts that DuckDB runs, each over one instance's part of the data. Between stages, rows
+are shuffled by key (`split`), broadcast to every instance, or gathered on a single instance. The result depends neither
+on the number of instances nor on how tables are distributed among them; `run_whole` computes the same result in a single
+engine. Everything here is pure: no clock, no randomness, no simulation.
 
-Only the syntax that `syntax` lists and the functions that `dialect` lists are compiled; anything else is an error of
-the statement. COMMENT and the length of CHAR and VARCHAR are accepted, but not stored or enforced.
+Only the syntax that `syntax` lists and the functions that `dialect` lists are compiled; anything else fails the
+statement. COMMENT and the length of CHAR and VARCHAR are accepted, but not stored or enforced.
 
-What differs from MaxCompute: the quotient and the mean of DECIMALs are DOUBLEs; GROUP BY 1 is the first column; of two
-columns with one name the second is called `name_2`. Rows that are equal in an ORDER BY with LIMIT, or in that of a window
-function, are ordered by their other columns, so that there is one right answer. It is open only where several window
-functions with different orders meet rows that are equal in all columns.
+Differences from MaxCompute: the quotient and the mean of DECIMALs are DOUBLEs; GROUP BY 1 means the first column; the
+second of two columns with the same name is called `name_2`. Ties in an ORDER BY with LIMIT, or in the ORDER BY of a
+window function, are broken by the other columns, so that there is one correct result. The result is ambiguous only when
+several window functions with different orders are applied to rows that are equal in all columns.
 """
 
 from feitian_sim.services.odps.sql.catalogue import (

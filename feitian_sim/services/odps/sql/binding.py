@@ -1,8 +1,9 @@
-"""Binding: names of a parsed query are looked up, and the tree is brought into the form that the planner expects.
+"""Binding: resolves the names in a parsed query, and normalizes its syntax tree for the planner.
 
-After it every column has the alias of its relation, every alias is unique in the whole query, `*` is written out,
-types are known as far as sqlglot finds them, functions are those of the engine, and the grouping is a plain list or
-explicit sets. A query with LIMIT has one answer only: rows that are equal in its order are ordered by their columns.
+After binding, every column is qualified with its relation's alias, every alias is unique in the whole query, `*` is
+expanded, types are annotated as far as sqlglot can infer them, functions are translated for the engine, and the grouping
+is a plain list or explicit sets. A query with LIMIT has a unique result, because ties in its order are broken by its
+columns.
 """
 
 from __future__ import annotations
@@ -105,7 +106,7 @@ def _read_hints(select: exp.Select) -> None:
 def _unify_distribution(select: exp.Select) -> None:
     """Rewrite CLUSTER BY as DISTRIBUTE BY, and SORT BY as an ORDER BY that holds within each instance.
 
-    A random key becomes a shuffle by all output columns, or leaves the order open.
+    A random distribution key becomes a shuffle by all output columns. A random sort key is dropped.
     """
     sort = select.args.get("sort") or select.args.get("cluster")
     if sort and (keys := [key.copy() for key in sort.expressions if not key.find(*RANDOM)]):
@@ -126,7 +127,7 @@ def _unify_distribution(select: exp.Select) -> None:
 
 
 def _check_join_columns(query: exp.Query, schema: MappingSchema) -> None:
-    """Reject a name in USING that no relation of the query has, with the nearest name."""
+    """Reject a USING column that is in none of the query's relations, and suggest the closest name."""
     for join in query.find_all(exp.Join):
         for name in join.args.get("using") or ():
             known = {c for table in query.find_all(exp.Table) for c in schema.column_names(table, dialect=MaxCompute)}
@@ -137,7 +138,7 @@ def _check_join_columns(query: exp.Query, schema: MappingSchema) -> None:
 
 
 def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
-    """The columns of the tables that the query names. A table of another project is one name: "project.table"."""
+    """Return the schema of the query's tables. A table of another project gets the name "project.table"."""
     defined = {cte.alias.lower() for cte in query.find_all(exp.CTE)}
     columns: dict[str, object] = {}
     for table in list(query.find_all(exp.Table)):
@@ -156,7 +157,7 @@ def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
 
 
 def _check_columns(bound: exp.Query, schema: MappingSchema) -> None:
-    """Reject a column that no relation in scope has, with its position and the nearest name."""
+    """Reject unknown or ambiguous columns, reporting the position and suggesting the closest name."""
     scopes = traverse_scope(bound)
     known: dict[int, dict[str, list[str]]] = {}
     for scope in scopes:
@@ -197,7 +198,7 @@ def _columns_of(source: Any, schema: MappingSchema) -> list[str]:
 
 
 def _make_aliases_unique(bound: exp.Query) -> None:
-    """Give relations of inner queries another alias where an outer one has the same."""
+    """Rename relation aliases so that each is unique in the whole query. Outer queries keep their aliases."""
     scopes = list(traverse_scope(bound))
     columns = [list(scope.columns) for scope in scopes]
     taken: set[str] = set()
@@ -228,7 +229,7 @@ def _make_aliases_unique(bound: exp.Query) -> None:
 
 
 def _write_out_semi_joins(select: exp.Select) -> None:
-    """LEFT SEMI JOIN and LEFT ANTI JOIN as EXISTS and NOT EXISTS."""
+    """Rewrite LEFT SEMI JOIN as EXISTS, and LEFT ANTI JOIN as NOT EXISTS."""
     for join in list(select.args.get("joins") or []):
         if join.kind in ("SEMI", "ANTI") and join.args.get("on"):
             join.pop()
@@ -237,7 +238,7 @@ def _write_out_semi_joins(select: exp.Select) -> None:
 
 
 def _write_out_sets(group: exp.Group) -> None:
-    """ROLLUP, CUBE and GROUPING SETS as one list of sets: GROUP BY GROUPING SETS ((a, b), (a), ())."""
+    """Expand ROLLUP, CUBE and GROUPING SETS into one explicit list: GROUP BY GROUPING SETS ((a, b), (a), ())."""
     plain = [e for e in group.expressions if not isinstance(e, exp.Rollup | exp.Cube | exp.GroupingSets)]
     parts: list[list[list[exp.Expr]]] = []
     for item in [
@@ -299,7 +300,7 @@ ORDERED = (exp.RowNumber, exp.Ntile, exp.FirstValue, exp.LastValue, exp.NthValue
 
 
 def _order_windows(select: exp.Select) -> None:
-    """Order rows within a window by all columns that the query uses, after its own order."""
+    """Make order-sensitive windows deterministic by appending the query's columns to their ORDER BY."""
     windows = []
     for window in select.find_all(exp.Window):
         inner = window.this.this if isinstance(window.this, exp.IgnoreNulls | exp.RespectNulls) else window.this
@@ -324,7 +325,7 @@ def _order_windows(select: exp.Select) -> None:
 
 
 def _break_ties(query: exp.Query, *, root: bool) -> None:
-    """Break ties of the query's own order by all columns, where the order is observable."""
+    """Append all output columns to ORDER BY as tie-breakers, if the query's row order affects the result."""
     order = query.args.get("order")
     if not query.args.get("limit") and not (root and order):
         return

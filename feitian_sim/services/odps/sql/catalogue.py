@@ -30,7 +30,7 @@ class TableSchema:
 
     @property
     def all_columns(self) -> tuple[Column, ...]:
-        """What a query sees: the columns, then the partition columns."""
+        """The columns visible to a query: the ordinary columns, then the partition columns."""
         return (*self.columns, *self.partitioned_by)
 
 

@@ -1,4 +1,4 @@
-"""Conditions taken apart: conjuncts, keys of joins, the relations that they use."""
+"""Helpers that analyse SQL conditions: their conjuncts, their join keys, and the relations that they use."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def conjuncts(condition: Expr | None) -> list[Expr]:
 
 
 def _common(either: exp.Or) -> list[Expr]:
-    """(a AND b) OR (a AND c) is a AND (b OR c)."""
+    """Return the conjuncts of an OR after factoring: (a AND b) OR (a AND c) becomes a AND (b OR c)."""
     branches = [conjuncts(branch) for branch in either.flatten()]
     common = [part for part in branches[0] if all(part in branch for branch in branches[1:])]
     if not common:
@@ -51,7 +51,7 @@ def tables_of(expression: Expr) -> tuple[str, ...]:
 
 
 def within(expression: Expr, tables: Collection[str]) -> bool:
-    """Whether the expression uses columns, and only of these relations."""
+    """Return whether the expression uses at least one column, and only columns of ``tables``."""
     used = tables_of(expression)
     return bool(used) and all(table in tables for table in used)
 
@@ -67,7 +67,7 @@ def family(expression: Expr) -> str | None:
 
 
 def equal_pairs(conditions: Iterable[Expr], lefts: Collection[str], rights: Collection[str]) -> list[tuple[Expr, Expr]]:
-    """The keys of a join: for each equality its expression of the left relations and that of the right ones."""
+    """Return the equi-join keys in the conditions, as pairs of (left expression, right expression)."""
     pairs = []
     for condition in conditions:
         if isinstance(condition, exp.EQ | exp.NullSafeEQ) and not has_query(condition):

@@ -1,18 +1,18 @@
-"""Cutting a bound query into stages.
+"""Splits a bound query into stages.
 
-The text of the query stays as it is wherever rows that belong together lie on one instance; rows move only where they
-do not. So a join, a grouping, a window or a correlated subquery is computed by the engine itself, over a part of the
-data for which its result is right:
+The query's text stays unchanged wherever related rows are already on the same instance; rows move only where they are
+not. So the engine itself computes each join, grouping, window or correlated subquery, over a part of the data for which
+the result is correct:
 
-* a filter of one table: where the table is read, and only in the partitions that can hold such rows;
-* a join: a small right side is broadcast, otherwise both sides are shuffled by the keys;
-* a correlated subquery: as a join of the query's rows with those of the subquery, by the keys that correlate them;
-* a grouping: partial values before the shuffle where the functions allow it;
-* DISTINCT and set operations: shuffled by all columns; windows: by their PARTITION BY;
-* DISTRIBUTE BY and CLUSTER BY: shuffled by their keys; SORT BY: each instance sorts its own rows;
-* ORDER BY with LIMIT: each instance's first rows, then the first of these on one instance.
+- A filter on one table runs where the table is read, and only on partitions that can hold matching rows.
+- A join broadcasts a small right side; otherwise both sides are shuffled by the keys.
+- A correlated subquery runs as a join of the outer rows with the subquery's rows, on the correlation keys.
+- A grouping computes partial aggregates before the shuffle, if the functions allow it.
+- DISTINCT and set operations shuffle by all columns; windows shuffle by their PARTITION BY.
+- DISTRIBUTE BY and CLUSTER BY shuffle by their keys; with SORT BY each instance sorts its own rows.
+- ORDER BY with LIMIT takes each instance's top rows, then selects the overall top rows on one instance.
 
-What is none of these is computed on one instance, which gets all rows of the tables.
+Anything else is computed on one instance, which receives all rows of the tables.
 """
 
 from __future__ import annotations
@@ -72,11 +72,14 @@ PARTS = frozenset(
 
 
 class Unplanned(Exception):
-    """A form of query that is not cut into stages, but computed on one instance."""
+    """Raised for a query form that cannot be split into stages and must run on one instance."""
 
 
 def drafts_of(query: exp.Query, catalogue: Catalogue, broadcast_bytes: float, *, gathered: bool = False) -> list[Draft]:
-    """The stages of a query, each after its inputs. The last one gives the answer; `gathered`: all of it."""
+    """Return a query's draft stages in dependency order; the last stage produces the result.
+
+    `gathered`: send all rows to one instance, which computes the whole query.
+    """
     cutter = _Cutter(catalogue, broadcast_bytes)
     try:
         if gathered:
@@ -113,7 +116,7 @@ class _Cutter:
         self.writer.end(whole, Rows(None, inputs, {}, SINGLE, UNKNOWN_ROWS), {}, UNKNOWN_ROWS)
 
     def query(self, query: exp.Query) -> Rows:
-        """The rows of an inner query. Their names are its output columns without a table."""
+        """Plan an inner query and return its rows, named by its unqualified output columns."""
         before, written = dict(self._common), len(self.writer.drafts)
         outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
         try:
@@ -130,7 +133,7 @@ class _Cutter:
         return replace(rows, places={output: rows.places[output] for output in outputs})
 
     def _first(self, rows: Rows, form: Form, outputs: list[Expr]) -> Rows:
-        """All rows on one instance, or only the first of each instance if there is a limit."""
+        """Gather the rows on one instance; with a limit, each instance sends only its top rows."""
         if rows.spread.single:
             return rows
         later = [*outputs, *form.order]
@@ -140,7 +143,7 @@ class _Cutter:
         return self.writer.cut(rows, later, single=True, form=first, count=min(rows.count, first.limit or 0))
 
     def _parts(self, query: exp.Query) -> tuple[Rows, Form]:
-        """The rows of a query before its ORDER BY and LIMIT, and those two clauses."""
+        """Plan a query up to its ORDER BY and LIMIT; return the rows, and those two clauses as a ``Form``."""
         if with_ := query.args.get("with_"):
             self._plan_common(query, with_)
         order = tuple(query.args["order"].expressions) if query.args.get("order") else ()
@@ -165,7 +168,10 @@ class _Cutter:
                 self._common[common.alias] = rows
 
     def _whole(self, query: exp.Query, *, single: bool) -> tuple[exp.Query, Inputs]:
-        """The query as it is, over all rows of its tables, which go to one instance or to every one."""
+        """Rewrite a query to run undivided over all rows of its tables; return the query and its inputs.
+
+        The rows are gathered on one instance if ``single``, and otherwise broadcast to every instance.
+        """
         query = query.copy()
         defined = {common.alias for common in query.find_all(exp.CTE)}
         inputs: list[TableInput | StageInput] = []
@@ -274,7 +280,7 @@ class _Cutter:
         return self._filtered(rows, late, later)
 
     def _exploded(self, rows: Rows, view: exp.Join, later: Sequence[Expr]) -> Rows:
-        """Each row once for every element of its list (LATERAL VIEW)."""
+        """Apply a LATERAL VIEW, which repeats each row once for every element of its list."""
         names = [column(c.name, view.this.alias) for c in view.this.args["alias"].columns]
         join = rows.place(view)
         assert isinstance(join, exp.Join)
@@ -282,7 +288,7 @@ class _Cutter:
         return self.writer.nested(rows, rows.needed(later))
 
     def _source(self, item: Expr, alias: str, conditions: list[Expr], later: Sequence[Expr]) -> Rows:
-        """One relation of a FROM clause, with the conditions that need only it."""
+        """Plan one relation of a FROM clause, and apply the conditions that involve only that relation."""
         if any(value and part not in ("this", "alias", "expressions") for part, value in item.args.items()):
             raise Unplanned
         if isinstance(item, exp.Table) and item.name in self._common:
@@ -322,7 +328,7 @@ class _Cutter:
         )
 
     def _renamed(self, rows: Rows, alias: str) -> Rows:
-        """The rows of an inner query as a relation of the outer one."""
+        """Qualify the columns of an inner query's rows with ``alias``, making them a relation of the outer query."""
         names: dict[Expr, Expr] = {column(name.name, alias): name for name in rows.places}
         places = {new: rows.places[old] for new, old in names.items()}
         if rows.is_plain and isinstance(rows.relation, exp.Table) and isinstance(rows.inputs[0], StageInput):
@@ -341,9 +347,10 @@ class _Cutter:
     # ---- subqueries in expressions
 
     def _embedded(self, rows: Rows, expression: Expr, later: Sequence[Expr], *, stay: bool = False) -> tuple[Rows, Expr]:
-        """The expression with its subqueries reading inputs of the stage, and the rows with these inputs.
+        """Plan the subqueries in an expression as extra inputs of the current stage.
 
-        With `stay` the rows must not move, since a subquery before this one reads inputs where they are.
+        Return the rows with these inputs added, and the expression rewritten to read them. `stay`: the rows must not be
+        shuffled, because an earlier subquery already reads inputs in this stage.
         """
         if not has_query(expression):
             return rows, expression
@@ -376,7 +383,10 @@ class _Cutter:
     def _meeting(
         self, rows: Rows, query: exp.Query, inside: set[str], later: Sequence[Expr], *, stay: bool
     ) -> tuple[Rows, Expr]:
-        """The subquery's FROM, with the conditions that need no outer column, becomes a relation of its own."""
+        """Plan a correlated subquery like a join of the outer rows with the subquery's uncorrelated part.
+
+        That part is the subquery's FROM, with the conditions that use no outer column.
+        """
         if not isinstance(query, exp.Select) or query.args.get("with_") or not query.args.get("from_"):
             raise Unplanned
         where = conjuncts(_condition(query, "where"))
@@ -449,7 +459,7 @@ class _Cutter:
 
 
 def _used(drafts: list[Draft]) -> list[Draft]:
-    """The drafts that the last one needs."""
+    """Return the draft stages that the last stage depends on, including the last stage itself."""
     needed = {drafts[-1].name}
     for draft in reversed(drafts):
         if draft.name in needed:
@@ -504,7 +514,7 @@ def _top_queries(expression: Expr) -> list[exp.Query]:
 
 
 def _same_kinds(query: exp.SetOperation) -> bool:
-    """Whether equal rows of both sides have equal keys."""
+    """Return whether both sides' columns have matching type families, so that equal rows hash equally."""
     pairs = zip(query.left.selects, query.right.selects, strict=True)
     return all(family(left) is not None and family(left) == family(two) for left, two in pairs)
 

@@ -1,4 +1,4 @@
-"""The dialect of MaxCompute: Hive's, with what it adds, and the functions that this service supports."""
+"""The MaxCompute SQL dialect: Hive's dialect with extensions, and the list of supported functions."""
 
 from __future__ import annotations
 
@@ -66,7 +66,10 @@ def arity_error(name: str, count: int) -> str | None:
 
 
 def _checked_builder(name: str) -> Callable[..., Any]:
-    """sqlglot's builders drop surplus arguments. Such a call stays unresolved, and the syntax check rejects it."""
+    """Wrap sqlglot's builder for a function so that a call with the wrong argument count stays unresolved.
+
+    The syntax check then rejects the call. sqlglot's own builders would drop surplus arguments.
+    """
 
     def build(arguments: list[Any], **options: Any) -> Any:
         if arity_error(name, len(arguments)):

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 @cache
 def _connection() -> Any:
-    """The engine, with macros for its missing functions."""
+    """Return the shared DuckDB connection, with macros for the functions that DuckDB lacks."""
     connection = open_sql_connection()
     for macro in MACROS:
         connection.execute(f"CREATE MACRO {macro}")
@@ -56,7 +56,10 @@ def run_stage(sql: str, relations: Mapping[str, pa.Table]) -> pa.Table:
 
 
 def _collect(reader: pa.RecordBatchReader) -> pa.Table:
-    """Read a result. The engine's memory limit does not cover the rows that it has handed over."""
+    """Read all result batches into a table, failing if they exceed ``MEMORY_BYTES``.
+
+    The engine's own memory limit does not cover rows that it has already returned.
+    """
     batches, size_bytes = [], 0
     with reader:
         for batch in reader:
@@ -125,7 +128,7 @@ def matching(
 
 @cache
 def constant_number(sql: str) -> float | None:
-    """The value of a constant as a number, of a date the days since 1970; None if it is neither."""
+    """Evaluate a constant expression to a number (days since 1970 for a date); return None for other types."""
     try:
         value = run_stage(f"SELECT {sql}", {}).column(0)
     except SqlError:

@@ -30,7 +30,7 @@ class SqlError(Exception):
 
 
 def rejection_reason(message: str, node: Expr | None = None, code: str = SEMANTIC) -> SqlError:
-    """The error for a part of a parsed statement, with its place in the text."""
+    """Build an SqlError positioned at a node of a parsed statement."""
     for part in node.walk() if node is not None else ():
         if line := part.meta.get("line"):
             # The parser knows where a name ends.
@@ -39,12 +39,12 @@ def rejection_reason(message: str, node: Expr | None = None, code: str = SEMANTI
 
 
 def error_at(message: str, token: Token, code: str = SEMANTIC) -> SqlError:
-    """The error at the start of a token."""
+    """Build an SqlError positioned at the start of a token."""
     return SqlError(message, token.line, max(1, token.col - (token.end - token.start)), code)
 
 
 def internal_error(error: Exception) -> SqlError:
-    """The last resort for an unexpected exception: it fails one statement, and is reported as a defect."""
+    """Wrap an unexpected exception in an SqlError that fails one statement and reports a simulator defect."""
     message = f"internal error of the simulator, please report it with this statement: {type(error).__name__}: {error}"
     return SqlError(message.partition("\n")[0], code=INTERNAL)
 

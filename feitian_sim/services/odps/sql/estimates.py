@@ -50,12 +50,12 @@ _COMPARISONS = (exp.EQ, exp.NEQ, exp.LT, exp.LTE, exp.GT, exp.GTE, exp.Like, exp
 
 
 def width_bytes(kind: str) -> float:
-    """The length of a value of a type, by its MaxCompute name."""
+    """Return the default size in bytes of a value of the given MaxCompute type."""
     return WIDTHS.get(kind.partition("(")[0], TEXT_BYTES)
 
 
 def row_bytes(names: Sequence[Expr], statistics: Statistics) -> float:
-    """The length of a row with these values; eight bytes for each that is not a column."""
+    """Return the estimated size in bytes of a row of these expressions; an unknown width counts as 8 bytes."""
     return plain_sum(statistics.get(name, NOTHING).width_bytes or 8.0 for name in names)
 
 
@@ -79,7 +79,7 @@ def _not_null(expressions: Iterable[Expr], statistics: Statistics) -> float:
 
 
 def _selectivity_of_values(condition: Expr, statistics: Statistics) -> float:
-    """The share for which the condition holds, of the rows in which its :func:`_operands` are not NULL."""
+    """Return a condition's selectivity among the rows in which its :func:`_operands` are not NULL."""
     match condition:
         case exp.Paren():
             return selectivity(condition.this, statistics)
@@ -114,7 +114,7 @@ def _selectivity_of_values(condition: Expr, statistics: Statistics) -> float:
 
 
 def _below(small: Expr, large: Expr, statistics: Statistics) -> float:
-    """The share of rows in which one value is below the other, for a column and a constant."""
+    """Estimate the selectivity of ``small < large``, where one side is a column and the other a constant."""
     for column, constant, above in ((small, large, False), (large, small, True)):
         known = statistics.get(column, NOTHING)
         if known.low is None or known.high is None or (value := number_of(constant)) is None:
@@ -126,7 +126,10 @@ def _below(small: Expr, large: Expr, statistics: Statistics) -> float:
 
 
 def narrowed(condition: Expr, statistics: Statistics) -> dict[Expr, ColumnStatistics]:
-    """The statistics of the rows for which the condition holds: a column compared with a constant has fewer values."""
+    """Return the column statistics after filtering by the condition.
+
+    For example, a column that is compared with a constant has fewer distinct values afterwards.
+    """
     changed = dict(statistics)
     for operand in _operands(condition):
         if operand in statistics:
@@ -153,7 +156,7 @@ def narrowed(condition: Expr, statistics: Statistics) -> dict[Expr, ColumnStatis
 
 
 def _limit(statistics: dict[Expr, ColumnStatistics], column: Expr, low: Expr | None, high: Expr | None) -> None:
-    """Move the bounds of a column to these constants, and take away its share of distinct values."""
+    """Narrow a column's range to ``low`` and ``high``, and scale its distinct count in proportion."""
     known = statistics.get(column, NOTHING)
     if known.low is None or known.high is None:
         return
@@ -167,7 +170,7 @@ def _limit(statistics: dict[Expr, ColumnStatistics], column: Expr, low: Expr | N
 
 @lru_cache(maxsize=1000)
 def number_of(constant: Expr) -> float | None:
-    """The value of a constant as a number, a date in days since 1970; None for others."""
+    """Evaluate a constant to a number (days since 1970 for a date); return None for other expressions."""
     if isinstance(constant, exp.Literal) and not constant.is_string:
         return float(constant.name)
     if constant.find(exp.Column, exp.Query) or constant.find(exp.Literal) is None:
@@ -228,7 +231,10 @@ def _max_results(function: Expr, statistics: Statistics) -> float:
 
 
 def _conditional(expression: exp.Case | exp.If, statistics: Statistics) -> ColumnStatistics:
-    """The statistics of CASE or IF. Branches are weighted only by tests for NULL: a guess would invent skew."""
+    """Estimate the statistics of a CASE or IF expression.
+
+    Branches are weighted only if the condition is a NULL test, because guessed weights would create false skew.
+    """
     is_case = isinstance(expression, exp.Case)
     branches = expression.args["ifs"] if is_case else [expression]
     default = expression.args.get("default" if is_case else "false") or exp.null()
@@ -243,14 +249,14 @@ def _conditional(expression: exp.Case | exp.If, statistics: Statistics) -> Colum
 
 
 def _null_test(condition: Expr) -> exp.Is | None:
-    """`x IS NULL`, if the condition is that or its negation."""
+    """Return the `x IS NULL` node if the condition is such a test or its negation; otherwise None."""
     condition = condition.unnest()
     inner = condition.this.unnest() if isinstance(condition, exp.Not) else condition
     return inner if isinstance(inner, exp.Is) and isinstance(inner.expression, exp.Null) else None
 
 
 def _mixture(parts: Sequence[tuple[float, ColumnStatistics]]) -> ColumnStatistics:
-    """The statistics of a column whose rows come from several sources with different values, each with its share."""
+    """Combine (row share, statistics) pairs of sources with disjoint values into one column's statistics."""
     groups = [
         (weight * (1 - known.null_ratio) * share, keys)
         for weight, known in parts
@@ -271,14 +277,17 @@ def _finite(count: float) -> float | None:
 
 
 def known_statistics(expressions: Iterable[Expr], statistics: Statistics) -> dict[Expr, ColumnStatistics]:
-    """The statistics of those expressions about which something is known."""
+    """Return the statistics of each expression, omitting expressions for which none can be derived."""
     return {
         expression: known for expression in expressions if (known := statistics_of(expression, statistics)) != NOTHING
     }
 
 
 def union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> dict[Expr, ColumnStatistics]:
-    """The statistics of a UNION ALL, by its first side's names. Sides with equally many values have the same ones."""
+    """Return the column statistics of a UNION ALL, keyed by the column names of its first side.
+
+    Sides with the same number of distinct values are assumed to contain the same values.
+    """
     total = plain_sum(max(1.0, side.count) for side in sides)
     found = {}
     for columns in zip(*names, strict=True):
@@ -302,7 +311,7 @@ def distinct(expression: Expr, statistics: Statistics, default: float) -> float:
 
 
 def null_rejecting(pairs: Pairs, on: list[Expr]) -> Pairs:
-    """The keys of a join for which NULL matches nothing: those that are not compared with `<=>`."""
+    """Return the join key pairs for which NULL never matches, that is, those not compared with `<=>`."""
     safe = [side.unnest() for c in on if isinstance(c, exp.NullSafeEQ) for side in (c.this, c.expression)]
     return [pair for pair in pairs if pair[0] not in safe]
 
@@ -321,7 +330,7 @@ def _inner_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float
 
 
 def _unmatched_count(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr], inner_count: float) -> float:
-    """The rows of one side of a join that find no match: their key is NULL, or the other side has fewer keys."""
+    """Estimate how many of ``rows`` have no join match, due to NULL keys or fewer keys on the other side."""
     own = [pair if within(pair[0], rows.tables) else pair[::-1] for pair in pairs]
     matched = prod(min(1.0, _key_count(other, two) / _key_count(rows, own_key)) for own_key, two in own)
     matched *= _not_null([key for pair in null_rejecting(pairs, on) for key in pair], rows.statistics)
@@ -329,22 +338,26 @@ def _unmatched_count(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr], inne
 
 
 def _join_counts(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> tuple[float, float, float]:
-    """The rows of a join that have both sides, only the left one, and only the right one."""
+    """Estimate a join's numbers of matched rows, unmatched left rows and unmatched right rows."""
     inner = _inner_count(left, right, pairs, on)
     left_only = _unmatched_count(left, right, pairs, on, inner) if kind != "INNER" else 0.0
     return inner, left_only, _unmatched_count(right, left, pairs, on, inner) if kind == "FULL" else 0.0
 
 
 def join_count(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> float:
-    """The number of rows of a join: each row meets those with its key among the distinct keys of the larger side.
+    """Estimate the number of rows that a join produces.
 
-    NULL keys meet nothing. Conditions of `on` that are no keys keep a share of the rows.
+    For each key, the product of both row counts is divided by the larger number of distinct keys. NULL keys never match.
+    Other conditions in `on` apply their selectivity.
     """
     return plain_sum(_join_counts(left, right, kind, pairs, on))
 
 
 def joined_statistics(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> dict[Expr, ColumnStatistics]:
-    """The statistics after a join. Matched rows have no NULL keys; an outer join pads the others with NULL."""
+    """Return the column statistics after a join.
+
+    Matched rows have no NULL keys; an outer join pads unmatched rows with NULL.
+    """
     inner, left_only, right_only = _join_counts(left, right, kind, pairs, on)
     total = inner + left_only + right_only
     keys = [key for pair in null_rejecting(pairs, on) for key in pair]
@@ -370,12 +383,15 @@ def shuffle_skew(rows: Rows, keys: Sequence[Expr]) -> KeyClasses:
 
 
 def group_count(rows: Rows, keys: Sequence[Expr]) -> float:
-    """The number of groups: at most the combinations of the keys' values, NULL included, and at most the rows."""
+    """Estimate the number of groups: the combinations of key values, NULL included, capped at the row count."""
     return max(1.0, plain_sum(entry.keys for entry in _classes(rows, keys, max(1.0, rows.count * EQUAL))))
 
 
 def grouped_statistics(rows: Rows, keys: Sequence[Expr]) -> dict[Expr, ColumnStatistics]:
-    """The statistics of one row for each group: a NULL or a frequent value counts once for each of its groups."""
+    """Return the column statistics after grouping by ``keys``.
+
+    NULL and frequent values count once per group in which they occur, rather than once per input row.
+    """
     classes = aggregated(shuffle_skew(rows, keys), max(1.0, rows.count))
     found = dict(rows.statistics)
     for position, key in enumerate(keys):
@@ -391,5 +407,5 @@ def grouped_statistics(rows: Rows, keys: Sequence[Expr]) -> dict[Expr, ColumnSta
 
 
 def with_width(known: ColumnStatistics, width: float) -> ColumnStatistics:
-    """The statistics of a column with its length filled in."""
+    """Return the column statistics with ``width`` filled in if no width is known."""
     return known if known.width_bytes is not None else replace(known, width_bytes=width)

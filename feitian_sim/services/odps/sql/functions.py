@@ -1,7 +1,8 @@
-"""Functions and operators of MaxCompute as the engine must compute them.
+"""Rewrites MaxCompute functions and operators so that the engine computes the same results.
 
-sqlglot translates most of the dialect. This module corrects what it or the engine gets wrong or rejects. Each entry is
-covered by a test that states the right value. Sources: MaxCompute's and Hive's references of built-in functions.
+sqlglot translates most of the dialect. This module corrects the cases that sqlglot or the engine gets wrong or rejects.
+Each entry is covered by a test that states the right value. Sources: MaxCompute's and Hive's references of built-in
+functions.
 """
 
 from __future__ import annotations
@@ -68,7 +69,7 @@ COMPUTED = (exp.Add, exp.Sub, exp.Mul, exp.Div, exp.Mod, exp.IntDiv)
 
 
 def for_engine(query: exp.Query) -> exp.Query:
-    """The query with functions that the engine computes as MaxCompute does."""
+    """Rewrite a query's functions so that the engine computes them as MaxCompute does."""
     root = exp.Paren(this=query)
     for node in reversed(list(query.walk())):
         changed = _changed(node)
@@ -95,7 +96,7 @@ def _changed(node: Expr) -> Expr:
 
 
 def call(name: str, *arguments: Expr, kind: Any = None) -> Expr:
-    """A function of the engine."""
+    """Build a call to the engine function ``name``, with the result type ``kind`` if given."""
     made = exp.Anonymous(this=name, expressions=[a.copy() for a in arguments])
     if kind is not None:
         made.type = exp.DataType.build(kind)
@@ -118,12 +119,15 @@ def _now(node: Expr) -> Expr:
 
 
 def _percentile(node: exp.Quantile | exp.ApproxQuantile) -> Expr:
-    """An exact, interpolating percentile. It also replaces the approximate one, since it is deterministic."""
+    """Rewrite a percentile, even an approximate one, as the exact interpolating form, which is deterministic."""
     return exp.PercentileCont(this=node.this.copy(), expression=node.args["quantile"].copy())
 
 
 def _cast(node: Any) -> Expr:
-    """A cast to a whole number drops the fraction; the engine rounds. DECIMAL alone has 18 digits after the point."""
+    """Rewrite a cast to follow MaxCompute's rules.
+
+    A cast to an integer truncates, whereas the engine rounds. DECIMAL without parameters has 18 fractional digits.
+    """
     if node.to.is_type(exp.DType.DECIMAL) and not node.to.expressions:
         node.set("to", exp.DataType.build("DECIMAL(38, 18)"))
     if node.this.type == node.to and isinstance(node.this, exp.Column):
@@ -137,7 +141,7 @@ def _cast(node: Any) -> Expr:
 
 
 def _like(node: exp.Like) -> Expr:
-    """A backslash in the pattern escapes the next character."""
+    """Rewrite LIKE so that a backslash in the pattern escapes the next character."""
     if isinstance(node.expression, exp.Literal) and "\\" in node.expression.name:
         return exp.Escape(this=node.copy(), expression=exp.Literal.string("\\"))
     return node
@@ -151,7 +155,7 @@ def _text(node: Any) -> Expr:
 
 
 def _substring(node: exp.Substring) -> Expr:
-    """Position 0 is the first character, as 1."""
+    """Rewrite SUBSTRING so that start position 0 means the first character, like position 1."""
     start = node.args.get("start")
     if isinstance(start, exp.Literal) and start.name == "0":
         node.set("start", exp.Literal.number(1))
@@ -161,20 +165,20 @@ def _substring(node: exp.Substring) -> Expr:
 
 
 def _extreme(node: exp.Greatest | exp.Least) -> Expr:
-    """NULL if any argument is NULL; the engine leaves NULLs out."""
+    """Rewrite GREATEST or LEAST to return NULL if any argument is NULL; the engine would skip NULLs."""
     arguments = [node.this, *node.expressions]
     missing = exp.or_(*(a.copy().is_(exp.null()) for a in arguments))
     return exp.case().when(missing, exp.null()).else_(node.copy())
 
 
 def _size(node: exp.ArraySize) -> Expr:
-    """-1 for NULL."""
+    """Rewrite SIZE of an array or map so that it returns -1 for NULL."""
     size = call("CARDINALITY" if node.this.is_type(exp.DType.MAP) else "LEN", node.this)
     return exp.Coalesce(this=exp.cast(size, exp.DType.BIGINT), expressions=[exp.Literal.number(-1)])
 
 
 def _sum(node: Expr) -> Expr:
-    """The sum of whole numbers is a BIGINT, as the numbers are."""
+    """Rewrite SUM so that integers sum to a BIGINT, and strings are summed as DOUBLE."""
     inner = node
     while isinstance(inner, exp.Window | exp.Filter):
         inner = inner.this
@@ -198,7 +202,7 @@ def _average(node: exp.Avg) -> Expr:
 
 
 def _binary(node: Any) -> Expr:
-    """Implicit casts: a text combined with a number becomes a DOUBLE; with a date, a date."""
+    """Add implicit casts: a string becomes a DOUBLE when used with a number, and a date when compared to one."""
     first, two = node.this, node.expression
     for mine, other, name in ((first, two, "this"), (two, first, "expression")):
         if family(mine) != "text":
@@ -213,7 +217,7 @@ def _binary(node: Any) -> Expr:
 
 
 def _moved_date(node: Expr) -> Expr:
-    """A DATE moved by whole days, months or years is a DATE."""
+    """Cast the result to DATE when an interval of days, months or years is applied to a DATE."""
     sides = [node.this, node.expression]
     interval = next((s for s in sides if isinstance(s, exp.Interval)), None)
     date = next((s for s in sides if s.is_type(exp.DType.DATE)), None)
@@ -227,7 +231,7 @@ def _moved_date(node: Expr) -> Expr:
 
 
 def _members(node: exp.In) -> Expr:
-    """x IN (…) compares as `=` does."""
+    """Add the same implicit string-to-number casts to x IN (…) as to `=`."""
     kinds = {family(e) for e in node.expressions}
     if family(node.this) == "text" and "number" in kinds:
         node.set("this", _as(exp.DType.DOUBLE, node.this))
@@ -246,7 +250,7 @@ def _between(node: exp.Between) -> Expr:
 
 
 def _list(node: exp.ArrayAgg) -> Expr:
-    """The elements sorted, so that the list does not depend on how rows are distributed over machines."""
+    """Rewrite COLLECT_LIST to sort its elements, so that the result is independent of row distribution."""
     value = node.this
     if isinstance(value, exp.Distinct):
         return _set(node)
@@ -262,7 +266,7 @@ def _set(node: exp.ArrayUniqueAgg | exp.ArrayAgg) -> Expr:
 
 
 def _joined_text(node: Expr, by: Expr, value: Expr) -> Expr:
-    """WM_CONCAT(separator, text), in the order of the texts."""
+    """Translate WM_CONCAT(separator, text) into a concatenation of the strings in sorted order."""
     text = value if family(value) == "text" else _as(exp.DType.TEXT, value)
     inner = text.expressions[0] if isinstance(text, exp.Distinct) else text
     ordered = exp.Order(this=text.copy(), expressions=[exp.Ordered(this=inner.copy())])
@@ -308,7 +312,7 @@ def _datepart(node: Expr, date: Expr, unit: Expr) -> Expr:
 
 
 def _format(node: Expr) -> Expr:
-    """A format of MaxCompute as the engine writes it."""
+    """Translate a MaxCompute date format string into the engine's format."""
     if not isinstance(node, exp.Literal):
         raise rejection_reason("the format of a date must be a constant text", node)
     text, left = "", node.name
@@ -339,19 +343,19 @@ def _timed(name: str, kind: exp.DType = exp.DType.BIGINT) -> Callable[[Any], Exp
 
 
 def _of_time(node: Any) -> Expr:
-    """HOUR('2024-01-01 10:00:00') reads the text as a time."""
+    """Cast a string argument to DATETIME, as in HOUR('2024-01-01 10:00:00')."""
     if family(node.this) == "text":
         node.set("this", _as(exp.DType.DATETIME, node.this))
     return node  # type: ignore[no-any-return]
 
 
 def _unix_time(node: exp.StrToUnix) -> Expr:
-    """Whole seconds since 1970, of a text or of a time."""
+    """Rewrite UNIX_TIMESTAMP of a string or a time to return whole seconds since 1970."""
     return _as(exp.DType.BIGINT, call("EPOCH", node.this) if family(node.this) == "time" else node)
 
 
 def _lateral(node: exp.Lateral) -> Expr:
-    """LATERAL VIEW EXPLODE(list) t AS x: one row for every element, as a join with a subquery."""
+    """Rewrite LATERAL VIEW EXPLODE(list) t AS x as a lateral subquery with one row per element."""
     function, names = node.this, [c.name for c in node.args["alias"].columns]
     source = function.this
     values: list[Expr]

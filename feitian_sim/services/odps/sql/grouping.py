@@ -29,7 +29,7 @@ AROUND = (exp.Filter, exp.WithinGroup, exp.IgnoreNulls, exp.RespectNulls)
 
 
 def grouped(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: list[Expr]) -> Rows:
-    """One row for each group, with its keys and aggregates."""
+    """Plan a GROUP BY, and return one row per group with its keys and aggregates."""
     sets = keys[0] if keys and isinstance(keys[0], exp.GroupingSets) else None
     form = Form(group=tuple(keys))
     if sets is not None:
@@ -59,14 +59,14 @@ def grouped(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: l
 
 
 def _aggregated(rows: Rows, keys: Sequence[Expr], count: float) -> Rows:
-    """The estimates after rows that are already on the right instances have been aggregated into `count` groups."""
+    """Update the size and skew estimates of rows that were aggregated locally into `count` groups."""
     is_shuffle_key = all(len(entry.origin) == len(keys) for entry in rows.skew)
     skew = aggregated(rows.skew, rows.count, 1.0 if is_shuffle_key else count)
     return replace(rows, count=count, statistics=grouped_statistics(rows, keys), skew=skew)
 
 
 def windowed(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
-    """The rows with the values of the window functions in `later`, each computed where its partitions are whole."""
+    """Plan the window functions in `later`, shuffling so that each window partition is on one instance."""
     found: dict[Expr, None] = {}
     for expression in later:
         for node in expression.walk(prune=lambda n: isinstance(n, exp.Query | exp.Window)):
@@ -96,7 +96,7 @@ def distinct(writer: StageWriter, rows: Rows, outputs: list[Expr]) -> Rows:
 
 
 def aggregates_in(expressions: Iterable[Expr]) -> list[Expr]:
-    """The aggregates of a query's own level, each once, in order; not those of subqueries, nor the windows' own."""
+    """Return the unique aggregates in the expressions, in order, excluding subqueries and window functions."""
     found: dict[Expr, None] = {}
     stack = list(expressions)[::-1]
     while stack:
@@ -117,12 +117,12 @@ def aggregates_in(expressions: Iterable[Expr]) -> list[Expr]:
 
 
 def is_aggregate(node: Expr) -> bool:
-    """Whether the node is an aggregate function, with what belongs to it."""
+    """Return whether the node is an aggregate function, possibly wrapped in a modifier such as FILTER."""
     return isinstance(node, exp.AggFunc) or (isinstance(node, AROUND) and is_aggregate(node.this))
 
 
 def partials(aggregate: Expr) -> list[Expr] | None:
-    """What each instance computes of its rows, None if the function needs all rows of a group at once."""
+    """Return the partial aggregates that each instance computes; None if the aggregate cannot be split."""
     function = aggregate.this if isinstance(aggregate, exp.Filter) else aggregate
     if isinstance(function.this, exp.Distinct) and not isinstance(function, exp.Min | exp.Max):
         return None
@@ -139,7 +139,7 @@ def partials(aggregate: Expr) -> list[Expr] | None:
 
 
 def merged(aggregate: Expr, parts: list[Expr]) -> Expr:
-    """The aggregate's value from the partial values of all instances."""
+    """Build the expression that merges the partial aggregates of all instances into the final value."""
     function = aggregate.this if isinstance(aggregate, exp.Filter) else aggregate
     if isinstance(function, ITSELF):
         return type(function)(this=parts[0])
@@ -157,7 +157,7 @@ def _partition(window: Expr) -> list[Expr]:
 
 
 def _only_distinct(aggregates: list[Expr], sets: Expr | None) -> Expr | None:
-    """The expression if all aggregates are of the distinct values of one, such as COUNT(DISTINCT x)."""
+    """Return x if every aggregate is over DISTINCT x for the same x, as in COUNT(DISTINCT x); otherwise None."""
     found = None
     for aggregate in aggregates:
         if not isinstance(aggregate, exp.Count | exp.Sum | exp.Avg) or not isinstance(aggregate.this, exp.Distinct):

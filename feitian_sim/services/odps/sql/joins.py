@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Joiner:
-    """Joins relations. A side of at most `broadcast_bytes` goes to every instance."""
+    """Plans joins. A side of at most `broadcast_bytes` is broadcast to every instance."""
 
     writer: StageWriter
     broadcast_bytes: float
@@ -35,15 +35,14 @@ class Joiner:
     def joined(
         self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr], *, hinted: bool = False
     ) -> Rows:
-        """Both sides joined.
+        """Plan a broadcast or shuffle join of two sides, and return the joined rows.
 
-        Args:
-            left: the rows so far.
-            right: the rows of one more relation.
-            kind: INNER, LEFT, RIGHT or FULL.
-            on: the conditions, in names.
-            later: what is computed after the join.
-            hinted: whether the user requests a broadcast of the right side (MAPJOIN).
+        - `left`: the rows so far.
+        - `right`: the rows of one more relation.
+        - `kind`: INNER, LEFT, RIGHT or FULL.
+        - `on`: the join conditions, as expressions of the user's query.
+        - `later`: the expressions that are computed after the join.
+        - `hinted`: whether the user requests a broadcast of the right side (MAPJOIN).
         """
         if kind == "RIGHT":
             left, right, kind = right, left, "LEFT"
@@ -72,16 +71,16 @@ class Joiner:
     def spread_by(
         self, rows: Rows, pairs: list[tuple[Expr, Expr]], later: Sequence[Expr]
     ) -> tuple[Rows, list[tuple[Expr, Expr]]]:
-        """The rows shuffled by the left keys, and the pairs by which the other side must be shuffled to meet them.
+        """Shuffle the rows by the left join keys; return the rows and the key pairs for shuffling the other side.
 
-        Rows that are already partitioned by some of the keys stay where they are.
+        Rows that are already partitioned by some of the keys are not moved.
         """
         if aligned := pairs_in_place(rows, pairs):
             return rows, aligned
         return self.writer.cut(rows, later, by=[left_key for left_key, _ in pairs]), pairs
 
     def _attached(self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr], count: float) -> Rows:
-        """Both sides joined in one stage."""
+        """Join two sides whose matching rows are already on the same instances, within the current stage."""
         if not right.is_plain:
             right = self.writer.nested(right, right.needed(later))
         if kind == "FULL" and not left.is_plain:
@@ -127,7 +126,10 @@ def pairs_in_place(rows: Rows, pairs: list[tuple[Expr, Expr]]) -> list[tuple[Exp
 
 
 def join_order(sources: dict[str, Rows], conditions: list[Expr]) -> list[str]:
-    """Greedy join order: the largest relation first, then the one that yields the fewest rows; cross joins last."""
+    """Return a greedy join order that starts with the largest relation.
+
+    Each step adds the relation that yields the fewest rows; cross joins come last.
+    """
     left = dict(sources)
     order = [max(left, key=lambda alias: left[alias].count)]
     rows = left.pop(order[0])

@@ -30,7 +30,7 @@ _EXACT_SCALE = 22
 
 
 def split(table: pa.Table, keys: Sequence[str], parts: int) -> list[pa.Table]:
-    """The rows of the table in `parts` tables, in their order. Rows with equal keys are in the same one."""
+    """Hash-partition a table by `keys` into `parts` tables, preserving the row order within each."""
     if parts == 1:
         return [table]
     hashes = np.zeros(table.num_rows, np.uint64)
@@ -44,7 +44,10 @@ def split(table: pa.Table, keys: Sequence[str], parts: int) -> list[pa.Table]:
 
 
 def parts_of_numbers(count: int, salt: Sequence[int], parts: int) -> NDArray[np.int64]:
-    """The part of each of `count` keys known only by number. Another `salt` (each at least -1) gives other keys."""
+    """Return the partition of each synthetic key from 0 to `count` - 1.
+
+    A different `salt`, whose values must be at least -1, stands for a different set of keys.
+    """
     hashes = np.arange(count, dtype=np.uint64)
     for value in salt:
         hashes = _mixed(_mixed(hashes + _GOLDEN) + np.uint64(value + 1))
@@ -62,7 +65,7 @@ def _mixed(values: Hashes) -> Hashes:
 
 
 def _hashes(column: pa.ChunkedArray) -> Hashes:
-    """A number for each value; 0 for NULL."""
+    """Return a 64-bit hash of each value; 0 for NULL."""
     kind = column.type
     array = column.combine_chunks()
     if pa.types.is_null(kind) or not len(array):
@@ -95,7 +98,7 @@ def _plain(array: Any) -> NDArray[np.float64]:
 
 
 def _decimals(array: Any) -> NDArray[np.float64]:
-    """Decimals as the nearest doubles, whatever their scale: the quotient of two exact numbers is rounded once."""
+    """Convert decimals to the nearest doubles, so that equal values convert equally at any scale."""
     scale = array.type.scale
     words = np.frombuffer(array.cast(pa.decimal128(38, scale)).buffers()[1], np.int64).reshape(-1, 2)
     low, high = words[array.offset : array.offset + len(array)].T
@@ -107,7 +110,7 @@ def _decimals(array: Any) -> NDArray[np.float64]:
 
 
 def _text(array: Any) -> Hashes:
-    """The sum of each text's bytes, weighted by their places, and its length."""
+    """Hash each string as the position-weighted sum of its bytes, plus its length."""
     array = array.cast(pa.large_binary())
     bounds = np.frombuffer(array.buffers()[1], np.int64)[array.offset : array.offset + len(array) + 1]
     lengths = np.diff(bounds)

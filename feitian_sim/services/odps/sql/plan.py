@@ -31,10 +31,9 @@ BROADCAST_BYTES = 10_000_000
 
 
 def compile_statement(text: str, catalogue: Catalogue) -> tuple[Statement, QueryPlan | None]:
-    """One statement, and the stages of its query if it has one.
+    """Parse one statement, and return it with the plan of its query, or with None if it has no query.
 
-    Raises:
-        SqlError: always with a position. No other exception is raised: a defect has the code ``INTERNAL``.
+    Raises only SqlError, always with a position. A defect of the simulator has the code ``INTERNAL``.
     """
     tokens = tokens_of(text)
     try:
@@ -89,9 +88,10 @@ def _typed_stages(drafts: list[Draft], catalogue: Catalogue) -> list[Stage]:
 
 
 def _equal_keys_meet(stages: list[Stage]) -> bool:
-    """Whether each stage's inputs are shuffled by keys of one kind: an equal number and text hash differently.
+    """Return whether each stage's shuffled inputs have matching key type families.
 
-    The types were guessed from the text of the query; here they are known.
+    An equal number and string would hash differently. The planner only guessed the types from the query's text; here they
+    are known.
     """
     kinds = {}
     for stage in stages:
@@ -104,7 +104,7 @@ def _equal_keys_meet(stages: list[Stage]) -> bool:
 
 
 def _typed(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Column, ...]]) -> Stage:
-    """The stage with its text, the columns that it reads, and the types that it gives."""
+    """Turn a draft into a Stage: generate its SQL, and determine the columns read and the output types."""
     used = {(found.table, found.name) for found in draft.query.find_all(exp.Column)}
     inputs: list[TableInput | StageInput] = []
     given: dict[str, tuple[Column, ...]] = {}
@@ -138,7 +138,7 @@ def _typed(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Colum
 
 
 def run_whole(query: Query | str, tables: Mapping[str, pa.Table], *, now_ns: int = 0) -> pa.Table:
-    """The answer of the whole query by one engine: the reference for the answer that the stages give."""
+    """Run a whole query in a single engine, as the reference for the result of the staged plan."""
     if isinstance(query, str):
         (parsed,) = parse(query, tables_as_catalogue(tables))
         assert isinstance(parsed, Query)

@@ -1,8 +1,8 @@
 """Rows under construction: the FROM, JOIN and WHERE of a stage that is not finished yet.
 
-Names are kept apart from places. A *name* is an expression of the user's query, such as `lineitem.l_orderkey` or
-`sum(lineitem.l_tax)`; its *place* is the expression that has this value in the SQL of the stage under construction.
-What moves rows to another stage changes the places; the query's own expressions stay as they are.
+A *name* is an expression of the user's query, such as `lineitem.l_orderkey` or `sum(lineitem.l_tax)`. Its *place* is the
+expression that yields the same value in the SQL of the stage under construction. Moving rows to another stage changes the
+places, while the names stay the same.
 """
 
 from __future__ import annotations
@@ -28,20 +28,20 @@ if TYPE_CHECKING:
 class Spread:
     """How rows are distributed over the instances of a stage.
 
-    `keys`: rows that are equal in all of these places are on the same instance. Each key is a set of places with equal
-    values. Without keys nothing is known.
+    `keys`: the partitioning keys; rows that are equal in all keys are on the same instance. Each key is a set of stage
+    expressions that have equal values. Without keys the distribution is unknown.
     """
 
     single: bool = False
     keys: tuple[frozenset[Expr], ...] = ()
 
     def keeps_together(self, places: Iterable[Expr]) -> bool:
-        """Whether rows that are equal in `places` are on one instance."""
+        """Return whether rows that are equal in the expressions `places` are always on the same instance."""
         known = list(places)
         return self.single or (bool(self.keys) and all(any(p in key for p in known) for key in self.keys))
 
     def moved(self, places: dict[Expr, Expr]) -> Spread:
-        """The same spread after values have got new places."""
+        """Return this distribution with its key expressions renamed by the old-to-new mapping `places`."""
         keys = tuple(frozenset(new for old, new in places.items() if old in key) for key in self.keys)
         return Spread(self.single, keys if all(keys) else ())
 
@@ -52,10 +52,11 @@ UNKNOWN = Spread()
 
 @dataclass(frozen=True, slots=True)
 class Rows:
-    """Rows of a relation, its joins and its conditions.
+    """The rows of an unfinished stage: a relation with its joins and filter conditions.
 
-    `places` are by name. `count` is the estimate of the number of rows; `statistics` are by name. `skew` is the
-    distribution of the rows over the keys by which they were shuffled to this stage.
+    `places` maps each expression of the user's query to its equivalent in this stage's SQL; `statistics` has the same
+    keys. `count` is the estimated number of rows. `skew` is the distribution of the rows over the keys by which they were
+    shuffled to this stage.
     """
 
     relation: Expr | None
@@ -69,11 +70,11 @@ class Rows:
     skew: KeyClasses = ()
 
     def place(self, expression: Expr) -> Expr:
-        """The expression as the stage under construction must write it."""
+        """Translate an expression of the user's query into its equivalent in the current stage's SQL."""
         return replaced(expression, self.places)
 
     def needed(self, later: Iterable[Expr]) -> list[Expr]:
-        """The names that these expressions use, in order of their first use."""
+        """Return the keys of ``places`` that the expressions ``later`` use, in order of first use."""
         found: dict[Expr, None] = {}
         stack = list(later)[::-1]
         while stack:
@@ -94,7 +95,7 @@ class Rows:
         return replace(self, conditions=tuple(placed), count=count, statistics=statistics)
 
     def select(self, columns: Iterable[Expr]) -> exp.Select:
-        """The SELECT that gives these columns, written in places."""
+        """Build a SELECT of ``columns`` from these rows. The columns must already be translated for this stage."""
         made = exp.Select(expressions=list(columns))
         if self.relation is not None:
             made.set("from_", exp.From(this=self.relation.copy()))
@@ -106,22 +107,22 @@ class Rows:
 
     @property
     def tables(self) -> set[str]:
-        """The relations of the query whose columns are here."""
+        """The aliases of the query's relations whose columns are available in these rows."""
         return {name.table for name in self.places if isinstance(name, exp.Column)}
 
     @property
     def is_plain(self) -> bool:
-        """Whether this is one relation as it is."""
+        """Whether these rows are a single relation without joins or filter conditions."""
         return self.relation is not None and not self.joins and not self.conditions
 
     @property
     def is_constant(self) -> bool:
-        """Whether the rows depend on no data, so that every instance can make them."""
+        """Whether the rows have no inputs, so that every instance can compute them locally."""
         return not self.inputs
 
     @property
     def source(self) -> str:
-        """What divides the rows among instances: "table", "shuffle", "one-to-one", or "single"."""
+        """How the rows are partitioned among instances: "table", "shuffle", "one-to-one", or "single"."""
         if not self.spread.single:
             for item in self.inputs:
                 if isinstance(item, TableInput):
@@ -132,7 +133,7 @@ class Rows:
 
 
 def replaced(expression: Expr, places: dict[Expr, Expr]) -> Expr:
-    """A copy of the expression with names replaced by their places."""
+    """Return a copy of the expression with each subexpression in ``places`` replaced by its mapped value."""
     if expression in places:
         return _place_of(expression, places)
     root = expression.copy()
@@ -147,7 +148,10 @@ def replaced(expression: Expr, places: dict[Expr, Expr]) -> Expr:
 
 
 def _place_of(name: Expr, places: dict[Expr, Expr]) -> Expr:
-    """A copy of the name's place, with the name's type. sqlglot needs it: only an index of an ARRAY is shifted by one."""
+    """Return a copy of ``places[name]``, with the type of ``name`` if it has no type of its own.
+
+    sqlglot needs the type, because it shifts an index by one only for an ARRAY.
+    """
     place = places[name].copy()
     if place.type is None:
         place.type = name.type
@@ -165,5 +169,5 @@ def identifier(name: str) -> exp.Identifier:
 
 
 def named(expression: Expr, name: str) -> exp.Alias:
-    """An expression AS a name."""
+    """Build the alias node ``expression AS name``."""
     return exp.Alias(this=expression, alias=identifier(name))

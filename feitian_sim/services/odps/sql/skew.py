@@ -33,7 +33,7 @@ NULL = -1
 
 @dataclass(frozen=True, slots=True)
 class KeyClass:
-    """Equally frequent keys: their number, and the share of all rows that they have together.
+    """A class of equally frequent keys: the number of keys, and their combined share of all rows.
 
     ``origin``: for each key column, the index of its group of values (``ColumnStatistics.groups``), or ``NULL``.
     """
@@ -48,7 +48,10 @@ KeyClasses = tuple[KeyClass, ...]
 
 
 def key_classes(columns: Sequence[ColumnStatistics], default_distinct: float = inf) -> KeyClasses:
-    """The distribution of rows over the combinations of these columns. ``default_distinct``: where it is unknown."""
+    """Return the distribution of rows over the value combinations of these columns.
+
+    ``default_distinct``: the number of distinct values assumed for a column where it is unknown.
+    """
     choices: list[list[tuple[float, float, int]]] = []
     for column in columns:
         distinct = default_distinct if column.distinct is None else max(1.0, column.distinct)

@@ -1,4 +1,4 @@
-"""Writes the SQL of stages: ends one and hands its rows to the next, or nests rows as a subquery in the same one."""
+"""Generates the SQL of stages, either ending a stage or nesting its rows as a subquery within it."""
 
 from __future__ import annotations
 
@@ -42,7 +42,8 @@ class Draft:
 class Form:
     """The clauses of a SELECT that follow WHERE.
 
-    `group` are the keys, or one GROUPING SETS; without keys all rows are one group, with None there is no grouping.
+    `group`: the GROUP BY keys, or one GROUPING SETS node. An empty tuple puts all rows in one group; None means no
+    grouping.
     """
 
     group: tuple[Expr, ...] | None = None
@@ -66,7 +67,7 @@ class StageWriter:
         self._subqueries = 0
 
     def written(self, rows: Rows, outputs: dict[Expr, str], form: Form = PLAIN) -> exp.Select:
-        """The SELECT that gives the rows with these columns."""
+        """Build the SELECT that reads ``outputs`` from the rows and applies the clauses in ``form``."""
         columns = [named(rows.place(name), new) for name, new in outputs.items()]
         select = rows.select(columns or [named(exp.Literal.number(1), "one")])
         if form.group:
@@ -82,7 +83,7 @@ class StageWriter:
         return select
 
     def nested(self, rows: Rows, names: Iterable[Expr], form: Form = PLAIN) -> Rows:
-        """The rows as a subquery with these columns, in the same stage."""
+        """Wrap the rows in a subquery that selects ``names``, within the same stage."""
         outputs = _columns(names)
         made = self.relation(self.written(rows, outputs, form), outputs, rows.inputs, SINGLE, rows.count)
         spread = rows.spread.moved({rows.place(name): made.places[name] for name in outputs})
@@ -96,7 +97,7 @@ class StageWriter:
         spread: Spread,
         count: float,
     ) -> Rows:
-        """The rows of a query that is written out, as a relation of the stage under construction."""
+        """Wrap a finished query as an aliased subquery, and return it as rows of the stage under construction."""
         self._subqueries += 1
         alias = f"q{self._subqueries}"
         subquery = exp.Subquery(this=query, alias=exp.TableAlias(this=identifier(alias)))
@@ -113,16 +114,17 @@ class StageWriter:
         form: Form = PLAIN,
         count: float | None = None,
     ) -> Rows:
-        """End the stage here. The rows are shuffled by keys, broadcast, or gathered on one instance.
+        """End the current stage, and return its output as the input rows of the next stage.
 
-        Args:
-            rows: what the stage computes.
-            later: expressions that are computed after it; what they need of the rows is handed over.
-            by: the keys.
-            exchange: how rows reach the next stage.
-            single: the next stage has one instance.
-            form: grouping, order or limit of the stage. With a grouping `later` are its columns.
-            count: the estimate of the number of rows, if it is not that of `rows`.
+        The rows are shuffled by keys, broadcast, or gathered on one instance.
+
+        - `rows`: the rows that the stage computes.
+        - `later`: the expressions computed in later stages; the columns that they need are passed on.
+        - `by`: the shuffle keys.
+        - `exchange`: how rows reach the next stage.
+        - `single`: whether the next stage has one instance.
+        - `form`: the stage's grouping, order or limit. With a grouping, `later` lists the output columns.
+        - `count`: the estimated number of rows, if it differs from the estimate in `rows`.
         """
         if not form and (passed := self._passed_on(rows, by, exchange, single=single)):
             return passed
@@ -152,7 +154,7 @@ class StageWriter:
         )
 
     def end(self, query: exp.Query, rows: Rows, outputs: dict[Expr, str], count: float) -> Draft:
-        """End the stage with this text."""
+        """Append and return a draft stage whose SQL is ``query``."""
         statistics = {outputs[name]: known for name, known in known_statistics(outputs, rows.statistics).items()}
         name = f"s{len(self.drafts) + 1}"
         self.drafts.append(
@@ -181,7 +183,7 @@ class StageWriter:
 
 
 def _columns(names: Iterable[Expr]) -> dict[Expr, str]:
-    """A column name for each expression: its own if it is a column and the name is free, otherwise with a number."""
+    """Assign each expression a unique output column name: its own name or node kind, numbered on a collision."""
     outputs: dict[Expr, str] = {}
     taken: set[str] = set()
     for name in dict.fromkeys(names):

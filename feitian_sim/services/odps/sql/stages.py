@@ -17,10 +17,10 @@ Exchange = Literal["shuffle", "broadcast", "one-to-one"]
 
 @dataclass(frozen=True, slots=True)
 class TableInput:
-    """A table that a stage reads. Each row goes to exactly one instance, no matter to which.
+    """A table that a stage reads. Each row goes to exactly one, arbitrary instance.
 
-    `name` is the relation's name in the stage's SQL. `partitions` are those that the query can need, None for a
-    table without partitions.
+    `name` is the relation's name in the stage's SQL. `partitions` are the partitions that the query may need; None for an
+    unpartitioned table.
     """
 
     name: str
@@ -31,7 +31,7 @@ class TableInput:
 
 @dataclass(frozen=True, slots=True)
 class StageInput:
-    """The output of another stage, by the relation's name in the SQL of the stage that reads it."""
+    """An input that is the output of another stage. `name`: the relation's name in the reading stage's SQL."""
 
     name: str
     stage: str
@@ -64,7 +64,7 @@ class Stage:
 
 @dataclass(frozen=True, slots=True)
 class QueryPlan:
-    """Stages, each after its inputs. The last one gives the answer, in order if the query is `ordered`."""
+    """A query's stages in dependency order. The last stage produces the result, sorted if `ordered`."""
 
     stages: tuple[Stage, ...]
     columns: tuple[Column, ...]

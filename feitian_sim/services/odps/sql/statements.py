@@ -34,7 +34,7 @@ _MAX_PARENTHESES = 24
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """A SELECT: its bound tree, for `plan`, and the columns of its answer."""
+    """A SELECT statement: its syntax tree with names resolved, for `plan`, and its result columns."""
 
     bound: exp.Query = field(repr=False)
     columns: tuple[Column, ...]
@@ -44,8 +44,8 @@ class Query:
 class Insert:
     """INSERT INTO or, with `overwrite`, INSERT OVERWRITE.
 
-    The query's columns are those of the table, in order and in their types, then the partition columns without a
-    value in `partition` (dynamic partitions). `partition` is None for a table without partitions.
+    The query returns the table's columns, in the table's order and types, followed by the partition columns that have no
+    value in `partition` (dynamic partitions). `partition` is None for an unpartitioned table.
     """
 
     table: str
@@ -127,7 +127,7 @@ class SetFlag:
 
 @dataclass(frozen=True, slots=True)
 class Explain:
-    """EXPLAIN of a query or of a statement with one."""
+    """EXPLAIN of a query, or of a statement that contains a query."""
 
     statement: Statement
 
@@ -152,10 +152,9 @@ def tokens_of(text: str) -> list[Token]:
 
 
 def parse(text: str, catalogue: Catalogue) -> list[Statement]:
-    """The statements of a script, separated by `;`. A table that one of them creates is known to those after it.
+    """Parse a script into its `;`-separated statements. Later statements see tables that earlier ones create.
 
-    Raises:
-        SqlError: the text does not parse, or names something that does not exist.
+    Raises SqlError if the text does not parse, or names something that does not exist.
     """
     parts: list[list[Token]] = [[]]
     for token in tokens_of(text):
@@ -173,7 +172,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
 
 
 class ScriptCatalogue:
-    """The catalogue with the changes of the preceding statements."""
+    """A catalogue that overlays the changes made by a script's earlier statements on the stored catalogue."""
 
     def __init__(self, catalogue: Catalogue) -> None:
         self._before = catalogue
@@ -204,14 +203,14 @@ class ScriptCatalogue:
 
 
 class _Reader:
-    """Reads one statement. sqlglot reads queries, INSERT and CREATE; the rest are a few words each."""
+    """Parses one statement. sqlglot parses queries, INSERT and CREATE; short commands are parsed by hand."""
 
     def __init__(self, tokens: Sequence[Token], text: str, catalogue: Catalogue) -> None:
         self._tokens, self._text, self._catalogue = list(tokens), text, catalogue
         self._at = 0
 
     def statements(self) -> list[Statement]:
-        """The statement; several for FROM … INSERT … INSERT."""
+        """Parse the tokens into one statement, or into several for FROM … INSERT … INSERT."""
         if self._take("EXPLAIN"):
             if self._word(1) in ("", "EXPLAIN"):
                 raise self._wrong("a statement")
@@ -225,7 +224,7 @@ class _Reader:
         return [statement]
 
     def _short(self) -> Statement | None:
-        """Read a statement that sqlglot does not parse; None for another one."""
+        """Parse a short command (SHOW, DESC, SET or ALTER TABLE); return None for any other statement."""
         if self._take("SHOW"):
             if self._take("TABLES"):
                 return ShowTables()
@@ -251,11 +250,11 @@ class _Reader:
     # ---- statements of a few words
 
     def _word(self, at: int) -> str:
-        """The token as it is written, with its quotes, in upper case; empty after the last one."""
+        """Return the source text of token ``at`` in upper case, including quotes; empty past the last token."""
         return self._text[self._tokens[at].start : self._tokens[at].end + 1].upper() if at < len(self._tokens) else ""
 
     def _take(self, *text: str) -> bool:
-        """Step over these words if they come next."""
+        """Consume the given words if they come next, and return whether they did."""
         if any(self._word(self._at + n) != word for n, word in enumerate(text)):
             return False
         self._at += len(text)
@@ -338,7 +337,7 @@ class _Reader:
     # ---- what sqlglot reads
 
     def _tree(self) -> exp.Expr:
-        """The syntax tree of the statement, which has only supported nodes."""
+        """Parse the statement with sqlglot, check that all its syntax is supported, and return the tree."""
         start = self._word(0).lower()
         if start not in (*_STARTS, "("):
             raise self._no_statement(suggestion(start, _STARTS, cutoff=0.75))
@@ -502,7 +501,7 @@ class _Reader:
 
 
 def _placed(error: SqlError, tree: exp.Expr) -> SqlError:
-    """An engine error, positioned at the first name in the text that its message mentions."""
+    """Return an engine error positioned at the first column or function that its message mentions."""
     message = error.message.partition("Error: ")[2] or error.message
     if unknown := re.search(r"Function with name (\w+) does not exist", message):
         message = f"no function {unknown[1]}"
@@ -542,7 +541,7 @@ def _columns(schema: exp.Expr) -> tuple[Column, ...]:
 
 
 def _partition_item(item: exp.Expr) -> tuple[str, str | None]:
-    """A column in the PARTITION clause of an INSERT, and its value; None if the rows give it."""
+    """Parse an item of INSERT's PARTITION clause into (column, value); the value is None if it is dynamic."""
     column, value = (item.this, item.expression) if isinstance(item, exp.EQ) else (item, None)
     sign = "-" if isinstance(value, exp.Neg) and value.is_number else ""
     constant = value.this if value is not None and sign else value
@@ -554,7 +553,10 @@ def _partition_item(item: exp.Expr) -> tuple[str, str | None]:
 def _specification(
     table: TableSchema, given: Sequence[tuple[str, str | None]], node: exp.Expr | None = None
 ) -> PartitionSpec:
-    """The values of the partition columns in their order. An INSERT may leave the last ones to the rows (None)."""
+    """Validate the given partition values, and return the static ones in the table's column order.
+
+    In an INSERT, the last partition columns may be dynamic (None), taking their values from the rows.
+    """
     names, values = [c.name for c in table.partitioned_by], dict(given)
     if not names:
         raise rejection_reason(f"{table.name} is not partitioned", node)

@@ -195,12 +195,12 @@ def is_count(node: object) -> bool:
 
 
 def parse_count(text: str) -> int | None:
-    """The value of an integer from 0 to ``MAX_COUNT``; None for another text."""
+    """Parse an integer from 0 to ``MAX_COUNT``; return None for any other text."""
     return int(text) if re.fullmatch(r"[0-9]{1,10}", text) and int(text) <= MAX_COUNT else None
 
 
 def _violation(node: Expr) -> str | None:
-    """Why an allowed node is not supported with these operands; None if it is."""
+    """Return why an allow-listed node is unsupported with its operands, or None if it is supported."""
     if isinstance(node, _LISTS) and not node.expressions:
         return f"the list of {node.key.upper()} is empty"
     if isinstance(node, exp.SetOperation | exp.CTE | exp.Exists) and not all(
@@ -354,7 +354,7 @@ _KEYWORDS: dict[type[Expr], str] = {
 
 
 def _error(message: str, node: Expr, tokens: Sequence[Token], text: str) -> SqlError:
-    """The error at the keyword with which ``text`` starts, else at the nearest name or constant."""
+    """Build an SqlError positioned at the first keyword of ``text``, or else at the nearest name or constant."""
     around: Expr | None = node
     error = rejection_reason(message, node)
     while not error.line and around is not None:

@@ -1,4 +1,4 @@
-"""Types by their names in MaxCompute, in the engine, and in memory."""
+"""Conversions between MaxCompute type names, engine (DuckDB) type names and in-memory Arrow types."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def is_supported(kind: exp.Expr) -> bool:
 
 @cache
 def arrow_type(name: str) -> pa.DataType:
-    """The type in memory of a type by its MaxCompute name, such as `DECIMAL(15,2)` or `ARRAY<BIGINT>`."""
+    """Return the Arrow type for a MaxCompute type name, such as `DECIMAL(15,2)` or `ARRAY<BIGINT>`."""
     return _arrow(exp.DataType.build(name, dialect=MaxCompute))
 
 
@@ -76,7 +76,7 @@ def _arrow(kind: exp.DataType) -> pa.DataType:
 
 
 def type_name(kind: pa.DataType) -> str:
-    """The MaxCompute name of a type in memory."""
+    """Return the MaxCompute name of an Arrow type."""
     if pa.types.is_decimal(kind):
         return f"DECIMAL({kind.precision},{kind.scale})"
     if pa.types.is_map(kind):
@@ -123,5 +123,5 @@ def for_engine(name: str) -> str:
 
 @cache
 def kind_of(name: str) -> str:
-    """The kind of values of a MaxCompute type: two can be equal only if they are of one kind."""
+    """Return the type family of a MaxCompute type. Two values can be equal only within the same family."""
     return KINDS.get(exp.DataType.build(name, dialect=MaxCompute).this, name)

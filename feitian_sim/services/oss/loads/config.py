@@ -38,7 +38,7 @@ class ObjectRatios(StrictModel):
 
 
 class ObjectsLoad(PacedLoad, FileOrKeys):
-    """Requests for objects in a mix: as the scenario says, of a COSBench workload, or drawn from a log of requests.
+    """A load with a mix of object requests, defined by the scenario, a COSBench workload or a request log.
 
     The objects that are read are preloaded: they exist at time 0.
     """
@@ -88,10 +88,10 @@ class ObjectsLoad(PacedLoad, FileOrKeys):
 
 
 class ObjectTraceLoad(Load):
-    """Requests for objects at the times of a log of HTTP requests: GET, HEAD, PUT and DELETE.
+    """A load that replays the GET, HEAD, PUT and DELETE requests of an HTTP log at their recorded times.
 
-    The objects that are read are preloaded: they exist at time 0. Rows with other methods and answers are dropped; the
-    table ``workloads.mix_dropped`` has them.
+    The objects that are read are preloaded: they exist at time 0. Rows with other methods or unsupported statuses are
+    dropped, and are reported in the table ``workloads.mix_dropped``.
     """
 
     kind: Literal["object-trace"]

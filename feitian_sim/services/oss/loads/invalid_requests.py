@@ -1,7 +1,7 @@
 """Invalid requests to OSS.
 
-The fixture is a bucket with an upload of two small parts and two objects. Versioning is enabled after the first object is
-written, and then that object is deleted: so it has a version from before, and a delete marker.
+The fixture is a bucket with two objects and an unfinished upload of two small parts. Versioning is enabled after the
+first object is written, and that object is then deleted. So it has one unversioned version and a delete marker.
 """
 
 from __future__ import annotations
@@ -50,7 +50,10 @@ class OssTenant(Tenant):
         return bucket
 
     def make(self) -> Generator[Any, Any, str]:
-        """See :class:`Tenant`. Each try has a new bucket, since a write that has failed may take effect later."""
+        """Create the fixture; see :class:`Tenant`.
+
+        Each attempt uses a new bucket, since a failed write may still take effect later.
+        """
         client = self._client
         self._bucket = bucket = yield from self._new_bucket()
         yield from client.put(bucket, _DELETED, _RIGHT)
@@ -123,7 +126,7 @@ class OssTenant(Tenant):
         yield wrong("write to a bucket that is being deleted", gone, self._write_while_deleted)
 
     def _write_while_deleted(self) -> Steps:
-        """The write and the deletion must not both succeed."""
+        """Write to a bucket while it is being deleted; the write and the deletion must not both succeed."""
         bucket = yield from self._new_bucket()
         deletion = self.sim.process(error_of(self._client.delete_bucket(bucket)))
         yield self.sim.timeout(self._cell.config.bucket_cache_ttl // 2)

@@ -101,7 +101,10 @@ class ObjectHistory(HistoryOfSteps):
         return self._is_done and self._recorder.finished
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
-        """See :class:`HistoryClient`: the new content, or all objects that a list may show."""
+        """Return an operation's argument: the value to write, or all the object names that a list may show.
+
+        See :class:`HistoryClient`.
+        """
         if op == "list":
             return " ".join(self.config.key(index) for index in range(self.config.files))
         if op == "copy":
@@ -184,13 +187,16 @@ class ObjectHistory(HistoryOfSteps):
         yield from client.complete_upload(bucket, key, upload, parts)
 
     def _abort_soon(self, client: ObjectClient, key: str, upload: str) -> Steps:
-        """Abort an upload while it is being completed. The answer to the completion says which has won."""
+        """Abort an upload after a random delay, racing with its completion, whose answer shows which one won."""
         yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
         with suppress(OssError):
             yield from client.abort_upload(self.name, key, upload)
 
     def _reported(self, content: Content, start: int = 0, end: int | None = None) -> str:
-        """The write that these bytes (``start`` to ``end``, or all) come from; their runs if they are incomplete."""
+        """Return the value of the write that the content came from, or a list of its runs if it is incomplete.
+
+        ``start`` and ``end``: the byte range that was read; by default the whole object.
+        """
         ends = (self.config.object_size, 2 * self.config.part_size) if end is None else (end,)
         if len(content) == 1 and content[0].start_bytes == start and start + content[0].size_bytes in ends:
             return content[0].source

@@ -1,12 +1,13 @@
-"""Requests for objects: drawn from a mix, or taken from a log. Pure.
+"""Requests for objects, drawn from a mix or taken from a log. Pure.
 
-A source lists the objects that must exist initially, and produces the requests. There are three: the mix of a scenario, a
-workload of COSBench, and a log of HTTP requests, whose rows are drawn or replayed.
+A source lists the objects that must exist initially, and produces the requests. There are three sources: the mix of a
+scenario, a COSBench workload, and a log of HTTP requests, whose rows are drawn at random or replayed.
 
-Of a COSBench workload the first ``prepare`` and the operations are kept, with their ranges of containers and objects. Of
-a log each row becomes a request that gets the same answer. GET with status 200 reads the object, 206 as many bytes of it
-as were sent, 304 is a conditional read, 404 reads a missing object. PUT writes as many bytes, DELETE deletes. The object
-is the path without the leading slash. Rows with other statuses and methods are dropped.
+From a COSBench workload, the first ``prepare`` and the operations are kept, with their ranges of containers and objects.
+From a log, each row becomes a request that gets the same answer. GET with status 200 reads the object, 206 reads as many
+bytes as the log shows, 304 is a conditional read, and 404 reads a missing object. PUT writes the logged number of bytes,
+and DELETE deletes. The object name is the path without the leading slash. Rows with other statuses and methods are
+dropped.
 """
 
 from __future__ import annotations
@@ -33,8 +34,11 @@ from feitian_sim.workloads.traces.rows import seconds, table_rows, whole
 
 @record
 class ObjectRequest:
-    """Request for an object. ``op``: get, put, head, list, delete, copy, ``get-part`` (``size_bytes`` of the object), or
-    ``get-changed`` (only if it is not as it was before)."""
+    """A request for an object.
+
+    ``op``: get, put, head, list, delete, copy, ``get-part`` (read ``size_bytes`` of the object), or ``get-changed`` (read
+    the object only if it has changed).
+    """
 
     op: str
     bucket: int
@@ -51,7 +55,7 @@ class RequestSource(Protocol):
 
     @property
     def account(self) -> TraceAccount | None:
-        """What was kept of a file; None if there is none."""
+        """The counts of rows kept and dropped from the input file; None if there is no file."""
         ...
 
     @property
@@ -199,7 +203,7 @@ _NOT_THERE = "not-there/"
 
 
 class RequestLog:
-    """Log of requests, each with its time since the first one, in order."""
+    """The object requests of an HTTP log in time order, each with its time since the first request."""
 
     def __init__(self, path: Path) -> None:
         self.account = account = TraceAccount()
@@ -231,7 +235,7 @@ class RequestLog:
         self._sizes = {name: size for name, size in sizes.items() if not name.startswith(_NOT_THERE)}
 
     def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
-        """See :class:`RequestSource`: the objects that are read, each as large as its largest answer."""
+        """Return the objects that the log reads, each sized as its largest response. See :class:`RequestSource`."""
         names = sorted(self._sizes)
         return names.__getitem__, np.array([self._sizes[name] for name in names], dtype=np.int64)
 

@@ -1,7 +1,7 @@
 """Loads of OSS: client processes that write, read, list and delete objects, from a mix or a request log.
 
-What each operation wrote or read is emitted for checkers, as with a history load. The value of an object is the entity
-tag of its content; the client computes it from the bytes that it received. A missing object has none.
+The value that each operation wrote or read is emitted for checkers, as with a history load. The value of an object is the
+entity tag of its content, which the client computes from the bytes that it received. A missing object has no value.
 """
 
 from __future__ import annotations
@@ -97,7 +97,7 @@ class ObjectProcesses:
         self._started = 0
 
     def start(self, then: Any) -> None:
-        """Call ``then`` as soon as the store serves and has the load's initial objects."""
+        """Call ``then`` as soon as OSS is serving and the load's initial objects exist."""
         account = self._source.account
         if account is not None:
             self._sim.emit(MixRead(self._name, account.rows, account.kept))
@@ -140,9 +140,9 @@ class ObjectProcesses:
         return self._clients[number % len(self._clients)]
 
     def operation(self, client: ObjectClient, request: ObjectRequest) -> Generator[Any, Any, str]:
-        """Execute a request; returns the code of its error, empty if it has succeeded.
+        """Execute a request and return its error code, which is empty on success.
 
-        A missing object is a regular answer.
+        A missing object does not count as an error.
         """
         return self._execute(client, f"{self._name}-{request.bucket}", request)
 
@@ -181,7 +181,7 @@ class ObjectProcesses:
 
 
 def _executed(client: ObjectClient, bucket: str, request: ObjectRequest, content: Any) -> Generator[Any, Any, str]:
-    """Execute a request; returns the value of what was read."""
+    """Execute a request; return the content's entity tag for a full get, and otherwise an empty string."""
     key = request.key
     match request.op:
         case "get":
@@ -237,7 +237,7 @@ class ObjectClients:
 
 
 class ObjectTrace:
-    """Load with the requests of a log, at their times."""
+    """A running load that replays the requests of a log at their recorded times."""
 
     def __init__(self, config: ObjectTraceLoad, name: str) -> None:
         self.config = config
@@ -271,7 +271,7 @@ class ObjectTrace:
         return []
 
     def _next(self, start_ns: int) -> None:
-        """Wait for the next request."""
+        """Schedule the next request of the log."""
         if self._started < len(self._requests):
             after_ns, request = self._requests[self._started]
             self._sim.call_at(start_ns + after_ns, self._request, start_ns, request)

@@ -23,7 +23,10 @@ from feitian_sim.workloads.paced_config import Load
 def preload_options(
     context: CellContext, configs: Mapping[str, Any], loads: Mapping[str, Load]
 ) -> dict[str, dict[str, Any]]:
-    """See ``Subsystem.preload``; empty if no load has objects. Raises ScenarioError for unusable input files."""
+    """Return the options that preload the loads' objects into Pangu, OTS and OSS; see ``Subsystem.preload``.
+
+    The result is empty if no load has objects. Raises ScenarioError for unusable input files.
+    """
     object_loads = {name: load for name, load in loads.items() if isinstance(load, ObjectsLoad | ObjectTraceLoad)}
     if not object_loads:
         return {}

@@ -1,1 +1,1 @@
-"""Loads of OTS: YCSB, and histories of rows for the checker."""
+"""OTS loads: YCSB, and a load that records row operations for the history checker."""

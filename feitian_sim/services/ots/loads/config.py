@@ -1,10 +1,10 @@
-"""Configuration of ``ycsb``: the workloads of the Yahoo! Cloud Serving Benchmark on a table of OTS.
+"""Configuration of the ``ycsb`` load: Yahoo! Cloud Serving Benchmark workloads on an OTS table.
 
-The properties have YCSB's names. They come from a property file of YCSB as it is, from one of its six core workloads by
-name, or from the scenario, which goes before both. A core workload is expanded when the scenario is read; a file is read
-when the load is set up.
+Properties keep their YCSB names. They come from an unmodified YCSB property file, from one of the six core workloads, or
+from the scenario, which overrides both. A core workload is expanded when the scenario is read; a file is read when the
+load is set up.
 
-``table-history``, the load of the checker, is configured here too.
+``table-history``, the load for the history checker, is also configured here.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ def _share(what: str, default: float) -> Any:
 
 
 class YcsbKeys(StrictModel):
-    """Properties of YCSB as keys of a load. Null: as its property file says, or else the default."""
+    """YCSB properties as load settings. A null value falls back to the property file, then the default."""
 
     recordcount: int | None = Field(
         default=None,
@@ -150,7 +150,7 @@ class YcsbLoad(PacedLoad, YcsbKeys):
     @model_validator(mode="before")
     @classmethod
     def _expand_workload(cls, data: Any) -> Any:
-        """Give each absent property the value of the core workload or its default; with a file, leave it to the file."""
+        """Fill in unset properties from the core workload or the defaults, unless a property file is given."""
         if not isinstance(data, dict):
             return data
         absent = [name for name in YcsbKeys.model_fields if data.get(name) is None]
@@ -168,7 +168,7 @@ class YcsbLoad(PacedLoad, YcsbKeys):
         return self
 
     def properties(self, from_file: Mapping[str, Any]) -> YcsbProperties:
-        """The properties in effect. Raises ValueError for those that do not go together."""
+        """Return the effective properties. Raises ValueError if they are inconsistent."""
         defaults = {name: field.default for name, field in YcsbKeys.model_fields.items()} | {"recordcount": _RECORDS}
         given = {name: value for name in defaults if (value := getattr(self, name)) is not None}
         found = YcsbProperties(**{**defaults, **from_file, **given})
@@ -180,13 +180,13 @@ class YcsbLoad(PacedLoad, YcsbKeys):
 
     @property
     def is_other_workload(self) -> bool:
-        """Whether its keys replace the mix of its core workload by that of another one."""
+        """Whether the load's settings match a different core workload than the one named in ``workload``."""
         matching = [name for name, keys in CORE.items() if all(getattr(self, key) == keys[key] for key in keys)]
         return bool(matching) and self.workload not in matching
 
 
 def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -> Iterator[tuple[str, str]]:
-    """Why a load with these properties cannot use its table: the key of the load, and what is wrong."""
+    """Yield a (setting name, error message) pair for each mismatch between the load and its table."""
     table = next((candidate for candidate in tables if candidate.name == load.table), None)
     if table is None or list(table.key.values()) != ["string"]:
         fitting = (
@@ -208,7 +208,7 @@ def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -
 
 
 def read_properties(name: str, text: str) -> dict[str, Any]:
-    """The properties in a file of YCSB. Raises ScenarioError that names the line for one that is not known or wrong."""
+    """Parse a YCSB property file. Raises ScenarioError, naming the line, for an unknown or invalid property."""
     found: dict[str, Any] = {}
     lines: dict[str, int] = {}
     for number, line in enumerate(text.splitlines(), 1):
@@ -250,7 +250,7 @@ class TableHistoryRatios(StrictModel):
 
 
 class TableHistoryLoad(HistoryLoad):
-    """Clients of OTS that work on the same few rows, whose operations are recorded as a history."""
+    """Load in which OTS clients contend for a few rows and record their operations as a history."""
 
     kind: Literal["table-history"]
     ratios: TableHistoryRatios = Field(default_factory=TableHistoryRatios, description="Weights of the operations.")
@@ -265,5 +265,5 @@ class TableHistoryLoad(HistoryLoad):
     )
 
     def key(self, number: int) -> str:
-        """The group and the name of a row."""
+        """Return the key of row ``number``, in the form ``group/name``."""
         return f"g{number % self.groups}/r{number // self.groups}"

@@ -18,7 +18,7 @@ class TableOperation(Fact):
 
 @fact("ots.load_begun")
 class YcsbBegun(Fact):
-    """A load of YCSB starts: its table is served and has ``records`` records, ``written`` of them by the load."""
+    """A YCSB load has started. Its table is online with ``records`` records, of which the load wrote ``written``."""
 
     load: str
     table: str

@@ -1,9 +1,9 @@
-"""Which record an operation of YCSB uses: pure functions of uniform draws.
+"""Selects the record for each YCSB operation, as a pure function of uniform random numbers.
 
-*zipfian*: a rank is drawn by Zipf's law among ten thousand million items, in the closed form of Gray and others ("Quickly
-generating billion-record synthetic databases", SIGMOD 1994), and hashed to a record. So the popular records lie anywhere.
-*latest*: the newest record has rank 1, the one before it rank 2. The exponent is 0.99 in both. *sequential*: no draws,
-see :class:`Ranges`.
+*zipfian*: a rank is drawn by Zipf's law among ten billion items, using the closed form of Gray and others ("Quickly
+generating billion-record synthetic databases", SIGMOD 1994), and hashed to a record, so popular records are scattered
+over the table. *latest*: the newest record has rank 1, the previous record rank 2. Both use the exponent 0.99.
+*sequential*: not random, see :class:`Ranges`.
 
 Source: ScrambledZipfianGenerator, SkewedLatestGenerator and CoreWorkload of YCSB 0.17.
 """
@@ -29,7 +29,7 @@ _RANGES = 10
 
 
 def zipf_rank(uniform: float) -> int:
-    """The rank, from 0, at this quantile."""
+    """Return the zero-based rank at quantile ``uniform`` of the Zipf distribution."""
     scaled = uniform * _SUM
     if scaled < 1:
         return 0
@@ -57,7 +57,7 @@ class RecordChooser:
         self._latest = Chooser(ZipfPopularity(kind="zipf", exponent=_EXPONENT))
 
     def choose(self, draws: Stream, count: int) -> int:
-        """The number of one of the first ``count`` records."""
+        """Pick one of the first ``count`` records at random and return its number."""
         if self._distribution == "latest":
             return count - 1 - self._latest.position(draws.uniform(), count)
         if self._distribution == "uniform":
@@ -84,7 +84,7 @@ class Ranges:
         self._at = [(0, 0)] * processes
 
     def take(self, process: int) -> int:
-        """The position of a process's next record."""
+        """Return the position of the process's next record, and advance the process."""
         place, end = self._at[process]
         if place >= end:
             number = self._given % self._count

@@ -29,7 +29,7 @@ _REJECTED = {"insert": "!exists", "swap": "!bad-version"}
 
 
 class TableHistory(HistoryOfSteps):
-    """One load of OTS clients that record a history. It has a table of its own."""
+    """Runs OTS clients that record an operation history, on a dedicated table."""
 
     service = "ots.rows"
 
@@ -60,7 +60,10 @@ class TableHistory(HistoryOfSteps):
         self._recorder.start()
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
-        """See :class:`HistoryClient`: the new value; before it, for a swap the old one and for a pair the other row."""
+        """Return the operation's argument: the new value to write. See :class:`HistoryClient`.
+
+        For a swap the value is prefixed with the expected old value, and for a pair with the second row's name.
+        """
         value = f"{client}.{number}"
         match op:
             case "put" | "update" | "insert" | "batch":
@@ -73,7 +76,7 @@ class TableHistory(HistoryOfSteps):
 
     @property
     def _rows(self) -> int:
-        """Rows of the first group, at most all that a client can name."""
+        """Number of rows per group, rounded down; at least 1."""
         return max(1, self.config.files // self.config.groups)
 
     def outcome(self, op: str, error: Any) -> tuple[str, str]:

@@ -40,7 +40,7 @@ _FILL_HEADER_BYTES = 1024
 
 
 class YcsbClients:
-    """One load: its client processes, and the operations that they share."""
+    """Runs one YCSB load, distributing its operations over the client processes."""
 
     def __init__(self, config: YcsbLoad, name: str) -> None:
         self.config = config
@@ -139,7 +139,10 @@ class YcsbClients:
     # Operations
 
     def _start(self, worker: int, ended: Ended) -> None:
-        """Draw an operation. Each closed-loop client has its own stream, since it starts when its last operation ends."""
+        """Start a randomly chosen operation.
+
+        Each closed-loop client has its own random stream, since its next operation starts when the previous one ends.
+        """
         entity = worker if self.config.arrival is None else -1
         draws = self._draws.get(entity)
         if draws is None:
@@ -173,7 +176,7 @@ class YcsbClients:
         ended(not error)
 
     def _inserted(self, number: int, done: Done, result: Any) -> None:
-        """A record can be used when it and all before it are inserted, or have failed."""
+        """Handle a finished insert. A record becomes selectable once its insert and all earlier inserts have ended."""
         self._inserted_early[number] = None
         while self._count in self._inserted_early:
             del self._inserted_early[self._count]

@@ -1,7 +1,7 @@
 """Reader of sorted files: blocks go through a cache, and the indexes stay in memory.
 
-A block that is not cached is a read of Pangu, and its rows are what the replica returned. Requests that need the same
-block at the same time share one read.
+On a cache miss the block is read from Pangu, and its rows come from the data that the replica returned. Concurrent
+requests for the same block share one read.
 """
 
 from __future__ import annotations
@@ -24,7 +24,10 @@ Blocks = dict[tuple[str, int], Block]
 
 @record
 class Missing:
-    """Blocks that a request needs and that are not in memory: ``count`` blocks from ``first``; count 0: the index."""
+    """Range of ``count`` blocks from ``first`` that a request needs but that are not in memory.
+
+    A ``count`` of 0 stands for the file's index.
+    """
 
     file: FileMeta
     first: int = 0
@@ -32,7 +35,7 @@ class Missing:
 
 
 class _Fetch:
-    """Fetch for one request, with ``left`` reads in flight."""
+    """Tracks the block reads that one request is waiting for; ``left`` is the number still in flight."""
 
     __slots__ = ("_done", "_held", "_is_read", "_left")
 
@@ -43,7 +46,7 @@ class _Fetch:
         self._is_read = True
 
     def loaded(self, found: Blocks | None) -> None:
-        """A read has ended; None: it has failed."""
+        """Handle a finished block read. ``found`` is None if the read failed."""
         self._left -= 1
         if found is None:
             self._is_read = False
@@ -105,8 +108,9 @@ class BlockReader:
         return cached[0]
 
     def places(self, files: Iterable[FileMeta]) -> list[tuple[bytes, int]]:
-        """Sorted keys, each with the size of the block that starts there, or of the whole file if its index is not
-        loaded.
+        """Return the sorted (first key, size) pairs of the files' blocks.
+
+        A file whose index is not loaded counts as a single block.
         """
         places = []
         for file in files:
@@ -125,7 +129,7 @@ class BlockReader:
     # From Pangu
 
     def fetch(self, missing: Sequence[Missing], held: Blocks, done: Callable[[bool], object]) -> None:
-        """Read what is missing, all at the same time, into the cache and into ``held``; then call ``done(is_read)``."""
+        """Read the missing blocks concurrently into the cache and ``held``, then call ``done(is_read)``."""
         self.misses += sum([each.count for each in missing])
         waiting = _Fetch(len(missing), held, done)
         for each in missing:
@@ -156,7 +160,7 @@ class BlockReader:
             waiting.loaded(found)
 
     def load_index(self, file: FileMeta, pangu: PanguClient) -> Generator[Any, Any, FileIndex]:
-        """The index of a file, which is read if it is not in memory."""
+        """Return a file's index, reading it from Pangu if it is not in memory."""
         index = self.index(file)
         if index is None:
             path = self._folder + file.name

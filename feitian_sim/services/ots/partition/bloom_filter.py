@@ -1,8 +1,8 @@
-"""Bloom filters: whether a sorted file may have a key (Bloom, "Space/time trade-offs in hash coding", CACM 1970).
+"""Bloom filters, which test whether a sorted file may contain a key.
 
-A filter says yes for every key that is in it. For another key it says yes with probability (1 - e^(-k/b))^k, with b bits
-for each key and k probes. The probes follow from one hash of 64 bits by double hashing (Kirsch and Mitzenmacher, "Less
-hashing, same performance", ESA 2006).
+There are no false negatives. The false positive rate is (1 - e^(-k/b))^k, with b bits per key and k probes (Bloom,
+"Space/time trade-offs in hash coding", CACM 1970). The probes are derived from one 64-bit hash by double hashing (Kirsch
+and Mitzenmacher, "Less hashing, same performance", ESA 2006).
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ def key_hash(key: bytes) -> int:
 
 
 class BloomFilter:
-    """A filter over hashes of keys. ``bits``: eight of them in each byte."""
+    """Bloom filter over key hashes. ``bits`` is the bit array, packed eight bits to a byte."""
 
     __slots__ = ("_count", "bits", "probes")
 
@@ -44,7 +44,7 @@ class BloomFilter:
         return cls(np.packbits(bits, bitorder="little").tobytes(), probes)
 
     def may_have(self, hashed: int) -> bool:
-        """Whether the key of this hash may be in it."""
+        """Return whether the filter may contain the key with this hash."""
         at, step, bits, count = hashed & _LOW, (hashed >> _HALF) | 1, self.bits, self._count
         for _ in range(self.probes):
             place = at % count

@@ -1,8 +1,9 @@
-"""Compaction policies: which sorted files of a partition are merged next. They are pure.
+"""Compaction policies: pure logic that selects which sorted files of a partition are merged next.
 
-*Write amplification* is what a policy writes for each byte that comes from memtables. With ``levelled``, each level has
-up to ``factor`` times the bytes of the one above, and a byte is written at most so often in each. With ``tiered``, a byte
-is written once in each level, and reads and space pay for it (Dayan and others, "Monkey", SIGMOD 2017, sec. 2).
+*Write amplification* is the number of bytes that a policy writes per byte flushed from memtables. With ``levelled``, each
+level holds up to ``factor`` times the bytes of the level above, and a byte is written at most ``factor`` times per level.
+With ``tiered``, a byte is written once per level, at the cost of slower reads and more space (Dayan and others, "Monkey",
+SIGMOD 2017, sec. 2).
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ class CompactionPolicy(StrictModel):
 
     @abstractmethod
     def choose(self, files: Files) -> Compaction | None:
-        """What to merge next; None: nothing."""
+        """Return the next compaction to run, or None if none is needed."""
 
     @abstractmethod
     def level_of(self, size_bytes: int) -> int:
@@ -69,7 +70,7 @@ class LevelledCompaction(CompactionPolicy):
     )
 
     def choose(self, files: Files) -> Compaction | None:
-        """Level 0 first, then the level that is fullest relative to its target size."""
+        """Choose a compaction: level 0 first, then the level that is fullest relative to its target size."""
         newest = [file for file in files if not file.level]
         if len(newest) >= self.level0_files:
             return _into_next(newest, files)
@@ -87,9 +88,10 @@ class LevelledCompaction(CompactionPolicy):
         return _only_own(files) or self._deletions(files)
 
     def _deletions(self, files: Files) -> Compaction | None:
-        """Push deletions down once they are half of a file, as CompactOnDeletionCollector of RocksDB does.
+        """Choose a compaction for a file in which at least half of the entries are deletion markers.
 
-        They are dropped where no older data exists.
+        The markers move down a level, or are dropped if no older data exists, as with CompactOnDeletionCollector of
+        RocksDB.
         """
         for file in files:
             if 2 * file.deletions < file.rows:
@@ -108,7 +110,7 @@ class LevelledCompaction(CompactionPolicy):
 
 
 class TieredCompaction(CompactionPolicy):
-    """Tiered compaction: each level has several runs. When there are enough, they are merged into one run of the next.
+    """Tiered compaction: once a level has enough runs, they are merged into one run of the next level.
 
     Source: SizeTieredCompactionStrategy of Cassandra; universal compaction of RocksDB.
     """
@@ -127,7 +129,7 @@ class TieredCompaction(CompactionPolicy):
     )
 
     def choose(self, files: Files) -> Compaction | None:
-        """The newest level that has enough runs."""
+        """Choose a compaction of the newest level that has enough runs."""
         levels: dict[int, dict[int, None]] = {}
         for file in files:
             levels.setdefault(file.level, {})[file.run] = None
@@ -154,12 +156,12 @@ POLICIES: Mapping[str, type[CompactionPolicy]] = MappingProxyType(
 
 
 def compaction_from(value: str | Mapping[str, Any] | CompactionPolicy) -> CompactionPolicy:
-    """The policy named by an id, described by ``{kind: id, ...options}``, or given. Raises ValueError."""
+    """Return the policy for an id, a ``{kind: id, ...options}`` mapping or a policy object. Raises ValueError."""
     return policy_from(value, POLICIES, "compaction policy")
 
 
 def _into_next(chosen: Files, files: Files) -> Compaction:
-    """Merge files into the one run of the next level."""
+    """Return a compaction that merges ``chosen`` with the overlapping files of the next level."""
     level = chosen[0].level + 1
     low, high = min(file.low for file in chosen), max(file.high for file in chosen)
     below = [file for file in files if file.level == level and file.overlaps(low, high)]
@@ -180,7 +182,7 @@ def _cheapest(held: Files, below: Files) -> FileMeta:
 
 
 def _only_own(files: Files) -> Compaction | None:
-    """Rewrite a file that has rows of other partitions, as HBase does after a split."""
+    """Choose a compaction that removes other partitions' rows from a file, as HBase does after a split."""
     return next((Compaction((file,), file.level, file.run) for file in files if file.is_cut), None)
 
 

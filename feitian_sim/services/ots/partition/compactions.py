@@ -85,9 +85,10 @@ class Compactions:
 
     @property
     def _hides_most(self) -> bool:
-        """Whether the deletions in the memtable may hide half of the rows in the files.
+        """Whether the deletions in the memtable may cover half of the rows in the files.
 
-        Their space would never be reclaimed in a partition that gets no more writes, as after a table is deleted.
+        Without a flush, the space of those rows would never be reclaimed in a partition that gets no more writes, for
+        example after a table is deleted.
         """
         tree = self._tree
         return tree.files_bytes > _LITTLE_BYTES and 2 * tree.memtable.deletions >= tree.files_rows
@@ -128,7 +129,7 @@ class Compactions:
         yield from self.save(since_roll=False)
 
     def save(self, *, since_roll: bool) -> Generator[Any, Any, FileMeta | None]:
-        """Write the frozen memtable to a file, which is returned, and commit."""
+        """Write the frozen memtable to a file and commit the new state. Return the file, if one was written."""
         tree, pangu = self._tree, self._context.pangu()
         file = None
         if tree.frozen is not None and len(tree.frozen):
@@ -190,7 +191,7 @@ class Compactions:
         self.files_changed()
 
     def _write_merged(self, chosen: Compaction, made: list[FileMeta]) -> Steps:
-        """Write the merged files, one for each piece of the keys."""
+        """Write the merged output, one file per key range."""
         pangu = self._context.pangu("background")
         inputs = sorted(chosen.inputs, key=lambda file: file.age)
         for file in inputs:
@@ -212,7 +213,7 @@ class Compactions:
                 yield self._merging(made[-1].size_bytes)
 
     def _cuts(self, inputs: Sequence[FileMeta]) -> list[bytes]:
-        """Keys that cut the inputs into pieces of about the size of a file."""
+        """Return the boundary keys that split the inputs into ranges of about one output file each."""
         starts = self._blocks.places(inputs)
         cuts, size_bytes = [starts[0][0]], 0
         for key, block_bytes in starts:
@@ -223,7 +224,7 @@ class Compactions:
         return [*cuts, max(file.high for file in inputs)]
 
     def _rows(self, file: FileMeta, low: bytes, high: bytes, pangu: PanguClient) -> Generator[Any, Any, Rows]:
-        """The rows of a file in a piece of the keys."""
+        """Read the file's rows from ``low`` to ``high`` (exclusive)."""
         index = self._blocks.index(file)
         assert index is not None, "the indexes are in memory"
         low, high = max(low, file.low), min(high, file.high)
@@ -234,7 +235,7 @@ class Compactions:
         return [row for block in blocks for row in block.rows(low, high)]
 
     def _is_oldest(self, chosen: Compaction, low: bytes, high: bytes) -> bool:
-        """Whether no older file has keys of this piece, so that deletions have nothing more to hide."""
+        """Return whether no older file overlaps this key range, so that deletion markers can be dropped."""
         age = (chosen.level, -chosen.run)
         return not any(
             file.age > age and file.overlaps(low, high) for file in self._tree.files if file not in chosen.inputs
@@ -261,7 +262,7 @@ class Compactions:
         return f"{self._context.token}-{self._named}"
 
     def _commit(self, unneeded: Sequence[str], *, since_roll: bool = False) -> Steps:
-        """Commit the files as they are, then delete those that are not needed any more."""
+        """Commit the current set of files, then delete the files that are no longer needed."""
         old = [file.name for file in self._done_files if file.until_ns <= self._sim.now]
         self._done_files = tuple(file for file in self._done_files if file.name not in old)
         yield from self._log.commit(self.state.encoded(), since_roll=since_roll)
@@ -276,6 +277,6 @@ class Compactions:
 
 
 def _only_moves(chosen: Compaction) -> bool:
-    """Whether a file can go to another level as it is."""
+    """Return whether the compaction only moves one file to another level, without rewriting it."""
     (first, *others) = chosen.inputs
     return not others and not first.is_cut and not first.deletions and first.level != chosen.level

@@ -1,8 +1,9 @@
 """Request deduplication: a partition remembers executed requests, so that a retry is not executed twice.
 
-They are remembered as long as a client may retry them, by request and key: another partition may have executed the rest
-of a request, and partitions are split and merged. They are logged with their writes. When the log is rolled, those before
-the roll are written to a file (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
+Outcomes are kept as long as a client may retry. They are stored per request and key, because partitions split and merge
+and another partition may have executed the rest of a request. Outcomes are logged with their writes. When the log is
+rolled, the earlier outcomes are written to a file (Lee and others, "Implementing linearizability at large scale and low
+latency", SOSP 2015).
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ _OUTCOME_BYTES = 4
 
 @record
 class DoneFile:
-    """File of outcomes, and the time until which it is needed."""
+    """File of write outcomes for deduplication, and its expiry time."""
 
     name: str
     until_ns: int
@@ -40,7 +41,10 @@ class DoneRequests:
         self._earlier: dict[tuple[str, bytes], tuple[str, int]] = {}
 
     def outcome(self, request: str, key: bytes) -> str | None:
-        """How a write ended, or will end when it is durable; None if the partition did not get it."""
+        """Return a write's error code (empty on success), or None if the partition has no record of the write.
+
+        Writes that are not durable yet are included.
+        """
         place = (request, key)
         found = self._in_flight.get(place)
         if found is None:
@@ -54,7 +58,7 @@ class DoneRequests:
         self._in_flight[request, key] = error
 
     def end(self, request: str, key: bytes) -> None:
-        """A write is in the log."""
+        """Record that a write's log append has completed."""
         place = (request, key)
         self._present[place] = self._in_flight.pop(place)
 
@@ -71,8 +75,8 @@ class DoneRequests:
     def restore(self, outcomes: Outcomes, until_ns: int | None = None) -> None:
         """Restore outcomes that were found when the partition was loaded.
 
-        With ``until_ns`` they come from one of its own files, which expires then; otherwise they are written at the next
-        cut.
+        If ``until_ns`` is given, the outcomes come from one of the partition's own files, which expires at that time.
+        Otherwise they are written to a file after the next :meth:`cut`.
         """
         if until_ns is None:
             self._present.update(outcomes)
@@ -84,7 +88,7 @@ class DoneRequests:
 
 
 def records_of(outcomes: Mapping[tuple[str, bytes], str]) -> Sequence[tuple[int, bytes]]:
-    """The records of a file of outcomes: sizes and values."""
+    """Encode outcomes as file records, each a (size, value) pair."""
     flat = [(request, key, error) for (request, key), error in outcomes.items()]
     parts = [flat[first : first + _PER_RECORD] for first in range(0, len(flat), _PER_RECORD)]
     return [
@@ -94,5 +98,5 @@ def records_of(outcomes: Mapping[tuple[str, bytes], str]) -> Sequence[tuple[int,
 
 
 def outcomes_from(values: Iterable[bytes]) -> Outcomes:
-    """The outcomes of a file, from its records."""
+    """Decode outcomes from file records."""
     return {(request, key): error for value in values for request, key, error in msgpack.unpackb(value)}

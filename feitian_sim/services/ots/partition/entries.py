@@ -1,9 +1,8 @@
-"""Entries: what logs, memtables and sorted files hold for a key. An entry is a *whole* row, a *deletion*, or a *change*
-to what is older.
+"""Entries: the values that logs, memtables and sorted files store for a key.
 
-In logs and files an entry is bytes: its kind, its size there, and the cells. Most entries that a request needs are in
-memory, and most of those in a file are only copied to another file. So an entry is encoded when it is first written, and
-decoded when its cells are first needed.
+An entry is a *whole* row, a *deletion*, or a *change* to an older entry. In logs and files it is encoded as its kind, its
+stored size and its cells. Most entries that a request needs are in memory, and most entries in a file are only copied to
+another file. An entry is therefore encoded when it is first written, and decoded when its cells are first needed.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ pack: Callable[[object], bytes] = msgpack.Packer().pack
 
 
 class Entry:
-    """Entry of a key. It is never changed."""
+    """Immutable value stored for a key: a whole row, a deletion or a change."""
 
     __slots__ = ("_cells", "_encoded", "kind", "size_bytes")
 
@@ -40,7 +39,7 @@ class Entry:
 
     @classmethod
     def decoded(cls, data: bytes) -> Entry:
-        """The entry of these bytes."""
+        """Decode an entry from bytes."""
         entry = object.__new__(cls)
         entry.kind = data[0]
         entry.size_bytes = int.from_bytes(data[1:_HEAD_BYTES])
@@ -50,7 +49,7 @@ class Entry:
 
     @property
     def cells(self) -> Cells:
-        """The cells by name; a change drops those that are None."""
+        """The cells by column name. In a change entry, None means that the column is dropped."""
         if self._cells is None:
             stored = msgpack.unpackb(self._encoded[_HEAD_BYTES:])
             self._cells = {name: Blob(cell[1], cell[0]) if type(cell) is list else cell for name, cell in stored.items()}
@@ -69,7 +68,7 @@ class Entry:
 
 
 def entry_of(write: Write) -> Entry:
-    """The entry of a write."""
+    """Convert a write to an entry."""
     if write.kind == "delete":
         return _DELETED
     if write.kind == "put":
@@ -88,14 +87,17 @@ def merged(newer: Entry, older: Entry) -> Entry:
 
 
 def settled(entry: Entry) -> Entry | None:
-    """The entry if there is nothing older: a whole row, or None for a deletion."""
+    """Resolve an entry that has no older entry beneath it: return a whole row, or None for a deletion."""
     if entry.kind == CHANGE:
         return Entry(WHOLE, _settled(entry.cells))
     return entry if entry.kind == WHOLE else None
 
 
 def row_of(entry: Entry | None, columns: Collection[str] = ()) -> Row | None:
-    """The row of an entry with nothing older, or None if there is none. ``columns``: only these; empty: all."""
+    """Return the row for a fully merged entry, or None if the row is missing or deleted.
+
+    ``columns`` selects the columns; empty means all.
+    """
     if entry is None or entry.kind == DELETION:
         return None
     row = cast("Row", entry.cells) if entry.kind == WHOLE else _settled(entry.cells)
@@ -103,7 +105,7 @@ def row_of(entry: Entry | None, columns: Collection[str] = ()) -> Row | None:
 
 
 def _settled(cells: Cells) -> dict[str, Cell]:
-    """The cells that are left when there is nothing older."""
+    """Return the cells without the None values that mark dropped columns."""
     return {name: cell for name, cell in cells.items() if cell is not None}
 
 

@@ -1,8 +1,7 @@
-"""Initial rows: the rows of tables when the simulation starts. They are computed, and lie in Pangu's dataset.
+"""Initial rows: the rows that tables contain at the start, computed on demand and located in Pangu's dataset.
 
-So they take no memory, and reading them is a real disk read. Their files have the form of sorted files: consecutive
-blocks with a fixed number of rows, and an index that can be computed. A compaction rewrites its inputs as ordinary sorted
-files.
+They take no memory, and reading them causes a disk read. Their files are laid out like sorted files: consecutive blocks
+with a fixed number of rows, and an index that can be computed. A compaction rewrites them as ordinary sorted files.
 """
 
 from __future__ import annotations
@@ -46,12 +45,15 @@ class InitialTable(Protocol):
         ...
 
     def row(self, number: int) -> Row:
-        """The cells of a row, always the same."""
+        """Return the cells of a row. The result is deterministic."""
         ...
 
 
 class ComputedTable:
-    """An :class:`InitialTable` of ``count`` rows, at least one, whose ascending keys and cells are given by functions."""
+    """An :class:`InitialTable` whose keys and cells are computed by functions.
+
+    ``count`` must be at least 1, and the keys must ascend.
+    """
 
     def __init__(self, name: str, count: int, key: Callable[[int], Key], row: Callable[[int], Row]) -> None:
         self._prefix = table_prefix(name)
@@ -93,8 +95,9 @@ class InitialFile:
 class InitialRows:
     """Initial rows of all tables, and the files that hold them.
 
-    ``bounds``: the first keys of the initial partitions; the first is empty. ``files``: paths and sizes in bytes of files
-    of the dataset; each is used for one partition. Raises :class:`ScenarioError` if there are too few.
+    ``bounds`` lists the start keys of the initial partitions, beginning with the empty key. ``files`` lists the dataset
+    files as (path, size in bytes); no two partitions share a file. Raises :class:`ScenarioError` if there are too few
+    files.
     """
 
     def __init__(
@@ -169,7 +172,7 @@ class InitialIndex:
         return found[1] // self._per_block if found[2] else None
 
     def block_of(self, key: bytes) -> int:
-        """The block that has the key, if any block has it."""
+        """Return the number of the only block that could contain the key."""
         _, place, is_here = self.find(key)
         return place // self._per_block if is_here else max(0, place - 1) // self._per_block
 
@@ -182,11 +185,11 @@ class InitialIndex:
         return block * self._block_bytes
 
     def block(self, number: int) -> InitialBlock:
-        """A block, whose bytes have been read."""
+        """Return the block with this number. The caller has already read its bytes."""
         return InitialBlock(self, number * self._per_block, min((number + 1) * self._per_block, len(self._rows)))
 
     def find(self, key: bytes) -> tuple[bytes, int, bool]:
-        """A key, the number of the file's rows before it, and whether the file has it."""
+        """Return ``(key, number of rows before it in the file, whether the file contains it)``."""
         if self._found[0] != key:
             rows, table = self._rows, self._table
             place = min(max(0, table.rows_before(key) - rows.start), len(rows))
@@ -224,14 +227,14 @@ class InitialBlock:
         return entry
 
     def rows(self, low: bytes, high: bytes) -> Iterable[tuple[bytes, Entry]]:
-        """Keys from ``low`` up to, not including, ``high`` in order, with their entries."""
+        """Return the (key, entry) pairs from ``low`` to ``high`` (exclusive), in key order."""
         index = self._index
         first, end = max(self._first, index.find(low)[1]), min(self._end, index.find(high)[1])
         return [index.row(place) for place in range(first, end)]
 
 
 def rows_in_file(size_bytes: int, block_bytes: int, row_bytes: int) -> int:
-    """How many initial rows fit into a file of the dataset: each block has whole rows, or is one larger row."""
+    """Return how many initial rows fit in a dataset file. Rows never span blocks; an oversized row is one block."""
     return size_bytes // max(block_bytes, row_bytes) * _rows_in_block(block_bytes, row_bytes)
 
 

@@ -49,13 +49,13 @@ class Memtable:
         self.deletions += entry.kind == DELETION
 
     def rows(self, low: bytes = b"", high: bytes = b"") -> Iterator[tuple[bytes, Entry]]:
-        """Keys from ``low`` up to, not including, ``high`` (empty: no end) in order, with their entries."""
+        """Yield the (key, entry) pairs from ``low`` to ``high`` (exclusive; empty means no limit), in key order."""
         keys, entries = self._sorted(), self._entries
         for place in range(bisect_left(keys, low), bisect_left(keys, high) if high else len(keys)):
             yield keys[place], entries[keys[place]]
 
     def key_after(self, low: bytes, count: int) -> bytes:
-        """The key after the first ``count`` keys from ``low``; empty if there are no more."""
+        """Return the key reached by skipping ``count`` keys from ``low``; empty if there is no such key."""
         keys = self._sorted()
         place = bisect_left(keys, low) + count
         return keys[place] if place < len(keys) else b""

@@ -15,7 +15,7 @@ Answer = Callable[[Answered], object]
 
 
 def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[ReadRows, Answer]:
-    """The request for the rows at the positions ``own``, and a callback that expands its reply to the full reply."""
+    """Return a request for only the rows at positions ``own``, and a callback that builds the full reply."""
 
     def whole(part: Answered) -> None:
         if part.ok:
@@ -29,7 +29,7 @@ def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[Re
 
 
 def part_of_write(body: WriteRows, own: Sequence[int], answer: Answer) -> tuple[WriteRows, Answer]:
-    """The request for the writes at the positions ``own``, and a callback that expands its reply to the full reply."""
+    """Return a request for only the writes at positions ``own``, and a callback that builds the full reply."""
 
     def whole(part: Answered) -> None:
         if part.ok:

@@ -1,7 +1,7 @@
-"""Loaded partition of OTS: it answers reads, scans and writes of rows.
+"""Loaded OTS partition, which serves row reads, scans and writes.
 
-A request is executed at one instant. If it needs blocks that are not in memory, they are read first, and then it is
-executed on what the partition has by then.
+A request executes atomically. If it needs blocks that are not in memory, they are read first, and the request then
+executes on the partition's state at that later time.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _HEAD_BYTES = 64
 
 
 class TablePartition:
-    """Loaded partition. ``first_column``: truncates a key after its first column, where partitions may start."""
+    """Loaded partition. ``first_column`` truncates a key to its first column, giving a valid split point."""
 
     def __init__(
         self,
@@ -69,7 +69,7 @@ class TablePartition:
         compactions.files_changed()
 
     def compute_ns(self, request: Request) -> int:
-        """CPU time of a request on a healthy core before it is served; a scan is charged later, by its rows."""
+        """Return the CPU time on a healthy core that is charged before serving. Scans are charged later, per row."""
         body, costs = request.body, self._costs
         if isinstance(body, ReadRows):
             return costs.read * len(body.keys)
@@ -97,7 +97,7 @@ class TablePartition:
         self._serve_own(request, answer)
 
     def _serve_own(self, request: Request, answer: Answer) -> None:
-        """Serve those rows of a request that are here. Rows that are to be written together are in one partition."""
+        """Serve only the request's rows that belong to this partition. An atomic batch is never split."""
         body = request.body
         part: ReadRows | WriteRows | None = None
         if isinstance(body, ReadRows):
@@ -118,7 +118,7 @@ class TablePartition:
 
     @property
     def size_bytes(self) -> int:
-        """Bytes of its rows."""
+        """Total size of the partition's rows, in bytes."""
         return self._tree.size_bytes
 
     def middle(self) -> bytes:

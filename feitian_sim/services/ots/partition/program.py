@@ -1,7 +1,7 @@
-"""Program of OTS's partitions: it loads a partition from the files in its folder.
+"""Service program that loads an OTS partition from the files in its folder.
 
-A partition is recovered from its log and its committed files. After a split or merge it takes the files of its parents by
-snapshots, which copy nothing, and sees only its own range of them. Until that is committed, every attempt starts from
+A partition is recovered from its log and its committed files. After a split or merge it takes zero-copy snapshots of its
+parents' files, and sees only its own key range in them. Until the new state is committed, every load attempt starts from
 scratch, so a crash at any time is safe.
 """
 
@@ -94,7 +94,7 @@ def _taken(context: PartitionContext, path: str, name: str) -> Steps:
 def _inherited(
     context: PartitionContext, log: PartitionLog, blocks: BlockReader, done: DoneRequests
 ) -> Generator[Any, Any, tuple[PartitionState, list[bytes]]]:
-    """This partition's share of its parents: their files, and the log records that are not in files yet."""
+    """Inherit this partition's share of its parents' files, and the log records that are not in files yet."""
     files: list[FileMeta] = []
     values: list[bytes] = []
     for parent in context.parents:
@@ -128,7 +128,7 @@ def _cut(context: PartitionContext, blocks: BlockReader, file: FileMeta) -> Gene
 
 
 def _outcomes(context: PartitionContext, folder: str, file: DoneFile) -> Generator[Any, Any, Outcomes]:
-    """The outcomes in a file, if they are still needed."""
+    """Read the write outcomes from a deduplication file; empty if the file has expired."""
     if file.until_ns <= context.sim.now:
         return {}
     extents = yield from context.pangu().read_records(folder + file.name)

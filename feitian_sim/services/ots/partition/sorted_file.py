@@ -1,8 +1,8 @@
-"""Sorted files: blocks of rows in the order of their keys, and an index behind them.
+"""Sorted files: blocks of rows in key order, followed by an index.
 
-A block is one record of a Pangu file. So it is read with its own checksum, and without the others. The index has the
-first key and the place of each block, and a bloom filter. It is the last record, is read when the file is first needed,
-and stays in memory.
+Each block is one record of a Pangu file, so it can be read and checksummed on its own. The index holds the first key and
+the offset of each block, and a bloom filter. The index is the last record; it is read when the file is first needed, and
+stays in memory.
 """
 
 from __future__ import annotations
@@ -48,16 +48,16 @@ class FileMeta:
 
     @property
     def age(self) -> tuple[int, int]:
-        """Files with a larger value are older."""
+        """Sort key by age: older files have larger values."""
         return self.level, -self.run
 
     @property
     def is_cut(self) -> bool:
-        """Whether a part of the file belongs to no row of this partition any more."""
+        """Whether part of the file lies outside this partition's key range, as after a split."""
         return self.size_bytes < self.blocks_bytes
 
     def overlaps(self, low: bytes, high: bytes) -> bool:
-        """Whether it may have keys from ``low`` up to, not including, ``high`` (empty: no end)."""
+        """Return whether the file's key range overlaps ``low`` to ``high`` (exclusive; empty means no limit)."""
         return self.high > low and (not high or self.low < high)
 
 
@@ -69,7 +69,7 @@ class Block(Protocol):
         ...
 
     def rows(self, low: bytes, high: bytes) -> Iterable[tuple[bytes, Entry]]:
-        """Keys from ``low`` up to, not including, ``high`` in order, with their entries."""
+        """Return the (key, entry) pairs from ``low`` to ``high`` (exclusive), in key order."""
         ...
 
 
@@ -82,11 +82,11 @@ class FileIndex(Protocol):
         ...
 
     def block_with(self, key: bytes, hashed: int) -> int | None:
-        """The block that may have the key; None if the file does not have it. ``hashed``: its hash."""
+        """Return the block that may contain the key, or None if the key is absent. ``hashed`` is the key's hash."""
         ...
 
     def block_of(self, key: bytes) -> int:
-        """The block that has the key, if any block has it."""
+        """Return the number of the only block that could contain the key."""
         ...
 
     def first_key(self, block: int) -> bytes:
@@ -99,7 +99,7 @@ class FileIndex(Protocol):
 
 
 class WrittenBlock:
-    """Block as it was written."""
+    """Block of a sorted file that a compaction wrote, as opposed to a computed block of initial rows."""
 
     __slots__ = ("_entries", "_found", "_keys")
 
@@ -118,13 +118,13 @@ class WrittenBlock:
         return entry
 
     def rows(self, low: bytes, high: bytes) -> Rows:
-        """Keys from ``low`` up to, not including, ``high`` in order, with their entries."""
+        """Return the (key, entry) pairs from ``low`` to ``high`` (exclusive), in key order."""
         keys, entries = self._keys, self._entries
         return [(key, Entry.decoded(entries[key])) for key in keys[bisect_left(keys, low) : bisect_left(keys, high)]]
 
 
 class WrittenIndex:
-    """Index of a file that was written."""
+    """Index of a sorted file that a compaction wrote, as opposed to a computed index of initial rows."""
 
     __slots__ = ("_filter", "_firsts", "_places")
 
@@ -135,7 +135,7 @@ class WrittenIndex:
 
     @classmethod
     def decoded(cls, value: bytes) -> WrittenIndex:
-        """The index from its record."""
+        """Decode an index from its file record."""
         firsts, places, bits, probes = msgpack.unpackb(value)
         return cls(firsts, places, BloomFilter(bits, probes))
 
@@ -151,11 +151,11 @@ class WrittenIndex:
         return len(self._firsts)
 
     def block_with(self, key: bytes, hashed: int) -> int | None:
-        """The block that may have the key; None if the file does not have it. ``hashed``: its hash."""
+        """Return the block that may contain the key, or None if the key is absent. ``hashed`` is the key's hash."""
         return self.block_of(key) if self._filter.may_have(hashed) else None
 
     def block_of(self, key: bytes) -> int:
-        """The block that has the key, if any block has it."""
+        """Return the number of the only block that could contain the key."""
         return max(0, bisect_right(self._firsts, key) - 1)
 
     def first_key(self, block: int) -> bytes:
@@ -181,7 +181,7 @@ class Built:
 
 
 def built(rows: Rows, block_bytes: int, bits_per_key: int) -> Built:
-    """A sorted file of these rows, which are in the order of their keys and at least one."""
+    """Build a sorted file from ``rows``, which must be non-empty and in key order."""
     records: list[tuple[int, bytes]] = []
     firsts: list[bytes] = []
     flat: list[bytes] = []

@@ -1,4 +1,4 @@
-"""State of a partition, which it commits: the files that it has."""
+"""Committed state of a partition: the list of its files."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from feitian_sim.services.ots.partition.sorted_file import FileMeta
 
 @record
 class PartitionState:
-    """State of a partition: its sorted files, and its files of outcomes. They have everything before a cut of the log."""
+    """A partition's sorted files and deduplication files, which cover all writes before a log roll."""
 
     files: tuple[FileMeta, ...] = ()
     done_files: tuple[DoneFile, ...] = ()
@@ -24,13 +24,13 @@ class PartitionState:
         return {file.name for file in self.files} | {file.name for file in self.done_files}
 
     def encoded(self) -> bytes:
-        """The state as it is committed."""
+        """Serialize the state for a commit."""
         packed: bytes = msgpack.packb((_fields(self.files), _fields(self.done_files)))
         return packed
 
     @classmethod
     def decoded(cls, data: bytes) -> PartitionState:
-        """A state that was committed."""
+        """Deserialize a committed state."""
         files, done_files = msgpack.unpackb(data)
         return cls(tuple(FileMeta(*each) for each in files), tuple(DoneFile(*each) for each in done_files))
 

@@ -1,8 +1,8 @@
 """Log-structured merge tree of a partition: the merged view of its memtables and sorted files.
 
-A lookup or a scan is one atomic step. If it needs blocks that are not in memory, it returns which. They are read, and the
-step is retried on the partition's state at that time. So each answer is a snapshot, and nothing is locked or retained for
-readers.
+A lookup or a scan is one atomic step. If it needs blocks that are not in memory, it returns the list of missing blocks.
+The caller reads them and retries on the partition's state at that time. Each answer is therefore a snapshot, and nothing
+is locked or retained for readers.
 """
 
 from __future__ import annotations
@@ -75,7 +75,10 @@ class Tree:
         return self.memtable.written_bytes + frozen_bytes
 
     def find(self, key: bytes, held: Blocks) -> Entry | Missing | None:
-        """The entry of a key, with nothing older; None if there is none. ``held``: blocks that were read for it."""
+        """Return the fully merged entry for a key, None if the key is absent, or the block that must be read first.
+
+        ``held`` contains the blocks already read for this request.
+        """
         found = self.memtable.get(key)
         if found is not None and found.kind != CHANGE:
             return found
@@ -141,7 +144,7 @@ class Tree:
     def _parts(
         self, low: bytes, high: bytes, limit: int, ahead_bytes: int, held: Blocks
     ) -> tuple[list[Iterable[tuple[bytes, Entry]]], bytes, list[Missing]]:
-        """The entries of each memtable and run from ``low`` up to a common edge, newest first."""
+        """Return each memtable's and run's entries from ``low`` up to a common end key, newest source first."""
         found, edge, missing = [], high, []
         for run in self._runs:
             place = run.file_at(low)

@@ -27,8 +27,7 @@ _ANSWER_BYTES = 64
 
 
 class Writes:
-    """Write path of one partition. ``failed``: called when the log cannot be written; then nothing is answered any
-    more."""
+    """Write path of one partition. If a log write fails, ``failed`` is called and no more replies are sent."""
 
     def __init__(
         self,
@@ -88,7 +87,7 @@ class Writes:
         return []
 
     def _row(self, key: bytes, held: Blocks) -> Row | Missing | None:
-        """The row after all writes so far."""
+        """Return the row with all writes applied, including those in flight."""
         newest, _ = self._in_flight.get(key, (None, 0))
         if newest is not None and newest.kind != CHANGE:
             return row_of(newest)
@@ -124,7 +123,7 @@ class Writes:
         then: Callable[[], object],
         error: PanguError | None,
     ) -> None:
-        """An append has ended."""
+        """Handle a finished log append: apply its entries and send the waiting replies, or report the error."""
         if error is not None:
             self._failed(error)
             return
@@ -142,13 +141,13 @@ class Writes:
 
 
 def apply(tree: Tree, entries: Mapping[bytes, Entry]) -> None:
-    """Apply what a request has written."""
+    """Add a request's entries to the memtable."""
     for key, entry in entries.items():
         tree.memtable.add(key, entry)
 
 
 def replayed(values: Iterable[bytes]) -> Iterable[tuple[str, dict[bytes, Entry], dict[bytes, str]]]:
-    """The requests in the log: the name of each, its entries, and its outcomes by key."""
+    """Decode log records, yielding each request's id, its entries, and its outcomes by key."""
     for value in values:
         request, entries, errors = msgpack.unpackb(value, strict_map_key=False)
         yield request, {key: Entry.decoded(entry) for key, entry in entries.items()}, errors

@@ -18,9 +18,10 @@ from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Page, page_from
 
 
 class BufferPool:
-    """Pages of a data disk from ``offset_bytes`` on. ``origin(number)`` gives a page that was never written.
+    """Cache of the pages that are stored on a data disk starting at ``offset_bytes``.
 
-    ``durable(lsn)`` gives the steps that wait until the log is durable up to there.
+    ``origin(number)`` returns the initial content of a page that was never written. ``durable(lsn)`` returns a generator
+    that waits until the log is durable up to ``lsn``.
     """
 
     def __init__(
@@ -47,7 +48,7 @@ class BufferPool:
         self.written = 0
 
     def page(self, number: int) -> Page:
-        """A page in memory. Raises :class:`PageMissing`."""
+        """Return a cached page and mark it as recently used. Raises :class:`PageMissing` if it is not in memory."""
         page = self._pages.get(number)
         if page is None:
             raise PageMissing(number)
@@ -65,13 +66,13 @@ class BufferPool:
         return page
 
     def changed(self, page: Page, lsn: int) -> None:
-        """A page was changed by the record with this number."""
+        """Mark a page as dirty after the redo record ``lsn`` has changed it."""
         page.lsn = lsn
         if not page.dirty_since:
             page.dirty_since = lsn
 
     def preload(self, count: int) -> Steps:
-        """Put the first ``count`` pages on the disk, so that reading them costs what reading written pages costs."""
+        """Mark the first ``count`` pages as written on disk, so that reading them has the normal I/O cost."""
         yield from self._file.preload(self._place(0), count * PAGE_BYTES)
 
     def fetch(self, number: int) -> Steps:
@@ -126,7 +127,7 @@ class BufferPool:
             writing.arrived(None)
 
     def write_dirty(self) -> Steps:
-        """Make all changes durable that are in memory now: for a checkpoint."""
+        """Write all currently dirty pages and flush the disk, for a checkpoint."""
         for page in sorted(
             [dirty_page for dirty_page in self._pages.values() if dirty_page.dirty_since],
             key=lambda dirty_page: dirty_page.number,
@@ -146,7 +147,7 @@ class BufferPool:
     # Copies of pages, for other members and for backups
 
     def images(self, first: int, count: int) -> Generator[Any, Any, tuple[bytes, ...]]:
-        """Images of pages as they are now; empty for those that were never written."""
+        """Return the current serialized contents of ``count`` pages; empty bytes for pages never written."""
         # Also as they were before the read: a page may be written and dropped while the disk is read.
         changed = self._images_in_memory(first, count)
         stored = yield from self._file.read(self._place(first), count * PAGE_BYTES)
@@ -158,7 +159,7 @@ class BufferPool:
         return {page.number: page.image() for page in pages if page.lsn}
 
     def install(self, first: int, images: tuple[bytes, ...]) -> Steps:
-        """Replace pages by those of another member, or of a backup."""
+        """Overwrite pages with copies from another member or from a backup."""
         for number in range(first, first + len(images)):
             self._pages.pop(number, None)
         yield from self._file.write(self._place(first), len(images) * PAGE_BYTES, images)

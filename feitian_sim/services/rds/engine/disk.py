@@ -1,4 +1,4 @@
-"""Disk of a member, as one incarnation of its server uses it: a past incarnation is fenced from writing.
+"""Disk handle for one incarnation of a member's server; earlier incarnations are fenced from writing.
 
 A primary that is replaced restarts from its disks, as after a crash. The old incarnation's I/O in flight must end first.
 """
@@ -18,7 +18,7 @@ class DiskClosed(SimulatedError):
 
 
 class Disk:
-    """A block device until :meth:`close`."""
+    """Wrapper around a block device that rejects I/O after :meth:`close`."""
 
     def __init__(self, sim: Simulation, file: BlockDevice) -> None:
         self._sim = sim

@@ -1,6 +1,6 @@
-"""Epochs of redo records: where the logs of two members diverge. Pure.
+"""Epochs of redo records, used to find where the logs of two members diverge. No I/O.
 
-Each primary writes its records under an epoch of its own. Two logs are equal as long as their epochs are, since a primary
+Each primary writes its records under its own epoch. Two logs are identical as far as their epochs match, since a primary
 writes only one record per LSN.
 """
 
@@ -13,7 +13,7 @@ Epoch = tuple[int, int]
 
 
 def common_lsn(epochs: Sequence[Epoch], one_last: int, other: Sequence[Epoch], other_last: int) -> int:
-    """The last record that two logs, each with its epochs and its last record, have in common; 0 if there is none."""
+    """Return the last LSN that two logs share, or 0. Each log is described by its epochs and its last LSN."""
     common = 0
     for place, (mine, yours) in enumerate(zip(epochs, other, strict=False)):
         if mine != yours:

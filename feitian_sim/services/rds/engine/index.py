@@ -40,7 +40,7 @@ class Index:
         return path
 
     def find(self, key: Key) -> Row | None:
-        """A row, if it is there."""
+        """Return the row with this key, or None."""
         row: Row | None = self.path(key)[-1].find(key)
         return row
 
@@ -89,7 +89,7 @@ class Index:
         _do(above, "put", moved[0][0], right.number, changes)
 
     def _raise_root(self, root: Page, new_page: Callable[[], Page], changes: list[Change]) -> None:
-        """The root is full: its content moves to two new pages, and it becomes the page above them."""
+        """Split a full root: move its entries to two new pages, which become its children."""
         half, parts = len(root.keys) // 2, []
         entries = tuple(zip(root.keys, root.values, strict=True))
         for part in (entries[:half], entries[half:]):

@@ -15,17 +15,17 @@ class Holder(Protocol):
 
     @property
     def number(self) -> int:
-        """Its sequence number, in the order in which transactions started."""
+        """The transaction's sequence number, in start order."""
         ...
 
     @property
     def weight(self) -> int:
-        """Rows that it has written."""
+        """The number of rows that the transaction has written."""
         ...
 
 
 class Request:
-    """A lock that a transaction waits for. ``granted(ok)`` is called once: with False when the wait was given up."""
+    """A pending lock request. ``granted(ok)`` is called once, with False if the wait was cancelled."""
 
     __slots__ = ("exclusive", "granted", "holder", "row")
 
@@ -61,7 +61,7 @@ class RowLocks:
         self._waiting: dict[int, Request] = {}
 
     def take(self, holder: Holder, row: Hashable, exclusive: bool) -> bool:
-        """Take a lock if that is possible at once."""
+        """Try to acquire a lock without waiting, and return whether that succeeded."""
         lock = self._locks.get(row)
         if lock is None:
             lock = self._locks[row] = _RowLock()
@@ -144,7 +144,7 @@ class RowLocks:
             self._admit(row, lock)
 
     def _admit(self, row: Hashable, lock: _RowLock) -> None:
-        """Grant what can be granted, in order."""
+        """Grant a row's queued lock requests in order, stopping at the first conflict."""
         while lock.queue and lock.admits(lock.queue[0].holder, lock.queue[0].exclusive):
             request = lock.queue.pop(0)
             del self._waiting[request.holder.number]

@@ -1,8 +1,8 @@
-"""Pages: where rows and the index entries of a table lie, and the changes by which redo records describe them.
+"""Pages, which store a table's rows and index entries, and the page changes that redo records contain.
 
-A page is one block of the data disk. Pangu writes a block whole or not at all, so a crash leaves no half page, and no
-doublewrite buffer is needed. A page carries the sequence number of the last redo record that changed it: a record that
-the page has already is not applied again.
+A page is one block of the data disk. Pangu writes a block atomically, so a crash leaves no torn page, and no doublewrite
+buffer is needed. A page carries the sequence number of the last redo record that changed it, so that no record is applied
+twice.
 """
 
 from __future__ import annotations
@@ -76,6 +76,6 @@ class Page:
 
 
 def page_from(number: int, image: bytes) -> Page:
-    """The page of an image."""
+    """Deserialize a page from its on-disk image."""
     lsn, level, keys, values = msgpack.unpackb(image, use_list=False, strict_map_key=False)
     return Page(number, level, list(keys), list(values), lsn)

@@ -1,7 +1,7 @@
-"""Redo records: one for each committed transaction, with all its changes of pages.
+"""Redo records: one per committed transaction, containing all of its page changes.
 
-A transaction keeps its changes to itself until it commits. So the log has no changes to undo, and a member that applies
-records whole never shows half a transaction.
+A transaction keeps its changes private until it commits. The log therefore needs no undo, and a member that applies whole
+records never exposes a partial transaction.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class Redo:
 
 
 def records_image(records: Iterable[Redo]) -> bytes:
-    """Records as one run of bytes."""
+    """Serialize redo records to bytes."""
     image: bytes = _pack(
         [(redo.lsn, redo.epoch, redo.time_ns, redo.size_bytes, redo.changes, redo.after_lsn) for redo in records]
     )
@@ -49,15 +49,15 @@ def records_image(records: Iterable[Redo]) -> bytes:
 
 
 def records_from(image: bytes) -> list[Redo]:
-    """The records of an image."""
+    """Deserialize redo records from bytes."""
     return [Redo(*fields) for fields in msgpack.unpackb(image, use_list=False, strict_map_key=False)]
 
 
 def batch_blocks(batch: Sequence[Redo], position: int, seal: int) -> tuple[list[bytes], int]:
-    """The blocks of a batch that is written at ``position``, and the checksum of the last.
+    """Encode a batch as log blocks starting at ``position``; return the blocks and the last block's checksum.
 
-    Each checksum covers the one before (``seal``). So a stale block that an earlier incarnation left beyond the end of
-    the log is not mistaken for a part of it.
+    Checksums are chained, starting from ``seal``. A stale block that an earlier incarnation left beyond the end of the
+    log is therefore not mistaken for part of the log.
     """
     image, count = records_image(batch), blocks_of(batch)
     share, blocks = -(-len(image) // count), []
@@ -75,7 +75,7 @@ def blocks_of(batch: Iterable[Redo]) -> int:
 
 
 class BatchReader:
-    """Reads the log block by block from ``position`` on; ``seal`` is the checksum before."""
+    """Parses the log block by block from ``position``. ``seal`` is the checksum of the preceding block."""
 
     def __init__(self, position: int, seal: int) -> None:
         #: Position and checksum after the last complete batch.
@@ -86,7 +86,7 @@ class BatchReader:
         self._image = b""
 
     def take(self, block: bytes) -> list[Redo]:
-        """Take the next block; the records of the batch that ends with it."""
+        """Consume the next block. Return the batch's records if the block completes a batch, else an empty list."""
         if len(block) < _HEADER.size:
             self.is_over = True
             return []

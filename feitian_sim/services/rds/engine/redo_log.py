@@ -23,7 +23,7 @@ _READ_BLOCKS = 256
 
 @dataclass(frozen=True, slots=True)
 class LogPlace:
-    """Place in the log: everything before it is on pages of the disk."""
+    """Log position from which recovery can start: all earlier changes are already in the pages on disk."""
 
     #: Records up to this one are not needed.
     lsn: int
@@ -33,9 +33,9 @@ class LogPlace:
 
 
 class RedoLog:
-    """The log in ``blocks`` blocks of a file, from block ``first`` on.
+    """Circular redo log that occupies ``blocks`` blocks of a file, starting at block ``first``.
 
-    ``run`` runs steps of the server's process. ``on_durable()`` is called whenever more records are durable.
+    ``run`` starts a generator in the server's process. ``on_durable()`` is called whenever more records become durable.
     """
 
     def __init__(
@@ -125,7 +125,7 @@ class RedoLog:
     # Appending
 
     def append(self, record: Redo) -> None:
-        """Add the next record; it is written at once, or with the others that wait for the present flush."""
+        """Append the next record. It is written immediately, or with the next batch if a flush is in progress."""
         assert record.lsn == self.last_lsn + 1, f"record {record.lsn} does not follow {self.last_lsn}"
         self._note(record)
         self._pending.append(record)
@@ -193,7 +193,7 @@ class RedoLog:
     # Space
 
     def place_of(self, lsn: int) -> LogPlace:
-        """The latest place from which all records after ``lsn`` are found."""
+        """Return the latest log position from which reading finds all records after ``lsn``."""
         found = self._needed
         for first, position, seal in self._batches:
             if first > lsn + 1:
@@ -226,7 +226,7 @@ class RedoLog:
         yield room
 
     def release(self, place: LogPlace) -> None:
-        """Everything before a place is not needed any more."""
+        """Free the log space before ``place``, and wake any writers that wait for space."""
         self._needed = place
         while self._batches and self._batches[0][1] < place.position:
             self._batches.popleft()
@@ -235,7 +235,10 @@ class RedoLog:
             room.arrived(None)
 
     def keep_for(self, member: str, until_ns: int) -> None:
-        """Keep the records from now on in memory, or those since the last call, for a member that copies the pages."""
+        """Retain new records in memory until ``until_ns``, for a member that is copying pages.
+
+        A repeated call extends the deadline and keeps the original starting point.
+        """
         lsn = self._kept_for[member][0] if member in self._kept_for else self.last_lsn
         self._kept_for[member] = lsn, until_ns
 
@@ -244,7 +247,7 @@ class RedoLog:
         self._kept_for.pop(member, None)
 
     def since(self, lsn: int) -> list[Redo] | None:
-        """The records after ``lsn`` that are durable; None if the first of them is not in memory any more."""
+        """Return the durable records after ``lsn``, or None if some of them are no longer in memory."""
         if lsn >= self.durable_lsn:
             return []
         if not self.tail or self.tail[0].lsn > lsn + 1:

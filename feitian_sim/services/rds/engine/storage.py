@@ -34,9 +34,10 @@ _HISTORY_ROWS = 25_000
 
 
 class Storage:
-    """The tables on a data disk, with the log at the beginning of ``log_disk``, which may be the same.
+    """Storage engine of one member: tables on ``data_disk`` and the redo log at the start of ``log_disk``.
 
-    ``run`` runs steps of the server's process. ``on_durable()`` is called whenever more records are durable.
+    Both may be the same disk. ``run`` starts a generator in the server's process. ``on_durable()`` is called whenever
+    more records become durable.
     """
 
     def __init__(
@@ -151,7 +152,7 @@ class Storage:
     # Reading
 
     def when_ready(self, compute: Callable[[], T]) -> Generator[Any, Any, T]:
-        """The result of a computation on pages, which is made when all that it needs are in memory."""
+        """Return the result of ``compute()``, reading missing pages and retrying until it succeeds."""
         while True:
             try:
                 return compute()
@@ -159,7 +160,7 @@ class Storage:
                 yield from self.pool.fetch(missing.number)
 
     def find(self, table: str, key: Key) -> Row | None:
-        """A row. Raises :class:`PageMissing`."""
+        """Return the row with this key, or None. Raises :class:`PageMissing`."""
         return self._indexes[table].find(key)
 
     def scan(self, table: str, low: Key, high: Key, maximum: int) -> list[tuple[Key, Row]]:
@@ -178,7 +179,7 @@ class Storage:
     # Changing
 
     def commit(self, writes: Mapping[RowName, Row | None], epoch: int) -> Generator[Any, Any, Redo]:
-        """Write rows, or delete those that are None, and append the record of it to the log."""
+        """Apply ``writes`` to the pages (None deletes a row), then log and return the redo record."""
         max_bytes = RECORD_BYTES + sum(
             [_MAX_CHANGES_BYTES + self._indexes[table_name].table.row_bytes for table_name, _ in writes]
         )
@@ -208,7 +209,7 @@ class Storage:
         return record
 
     def _last_write(self, writes: Iterable[RowName], lsn: int) -> int:
-        """The last record that has written one of these rows, which the record ``lsn`` writes now."""
+        """Return the latest LSN that wrote any of these rows, and record ``lsn`` as their new last writer."""
         history, last_lsn = self._written_by, self._history_lsn
         for name in writes:
             # Internal tables, whose names start with an underscore, create no dependencies between transactions.
@@ -254,13 +255,16 @@ class Storage:
     # Copies
 
     def start_copy(self) -> Steps:
-        """Pages will be replaced by those of another member: until :meth:`end_copy` nothing here can be used."""
+        """Mark the storage as unusable until :meth:`end_copy`, before its pages are replaced by copies."""
         yield from self.log.durable(self.log.last_lsn)
         self.is_partial = True
         yield from self._write_header(LogPlace(self.log.last_lsn, *self.log.end))
 
     def end_copy(self, lsn: int, epochs: Sequence[tuple[int, int]], end_page: int, consistent_lsn: int) -> Steps:
-        """The pages have all changes up to the record ``lsn``, and perhaps some up to ``consistent_lsn``."""
+        """Finish a page copy: flush the pages and restart the log after ``lsn``.
+
+        The copied pages contain all changes up to ``lsn``, and possibly some up to ``consistent_lsn``.
+        """
         yield from self.pool.write_dirty()
         self.is_partial, self.consistent_lsn, self.end_page = False, consistent_lsn, end_page
         place = LogPlace(lsn, *self.log.end)
@@ -270,5 +274,5 @@ class Storage:
 
     @property
     def is_consistent(self) -> bool:
-        """Whether the pages show the state after one record, and can be read."""
+        """Whether all pages reflect the same LSN, so that they can be read."""
         return not self.is_partial and self.applied_lsn >= self.consistent_lsn

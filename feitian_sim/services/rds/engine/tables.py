@@ -1,8 +1,8 @@
-"""Tables: a name, the size of a row, and the initial rows.
+"""Table definitions: a name, a row size, and the initial rows.
 
-Initial rows are never actually written. A page that was never written has the content that a bulk load would have given
-it: it is computed when the page is first read. Such pages are preloaded on the data disk
-(:meth:`~.buffer_pool.BufferPool.preload`), so they take the same space and cost the same read as written ones.
+Initial rows are never actually written. When a page that was never written is first read, its content is computed as a
+bulk load would have produced it. Such pages are preloaded on the data disk (:meth:`~.buffer_pool.BufferPool.preload`), so
+they take the same space and have the same read cost as written pages.
 """
 
 from __future__ import annotations
@@ -65,7 +65,7 @@ class Table:
 
     @property
     def max_rows(self) -> int:
-        """Rows that a page has room for."""
+        """Maximum number of rows per page."""
         return max(2, PAGE_BYTES // self.row_bytes)
 
 
@@ -121,7 +121,7 @@ class Layout:
             self.end = layout.end
 
     def page(self, number: int) -> Page:
-        """A page that was never written. Pages after all tables are empty."""
+        """Return a copy of a page's initial content. Pages beyond the last table are empty."""
         made = self._made.get(number)
         if made is None:
             of = next((layout for layout in self.tables.values() if number < layout.end), None)

@@ -35,7 +35,7 @@ COMMITS = Table("_commits", 64)
 
 
 class Transaction:
-    """One transaction. ``id``: its number among those of its connection."""
+    """State of one transaction. ``id`` is its sequence number within its connection."""
 
     __slots__ = ("connection", "error", "id", "is_committing", "is_running", "number", "seen_ns", "started_ns", "writes")
 
@@ -53,7 +53,7 @@ class Transaction:
 
     @property
     def weight(self) -> int:
-        """Rows that it has written."""
+        """The number of rows that the transaction has written."""
         return len(self.writes)
 
 
@@ -185,14 +185,15 @@ class Transactions:
         self._on_abort(transaction)
 
     def roll_back(self, transaction: Transaction) -> None:
-        """Forget what a transaction has written, and release its locks."""
+        """Discard a transaction's writes and release its locks."""
         transaction.writes.clear()
         self.locks.release(transaction)
 
     def write(self, transaction: Transaction, epoch: int) -> Generator[Any, Any, int]:
-        """Write the transaction to pages and log; the number of its record, 0 if it has written nothing.
+        """Write the transaction to the pages and the log. Return its LSN, or 0 if it wrote nothing.
 
-        It has committed when that record is durable wherever it must be. Then :meth:`end` it.
+        The transaction is committed once that record is durable on all required members. The caller must then call
+        :meth:`end`.
         """
         if transaction.error:
             raise RdsError(transaction.error)

@@ -27,7 +27,7 @@ _USER = "rds-bank"
 
 
 class BankClients:
-    """One load: its clients, each of which does one operation at a time."""
+    """Runs the clients of one bank load. Each client executes one operation at a time."""
 
     def __init__(self, config: RdsBankLoad, name: str) -> None:
         self.config = config
@@ -68,7 +68,7 @@ class BankClients:
             self._sim.process(self._run(client))
 
     def check(self) -> list[str]:
-        """See :class:`RunningLoad`: the invariants check what was read."""
+        """Return no errors: the invariants check the read results. See :class:`RunningLoad`."""
         return []
 
     @property
@@ -103,7 +103,7 @@ class BankClients:
                 self._sim.emit(Returned(self.name, name, number, outcome, result))
 
     def _do(self, client: int, op: str, source: int, other: int, amount: int) -> Generator[Any, Any, tuple[str, str]]:
-        """An operation: its outcome and its result."""
+        """Execute one operation and return its outcome and result."""
         database = self._clients[client]
 
         def read(t: OpenTransaction) -> Steps:

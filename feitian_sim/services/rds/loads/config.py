@@ -28,7 +28,7 @@ class TpccWeights(StrictModel):
 
 
 class RdsOltpLoad(PacedLoad, FileOrKeys):
-    """Transactions on a database: those of TPC-C, or in the shape of another benchmark's."""
+    """Load of database transactions: TPC-C, or an approximation of another benchmark's mix."""
 
     file_gives = "the mix"
     file_replaces = ("weights",)
@@ -59,9 +59,9 @@ class RdsOltpLoad(PacedLoad, FileOrKeys):
 
 
 class RdsBankLoad(Load):
-    """Transfers between the accounts of a bank, and reads of all of them, whose sum never changes.
+    """Load of transfers between bank accounts, and reads of all balances, whose sum must never change.
 
-    What the clients read is published for checkers, as that of a history load.
+    As in a history load, the read results are published for checkers.
     """
 
     kind: Literal["rds-bank"]

@@ -56,7 +56,7 @@ class RdsTenant(Tenant):
         return str(((_KEY, _ROW),))
 
     def read(self) -> Generator[Any, Any, str]:
-        """See :class:`Tenant`. It waits if a lock was left behind."""
+        """Read the table with locks, which blocks if a lock was leaked. See :class:`Tenant`."""
         (rows,) = yield from self._commit(SelectRange(self._table, for_update=True))
         return str(rows)
 
@@ -85,13 +85,13 @@ class RdsTenant(Tenant):
         return OpenTransaction(self._client, self.new_name(), 1)
 
     def _write_as(self, database: str) -> Steps:
-        """The guard checks the right to the database that the message names."""
+        """Send a write that names ``database``, so that the permission check uses that name."""
         reply = yield from self._client.query(m.Execute(database, self.new_name(), 1, (self._change,), True, True))
         if isinstance(reply, m.Refused):
             raise RdsError(reply.code, reply.text)
 
     def _write_what_is_locked(self) -> Steps:
-        """The lock holder keeps sending statements, so that it is not rolled back as idle."""
+        """Provoke a lock wait timeout. The lock holder keeps sending statements to avoid an idle rollback."""
         holder, waiter = self._start(), self._start()
         yield from holder.do(self._change)
         waiting = self.sim.process(error_of(waiter.do(self._change)))
@@ -106,7 +106,7 @@ class RdsTenant(Tenant):
             raise waiting.value
 
     def _commit_too_late(self) -> Steps:
-        """The lock holder stays idle until another transaction has acquired the lock."""
+        """Provoke an idle timeout: the lock holder commits only after another transaction has taken its lock."""
         holder, waiter = self._start(), self._start()
         yield from holder.do(self._change)
         yield from waiter.do(self._change)

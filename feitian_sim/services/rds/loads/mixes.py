@@ -1,9 +1,8 @@
-"""Importer of the mixes of BenchBase: which transactions a configuration has, and how often each of them.
+"""Imports transaction mixes, the transaction types and their weights, from BenchBase configurations.
 
-Kept are the weights of TPC-C's transactions, which have their own form here, and of those whose form is in ``SHAPES``.
-Their statements then go to records of one table, by their primary keys. Dropped are the analytical queries of
-CH-benCHmark, and of every configuration what the scenario says itself: rates, times, terminals and the number of
-warehouses.
+The importer keeps the TPC-C transactions, which are implemented natively, and the transactions listed in ``SHAPES``,
+whose statements access the records of a single table by primary key. It drops the analytical queries of CH-benCHmark, and
+the settings that the scenario defines itself: rates, times, terminals and the number of warehouses.
 """
 
 from __future__ import annotations
@@ -70,9 +69,9 @@ _NAME = re.compile(r"<name>\s*(\w+)\s*</name>")
 
 
 def read_mix(name: str, text: str) -> tuple[dict[str, float], TraceAccount]:
-    """The weight of each transaction by its name in BenchBase, and what was dropped.
+    """Return the transaction weights by BenchBase name, and a summary of the dropped transactions.
 
-    Of several phases, the first counts. Raises ScenarioError for a file that is no such configuration.
+    Only the first phase is used. Raises ScenarioError if the file is not a BenchBase configuration.
     """
     text = _COMMENT.sub("", text)
     work = _WORK.search(text)

@@ -37,7 +37,7 @@ def database_named(cell: RdsCell, load: str, name: str) -> DatabaseConfig:
 
 
 class OltpClients:
-    """One load: its client processes, and the transactions that they share."""
+    """Runs one OLTP load, distributing its transactions over the client processes."""
 
     def __init__(self, config: RdsOltpLoad, name: str) -> None:
         self.config = config
@@ -86,7 +86,10 @@ class OltpClients:
         return self._driver.check()
 
     def _start(self, worker: int, ended: Ended) -> None:
-        """Draw a transaction. Each closed-loop client has its own stream, since it starts when its last one ends."""
+        """Start a randomly chosen transaction.
+
+        Each closed-loop client has its own random stream, since its next transaction starts when the previous one ends.
+        """
         entity = worker if self.config.arrival is None else -1
         draws = self._draws.get(entity)
         if draws is None:
@@ -115,7 +118,7 @@ class OltpClients:
         ended(is_done)
 
     def _statement(self, letter: str, draws: Stream) -> Statement:
-        """A statement on a drawn record (:data:`~.rds_mixes.SHAPES`)."""
+        """Return the statement that ``letter`` stands for, on a random record (:data:`~.rds_mixes.SHAPES`)."""
         assert isinstance(self._dataset, RecordsDataset), "these statements are for records"
         number = 1 + draws.integer(self._dataset.count)
         match letter:
@@ -132,7 +135,7 @@ class OltpClients:
 
 
 def _one_by_one(statements: list[Statement]) -> Any:
-    """Steps that execute each statement after the reply to the previous one."""
+    """Return a transaction function that executes the statements sequentially, one round trip each."""
 
     def steps(t: OpenTransaction) -> Steps:
         for statement in statements:

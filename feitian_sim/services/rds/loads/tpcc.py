@@ -20,13 +20,13 @@ _C_CUSTOMER, _C_ITEM = 259, 5119
 
 
 class Waits(NamedTuple):
-    """Time to key in, and mean time to think, in seconds."""
+    """TPC-C keying time and mean think time, in seconds."""
 
     keying_s: int
     thinking_s: int
 
     def think_ns(self, draws: Stream) -> int:
-        """A time to think: exponential, at most ten times the mean."""
+        """Draw an exponentially distributed think time, capped at ten times the mean."""
         return int(min(10.0, -steady.log(draws.uniform())) * self.thinking_s * SECOND)
 
 
@@ -42,7 +42,7 @@ WAITS = MappingProxyType(
 
 
 def _nurand(draws: Stream, spread: int, constant: int, maximum: int) -> int:
-    """A number from 1 to ``maximum``, some of them more often (clause 2.1.6)."""
+    """Draw a number from 1 to ``maximum`` from TPC-C's non-uniform distribution NURand (clause 2.1.6)."""
     return ((draws.integer(spread + 1) | 1 + draws.integer(maximum)) + constant) % maximum + 1
 
 
@@ -51,7 +51,7 @@ def _customer(draws: Stream) -> int:
 
 
 def _elsewhere(draws: Stream, home: int, warehouses: int, share: float) -> int:
-    """The home warehouse, or with this probability another one."""
+    """Return a random remote warehouse with probability ``share``, otherwise the home warehouse."""
     if warehouses == 1 or draws.uniform() >= share:
         return home
     other = 1 + draws.integer(warehouses - 1)
@@ -59,7 +59,7 @@ def _elsewhere(draws: Stream, home: int, warehouses: int, share: float) -> int:
 
 
 class Terminal:
-    """A terminal of a warehouse. Each method draws the inputs of a transaction, and returns its steps."""
+    """TPC-C terminal of one warehouse. Each method draws random inputs and returns a transaction function."""
 
     def __init__(self, home: int, warehouses: int, draws: Stream) -> None:
         self._home = home
@@ -67,7 +67,7 @@ class Terminal:
         self._draws = draws
 
     def start(self, op: str) -> Any:
-        """The steps of a transaction of this kind, which may be retried."""
+        """Draw the inputs for a transaction of kind ``op``, and return a retryable function that executes it."""
         made = {
             "new_order": self._new_order,
             "payment": self._payment,
