@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
-from feitian_sim.kernel import Owner, Unfinished, noop
+from feitian_sim.kernel import Owner, ScenarioError, Unfinished, noop
 from feitian_sim.kuafu import Endpoint, Identities, Kuafu
 from feitian_sim.nuwa.agent import Agent
 from feitian_sim.nuwa.client import NuwaClient
@@ -167,7 +167,9 @@ class NuwaCell:
         return answer.value
 
     def make(self, path: str, value: bytes = b"") -> None:
-        """Preload a file or directory, as existing before time 0."""
+        """Preload a file or directory, as existing before time 0. Raises ScenarioError if its value is too large."""
+        if len(value) > self.config.value_limit:
+            raise ScenarioError(f"nuwa.value_limit is too small: the platform stores {len(value)} bytes in {path}")
         session = self._session("the beginning", self.config.session)
         self._apply(Command(session, self._slot(), 0, Create(path, value), 0))
         del self._origin.sessions[session]

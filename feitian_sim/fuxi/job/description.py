@@ -35,6 +35,16 @@ _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")
 Pattern = Literal["shuffle", "one-to-one", "broadcast", "none"]
 
 
+def checked_input_paths(value: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the input paths of a task. Raises ValueError for a path that cannot name files in Pangu."""
+    for path in value:
+        if not path.startswith("/") or path.endswith("/"):
+            raise ValueError(f"a path in Pangu starts with / and names a file: {path!r}")
+        if any(mark in path.rpartition("/")[0] for mark in "*?"):
+            raise ValueError(f"* and ? are allowed only in the last part of a path: {path!r}")
+    return value
+
+
 class ResourceConfig(StrictModel):
     """The resources of one worker of a task."""
 
@@ -134,12 +144,7 @@ class InputConfig(StrictModel):
     @field_validator("files")
     @classmethod
     def _absolute(cls, value: tuple[str, ...]) -> tuple[str, ...]:
-        for path in value:
-            if not path.startswith("/") or path.endswith("/"):
-                raise ValueError(f"a path in Pangu starts with / and names a file: {path!r}")
-            if any(mark in path.rpartition("/")[0] for mark in "*?"):
-                raise ValueError(f"* and ? are allowed only in the last part of a path: {path!r}")
-        return value
+        return checked_input_paths(value)
 
 
 class OutputConfig(StrictModel):

@@ -16,9 +16,9 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Annotated, Any, ClassVar, Literal
 
-from pydantic import BeforeValidator, Field, field_validator
+from pydantic import AfterValidator, BeforeValidator, Field, field_validator
 
-from feitian_sim.fuxi.job.description import JobDescription, SortConfig
+from feitian_sim.fuxi.job.description import JobDescription, SortConfig, checked_input_paths
 from feitian_sim.fuxi.job.job_file import read_job
 from feitian_sim.fuxi.job.mapreduce import MapReduceConfig, MapReduceMergeConfig
 from feitian_sim.fuxi.loads.custom_jobs import ByKind, OwnJob, spelt_out
@@ -121,7 +121,7 @@ class SortJob(_Shape):
     """
 
     kind: Literal["sort"]
-    input: tuple[str, ...] = Field(
+    input: Annotated[tuple[str, ...], AfterValidator(checked_input_paths)] = Field(
         min_length=1, description="Files in Pangu; ``*`` and ``?`` in the last part are wildcards."
     )
     split: Size = Field(

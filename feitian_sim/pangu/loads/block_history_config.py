@@ -7,7 +7,7 @@ from typing import Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Size, written
-from feitian_sim.workloads.paced_config import Load
+from feitian_sim.workloads.paced_config import Load, LoadScope
 
 
 class BlockHistoryLoad(Load):
@@ -49,3 +49,10 @@ class BlockHistoryLoad(Load):
         if self.file_size % self.block_size:
             raise ValueError(f"blocks of {self.block_size} bytes do not divide a file of {self.file_size}")
         return self
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        names = [name for name, load in scope.loads if isinstance(load, BlockHistoryLoad)]
+        if self.over is None or self.over in names:
+            return []
+        return [f"over must name a block-history load ({', '.join(names)}), not {self.over!r}"]
