@@ -43,13 +43,13 @@ _announced: ContextVar[set[Path] | None] = ContextVar("announced_code", default=
 
 
 def trust_level() -> Trust:
-    """The level in effect."""
+    """Return the trust level currently in effect."""
     return _level.get()
 
 
 @contextmanager
 def trusting(level: Trust) -> Iterator[None]:
-    """Set the level for a block or, as a decorator, for a function."""
+    """Set the trust level for a ``with`` block or, as a decorator, for a function."""
     token = _level.set(level)
     try:
         yield
@@ -59,7 +59,7 @@ def trusting(level: Trust) -> Iterator[None]:
 
 @contextmanager
 def replaying() -> Iterator[None]:
-    """Context manager or decorator for replaying a results folder: lowers trust to ``NONE`` unless it is ``ALL``."""
+    """Context manager or decorator for replaying saved results: lowers trust to ``NONE`` unless it is ``ALL``."""
     with trusting(Trust.ALL if trust_level() is Trust.ALL else Trust.NONE):
         yield
 

@@ -42,7 +42,7 @@ class Known:
 
 @lru_cache(maxsize=256)
 def _permits_of(grant: Grant) -> Callable[[str, str], Reason | None]:
-    """Return a cached :func:`permits` bound to one grant, so the grant is not hashed on each call."""
+    """Return a memoized permission check (:func:`permits`) for one grant, to avoid hashing it on each call."""
     return lru_cache(maxsize=1 << 10)(partial(permits, grant))
 
 
@@ -124,7 +124,7 @@ class Authorizer:
     # The guard
 
     def hold(self, holder: Holder) -> None:
-        """Register a process that starts to communicate."""
+        """Notify the ``on_hold`` callbacks that a process has started to use its credential."""
         for reported in self.on_hold:
             reported(holder)
 
@@ -148,7 +148,7 @@ class Authorizer:
         return Verdict(Reason.NOT_ANSWERED.value, self._config.verify_cpu)
 
     def present(self, credential: Any, need: Need, message: Any) -> Capability | None:
-        """Return the capability that the caller presents with ``message``."""
+        """Select the caller's capability to send with ``message``, preferring one that covers ``need``."""
         fitting: Capability | None = credential.fitting(need, message)
         return fitting
 
@@ -219,7 +219,7 @@ class Authorizer:
         return Verdict("", cpu_ns)
 
     def _from_ns(self, capability: Capability) -> int:
-        """Return when a cached verification starts to be valid; needed because a clock can be set back."""
+        """Return the earliest clock time at which a cached verification is valid (a clock can be set back)."""
         starts_ns = max(link.grant.not_before_ns for link in capability.chain)
         return starts_ns - self._config.skew if starts_ns else _LONG_AGO_NS
 

@@ -8,7 +8,7 @@ from feitian_sim.kernel import Duration, StrictModel, written
 
 
 class ZhongkuiConfig(StrictModel):
-    """Keys and capabilities."""
+    """Settings of the authorization service: its servers, key and capability lifetimes, and CPU costs."""
 
     servers: int = Field(
         default=3,

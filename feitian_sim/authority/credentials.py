@@ -38,10 +38,10 @@ MODULE_PERMISSIONS = ("call", "create", "delegate", "delete", "list", "read", "w
 
 
 class Credential:
-    """A subject, its key and its capabilities; the first matching capability is presented.
+    """The identity (subject), key pair and capabilities that a process uses to authorize its calls.
 
-    ``make`` returns the key and the initial capabilities, which expire at ``expires_ns``. It is called lazily, since most
-    processes of a large cell never communicate, and signing is slow.
+    A call carries the first matching capability. ``make`` returns the key and the initial capabilities, which expire at
+    ``expires_ns``. It is called lazily: signing is slow, and most processes of a large cluster never communicate.
     """
 
     def __init__(self, subject: str, expires_ns: int, make: Callable[[], tuple[KeyPair, tuple[Capability, ...]]]) -> None:
@@ -140,18 +140,19 @@ class CredentialIssuer:
         lifetime_ns: int | None = None,
         cell: str = CELL,
     ) -> Capability:
-        """A root capability valid from time 0, signed with the first key."""
+        """Issue a root (non-delegated) capability valid from time 0, signed with the initial signing key."""
         lifetime_ns = self._config.lifetime if lifetime_ns is None else lifetime_ns
         return self.granted(subject, Grant.of(resources, permissions, 0, lifetime_ns), cell)
 
     def granted(self, subject: str, grant: Grant, cell: str = CELL) -> Capability:
-        """A capability with any grant, signed with the first key."""
+        """Issue a capability with an arbitrary ``grant``, signed with the authority's initial signing key."""
         return self._signed(self._next_serial(), subject, grant, 0, self.signing, cell)
 
     def delegated(self, above: Capability, signer: str, subject: str, grant: Grant) -> Capability:
-        """Derive a capability for ``subject`` from ``above``, signed with the key of ``signer``.
+        """Derive a capability for ``subject`` from the parent capability ``above``, signed with the key of ``signer``.
 
-        The delegation is not validated. The signature is emitted as a fact, so checkers can tell it from a forgery.
+        The delegation is not validated. The signature is emitted as a fact, so checkers can distinguish it from a
+        forgery.
         """
         key = self.key_of(signer)
         return self._reported(
@@ -180,7 +181,7 @@ class CredentialIssuer:
     # Initial credentials
 
     def module(self, role: str, machine: str) -> Credential:
-        """Return the credential of a module on a machine, which stays the same across restarts."""
+        """Return the credential of a platform service process on a machine; it is unchanged by restarts."""
         return self._credential(f"module:{role}@{machine}", (*MODULE_RESOURCES, *self._more), MODULE_PERMISSIONS)
 
     def user(self, name: str) -> Credential:
@@ -188,10 +189,10 @@ class CredentialIssuer:
         return self._credential(f"user:{name}", (*USER_RESOURCES, *self._more), USER_PERMISSIONS)
 
     def operator(self) -> Credential:
-        """The credential of the cell's operator.
+        """Return the credential of the cluster's operator.
 
-        It permits key rotation, revocation, adding and removing machines, rollouts (with Dayu), and draining hosts of
-        instances, databases or routers (with ECS).
+        It permits key rotation, revocation, adding and removing machines, and rollouts (with Dayu). With ECS, it also
+        permits draining VMs, databases or routers from their hosts.
         """
         resources = ("fuxi://cell/.machines", "nuwa://cell/.servers", "pangu://cell/.servers", "zhongkui://cell/**")
         return self._credential("operator", (*resources, *self._administered), ("admin",))

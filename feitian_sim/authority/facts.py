@@ -48,7 +48,7 @@ class Issued(Fact):
 
 @fact("zhongkui.renewal_due", canonical=False, detail=True)
 class RenewalDue(Fact):
-    """An inspection found a live process overdue for renewal. ``retry_ns``: the maximum retry interval."""
+    """A periodic check found a live process overdue for capability renewal. ``retry_ns``: max retry delay."""
 
     machine: str
     subject: str
@@ -81,14 +81,14 @@ class Revoked(Fact):
 
 @fact("zhongkui.key_founded", canonical=False, detail=True)
 class KeyFounded(Fact):
-    """The key with which the authority signed before time 0."""
+    """Announces the authority's initial signing key, which was already in use before time 0."""
 
     key: str
 
 
 @fact("zhongkui.key_proposed", canonical=False, detail=True)
 class KeyProposed(Fact):
-    """An authority asked Nuwa to store a new key that replaces the key ``before``.
+    """An authority server requested that Nuwa store a new signing key, replacing the key ``before``.
 
     ``version`` is the version of the update that announces the new key.
     """
@@ -137,9 +137,10 @@ class CapabilitySigned(Fact):
 
 @fact("zhongkui.change", canonical=False, detail=True)
 class ChangeProposed(Fact):
-    """An authority requests that Nuwa store a change, or has learned that it is stored (``is_kept``).
+    """An authority server proposed a revocation or key rotation to Nuwa, or learned that it is stored (``is_kept``).
 
-    The change revokes a ``subject`` or a ``serial``, or replaces a ``key``. Updates from ``version`` on contain it.
+    The change revokes a ``subject`` or a ``serial``, or replaces a ``key``. It is part of all updates from ``version``
+    on.
     """
 
     version: int

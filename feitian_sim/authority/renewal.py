@@ -1,7 +1,7 @@
-"""Renewal: every process renews its capabilities before they expire, and retries until it succeeds.
+"""Capability renewal: every process renews its capabilities before they expire, and retries until it succeeds.
 
-A subject only has to prove that it holds its key, so a process that was down for longer than their lifetime recovers
-unaided. The renewal time is jittered per subject, so that capabilities issued together are not renewed together.
+Renewal requires only proof of key ownership, so a process recovers unaided even if its capabilities expired while it was
+down. The renewal time is jittered per subject, so that capabilities issued together are not renewed together.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class Renewals:
                 self._holders.append((holder, holder.credential))
 
     def emit_due(self) -> None:
-        """Emit, for checkers, which live processes are overdue with their renewal."""
+        """Emit a ``RenewalDue`` fact, for invariants, for each live process whose capability renewal is overdue."""
         self._holders = [entry for entry in self._holders if entry[0].alive]
         retry_ns = self.deadline_ns + self.pause_ns
         for endpoint, credential in self._holders:

@@ -1,4 +1,4 @@
-"""State of the authority that survives its servers: its keys and revocations, kept in Nuwa as one small file."""
+"""The authority's durable state: its keys and revocations, stored in Nuwa as one small file."""
 
 from __future__ import annotations
 

@@ -1,10 +1,9 @@
-"""The trust agent of a machine: receives the keys and revocations by which its servers verify capabilities.
+"""The trust agent of a machine: receives the keys and revocations that local servers use to verify capabilities.
 
-The authority pushes every change. The agent also pulls: at start, because the authority does not retry for ever while the
-machine is down; and when a local server is shown an unknown key. A machine that missed a new key would otherwise reject
-the next update, which comes with a capability signed by that key. Such a machine also rejects Nuwa's notification of a
-new authority, so an agent that gets no reply by service name queries each server. The agent's state survives a restart on
-its disk.
+The authority pushes every change, but does not retry for ever, so the agent also pulls at startup. It also pulls when a
+local server sees an unknown key: a machine that missed a new key would reject the next push, whose capability is signed
+with that key. Such a machine also rejects Nuwa's notice of a new authority leader, so if a call by service name gets no
+reply, the agent queries each authority server. The agent's state is on disk and survives restarts.
 """
 
 from __future__ import annotations

@@ -15,7 +15,7 @@ from feitian_sim.runtime.cell_context import CellContext
 
 
 class AuthorityCell:
-    """The authority of one cell."""
+    """Zhongkui's deployment in one cluster: the authority servers, and a trust agent on every machine."""
 
     def __init__(self, context: CellContext, config: ZhongkuiConfig) -> None:
         sim, kuafu, datacenter = context.sim, context.kuafu, context.datacenter

@@ -1,7 +1,7 @@
-"""All oracles of one run: they subscribe to its facts and do not change it.
+"""Runs the invariants (test oracles) of one simulation run; they observe its facts without affecting it.
 
-The invariants stop the run at the first violation. At the end of the run they do their final checks, and the histories of
-clients are checked against reference models.
+The invariants stop the run at the first violation. At the end of the run they do their final checks, and client histories
+are checked against reference models.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class Checker:
 
     @property
     def evaluated(self) -> Mapping[str, int]:
-        """Number of evaluations of each enabled invariant; optional ones that were never evaluated are omitted."""
+        """Evaluation count per enabled invariant, omitting unevaluated ones that the scenario need not trigger."""
         evaluating = [invariant for invariant in self.invariants if invariant.is_evaluating]
         return {
             invariant.id: invariant.evaluated
@@ -65,7 +65,7 @@ class Checker:
         }
 
     def evaluated_under(self, fault_kinds: Collection[str]) -> dict[str, int]:
-        """As :attr:`evaluated`; also omits unevaluated invariants that none of these fault kinds can trigger."""
+        """Return :attr:`evaluated` without the unevaluated invariants that need a fault not in ``fault_kinds``."""
         idle = [
             invariant.id
             for invariant in self.invariants
@@ -75,7 +75,7 @@ class Checker:
 
     @property
     def applicable(self) -> Mapping[str, int]:
-        """Number of evaluations of each enabled invariant, optional ones included."""
+        """Evaluation count per enabled invariant, including those that the scenario need not trigger."""
         return {invariant.id: invariant.evaluated for invariant in self.invariants if invariant.is_evaluating}
 
     def _must_evaluate(self, invariant: Invariant) -> bool:

@@ -1,4 +1,4 @@
-"""The ``check`` section of a scenario: its invariants, the faults that it must survive, and its recovery."""
+"""The ``check`` section of a scenario: invariants to check, faults to survive, and recovery deadlines."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ class LivenessConfig(StrictModel):
 
 
 class EndEarlyConfig(StrictModel):
-    """Conditions for ending a run early in the liveness phase, once all invariants have been evaluated."""
+    """Conditions for ending a run early after faults are healed, once all invariants have been evaluated."""
 
     quiet: Duration = Field(
         gt=0,

@@ -41,7 +41,7 @@ _STANDARD_LIBRARY = os.path.dirname(os.__file__)
 
 
 class DeterminismGuard(Invariant):
-    """G7: determinism."""
+    """G7: simulated code never reads the host's clock or unseeded randomness."""
 
     id = "G7"
     name = "sim.determinism"
@@ -49,7 +49,7 @@ class DeterminismGuard(Invariant):
 
     @contextmanager
     def watching(self, now: Callable[[], int]) -> Iterator[None]:
-        """Guard the functions while the block runs, and restore them afterwards; ``now()`` is the simulated time."""
+        """Make host clock and random functions fail inside the block; ``now()`` returns the simulated time."""
         if not self.is_evaluating:
             yield
             return
@@ -89,7 +89,7 @@ def _is_library(module: str, file: str) -> bool:
 
 @lru_cache(maxsize=1)
 def _places() -> tuple[tuple[Any, str, str, Any], ...]:
-    """Return every binding of a guarded function, in its own module and in the platform's modules."""
+    """Find every name bound to a host clock or random function, in its own module or in simulator modules."""
     found: list[tuple[Any, str, str, Any]] = []
     # Compared by identity, not by hash: no two of them are the same object.
     doors: list[tuple[str, Any]] = []

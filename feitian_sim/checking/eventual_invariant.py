@@ -61,7 +61,7 @@ class Core(Invariant):
 
     @property
     def is_missing_data(self) -> bool:
-        """Whether disk damage, which is beyond the fault budget, has left a chunk with no reachable good copy."""
+        """Whether injected disk damage (outside the fault budget) left a chunk with no reachable good copy."""
         return any(self._is_unreadable.values())
 
     @on("runtime.role_status")
@@ -72,31 +72,31 @@ class Core(Invariant):
             self._recoverable.note_core(fact.role, len(fact.installed.split()), len(self.among(fact.installed)))
 
     def among(self, machines: str) -> list[str]:
-        """Return the names in the space-separated ``machines`` that belong to the core."""
+        """Return the names in the space-separated ``machines`` that are in the healed machine set (the core)."""
         return [machine for machine in machines.split() if machine in self.machines]
 
     def running(self, role: str) -> list[str]:
-        """The machines of the core on which a role runs."""
+        """Return the healed machines (the core) on which ``role`` is running."""
         return self.among(self.roles[role].running) if role in self.roles else []
 
     def can_lead(self, *roles: str) -> bool:
-        """Whether every given role runs on a core machine; roles that are not deployed are ignored."""
+        """Whether every given role runs on a healed machine; roles that are not deployed are ignored."""
         return all(self.running(role) for role in roles if role in self.roles)
 
     def has_racks(self, count: int) -> bool:
-        """Whether chunk servers of the core run in at least ``count`` racks."""
+        """Whether the healed machines that run chunk servers span at least ``count`` racks."""
         return len({machine.partition("/")[0] for machine in self.running("pangu.chunkserver")}) >= count
 
     @property
     def is_healthy(self) -> bool:
-        """Whether a majority of each replicated log runs in the core, with its disks; liveness requires this."""
+        """Whether each replicated log has a majority running on healed machines, with their disks intact."""
         quorums = [role for role in self.roles.values() if role.is_quorum]
         have_majorities = all(2 * len(self.running(role.role)) > len(role.installed.split()) for role in quorums)
         return have_majorities and not self._recoverable.rejection_reason()
 
 
 class EventualInvariant(Invariant, ABC):
-    """A liveness invariant whose conditions must not stay pending for the whole bound."""
+    """Base class of liveness invariants: each pending condition must be met within the time bound."""
 
     when: ClassVar[When] = "liveness"
 

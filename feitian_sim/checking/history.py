@@ -71,7 +71,7 @@ class Operation:
 
 
 class Group(NamedTuple):
-    """Keys that are checked together, in order of their first use, and their operations in order of call."""
+    """Keys that must be checked together (in first-use order), and their operations (in call order)."""
 
     keys: tuple[str, ...]
     operations: tuple[Operation, ...]

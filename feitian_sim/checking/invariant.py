@@ -112,7 +112,7 @@ class Invariant:
         """Do the checks that are possible only at the end of the run."""
 
     def settled(self, now_ns: int) -> bool:
-        """Whether this invariant allows the run to end early in the liveness phase.
+        """Whether this invariant allows the run to end early once the faults have been healed.
 
         Safety invariants always do. Liveness invariants wait for their time bound, unless all their conditions are
         already met.

@@ -50,9 +50,9 @@ BUDGET_STEPS = 2_000_000
 class Verdict:
     """The linearizability verdict for a key or a group of keys; ``steps`` counts the model steps taken.
 
-    ``order`` is the longest valid order found. For a legal history it contains all operations, unless the zone check gave
-    the verdict and the search for an order ran out of budget. ``failed`` is the operation whose return the search could
-    not get past, either in any order (illegal) or within the budget (unknown).
+    ``order`` is the longest valid operation order found. It is complete for a legal history, unless the zone algorithm
+    gave the verdict and the search ran out of steps. ``failed`` is the operation that the search could not linearize,
+    either in any order (verdict ``illegal``) or within the step budget (verdict ``unknown``).
     """
 
     verdict: Literal["legal", "illegal", "unknown"]
@@ -78,7 +78,7 @@ def check(operations: Sequence[Operation], model: Model, budget_steps: int = BUD
 
 
 def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: int) -> Verdict | None:
-    """Decide a register's history with the zone algorithm; return None if the algorithm does not apply.
+    """Check a register's history with the Gibbons-Korach zone algorithm; return None if it does not apply.
 
     The backtracking search is used only to find the longest valid order.
     """
@@ -110,7 +110,7 @@ def _entry(operation: Operation, model: Model) -> _Entry:
 def check_all(
     history: History, model_of_key: Callable[[str], Deterministic], budget_steps: int = BUDGET_STEPS
 ) -> list[Verdict]:
-    """Check a whole history: one verdict per key or group of keys, in order of first use; each has its own budget."""
+    """Check a history; return a verdict per key or key group, in first-use order. Each gets ``budget_steps``."""
     return [_check_group(group, model_of_key, budget_steps) for group in history.groups()]
 
 
@@ -153,7 +153,7 @@ def _evaluate(entries: list[_Entry], model: Model, budget_steps: int) -> Verdict
 
 
 class _Move(NamedTuple):
-    """An operation that was ordered, and the state to restore on backtracking."""
+    """One search step: the operation that was linearized, and the state to restore on backtracking."""
 
     #: A place in the list for a known operation, a number from ``_Search.maybes`` on for an unknown one.
     place: int
@@ -166,7 +166,7 @@ class _Move(NamedTuple):
 class _Search:
     """Iterative depth-first search for a linearization.
 
-    In the linked list of events, index i is the call of known operation i, and index n + i is its return.
+    With n successful ("known") operations, event i in the linked list is the call of operation i, and n + i its return.
     """
 
     def __init__(self, known: list[_Entry], maybe: list[_Entry], model: Model, budget_steps: int) -> None:
@@ -215,7 +215,7 @@ class _Search:
         return rank, following, preceding
 
     def run(self) -> Verdict:
-        """Search until all known operations are ordered, no choice is left, or the budget is used up."""
+        """Search until all successful operations are linearized, no choice is left, or the step budget runs out."""
         resume = self.head
         while True:
             fresh = True
@@ -237,7 +237,7 @@ class _Search:
                 return self._failure("illegal")
 
     def _is_fresh(self) -> bool:
-        """Whether this search state was not yet tried with the same unknown operations, or a subset of them."""
+        """Whether this search state is new: not yet tried with these unknown-outcome operations or a subset."""
         happened = self.happened
         tried = self.seen.setdefault((self.first, self.mask, self.state), [])
         if any(less & happened == less for less in tried):
@@ -264,7 +264,7 @@ class _Search:
             self.furthest, self.failed, self.longest = reached, place - self.count, self.moves[:]
 
     def _observe(self) -> None:
-        """Order all operations that are legal now and change no state, up to the next return."""
+        """Linearize all read-only operations that are legal now and were called before the next return event."""
         following, known, count, state = self.next, self.known, self.count, self.state
         place = following[self.head]
         while place < count:
@@ -279,7 +279,7 @@ class _Search:
             place = after
 
     def _advance(self, resume: int) -> bool:
-        """Order the next legal operation after ``resume`` that changes the state; False if there is none."""
+        """Linearize the next legal state-changing operation after index ``resume``; False if there is none."""
         following, known, count, state = self.next, self.known, self.count, self.state
         certain = resume < self.maybes
         place = following[resume if certain else self.head]
@@ -316,11 +316,11 @@ class _Search:
         return False
 
     def _is_free(self, before: tuple[int, ...]) -> bool:
-        """Whether all the known operations in ``before`` are already linearized."""
+        """Whether all the predecessor operations listed in ``before`` are already linearized."""
         return not before or all(place < self.first or self.mask >> place - self.first & 1 for place in before)
 
     def _lift(self, place: int, after: State) -> None:
-        """Linearize a known operation, and unlink its call and return events from the list."""
+        """Linearize a successful operation, and unlink its call and return events from the event list."""
         following, previous = self.next, self.previous
         self.moves.append(_Move(place, self.known[place].observes, self.state, self.first, self.mask))
         for entry in (place, place + self.count):

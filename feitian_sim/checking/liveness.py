@@ -15,7 +15,7 @@ from feitian_sim.checking.memberships import KnowsMembers
 
 
 class Recoverable(KnowsMembers):
-    """Tracks disk losses to tell other invariants whether the replicated groups can still recover."""
+    """Tracks disk losses, so that other invariants know whether the Paxos groups can still recover."""
 
     id = "recoverable"
     name = "check.core-recoverable"
@@ -30,7 +30,7 @@ class Recoverable(KnowsMembers):
         self._outside: dict[str, str] = {}
 
     def note_core(self, role: str, members: int, in_core: int) -> None:
-        """Record how many members of a group are in the core; a replacement member may be outside the core."""
+        """Record whether most members of a Paxos group are on healed machines; replacements may be elsewhere."""
         self._outside[role] = "" if 2 * in_core > members else f"{in_core} of {members} of {role} are in the core"
 
     @on("replog.members")
@@ -43,7 +43,7 @@ class Recoverable(KnowsMembers):
         self._blank.setdefault(fact.group, {})[fact.member] = None
 
     def rejection_reason(self) -> str:
-        """Why some group cannot recover; empty when all can."""
+        """Return why some Paxos group cannot recover; empty if all can."""
         for group, blank in self._blank.items():
             members, lost = len(self.members_for(group)), self.members_for(group).intersection(blank)
             if 2 * (members - len(lost)) <= members:
@@ -56,7 +56,7 @@ class Recoverable(KnowsMembers):
 
 
 class AnsweredAgain(Invariant):
-    """Base class that checks that a service's operations succeed again once the core is healthy."""
+    """Base class that checks that a service's operations succeed again after the faults are healed."""
 
     when: ClassVar[When] = "liveness"
     #: The service whose histories it checks.
@@ -96,7 +96,7 @@ class AnsweredAgain(Invariant):
             self.violate(now_ns, f"{text}: {fact.result}")
 
     def settled(self, now_ns: int) -> bool:
-        """Whether an operation started in the healthy core has succeeded, and none is open."""
+        """Whether an operation started after the faults were healed has succeeded, and none is still pending."""
         return self._is_served and not self._open
 
     def at_end(self, now_ns: int) -> None:

@@ -7,7 +7,7 @@ from feitian_sim.checking.invariant import Invariant, on
 
 
 class KnowsMembers(Invariant):
-    """Base class of invariants that need the members of each group."""
+    """Base class of invariants that need the membership history of each Paxos group."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -29,5 +29,5 @@ class KnowsMembers(Invariant):
 
 
 def members_in(fact: protocols.MembersChanged) -> frozenset[int]:
-    """The members that a fact ``replog.members_changed`` names."""
+    """Parse the set of member ids from a ``replog.members_changed`` fact."""
     return frozenset(map(int, fact.members.split(",")))

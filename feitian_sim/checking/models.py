@@ -193,7 +193,7 @@ class Together(Deterministic):
         return tuple(model.initial() for model in self._models.values())
 
     def apply(self, state: tuple[State, ...], op: str, argument: tuple[Part, ...]) -> tuple[object, State]:
-        """Apply all parts in order; if a part is rejected, return its error code and the unchanged state."""
+        """Apply a multi-key operation key by key; on a rejection, return its error code and the original state."""
         results: list[object] = []
         after = list(state)
         for key, part, detail in argument:
@@ -224,7 +224,7 @@ class Together(Deterministic):
         return True, tuple(after)
 
     def _rejects(self, state: tuple[State, ...], argument: tuple[Part, ...], rejection: Rejection) -> bool:
-        """Whether a part may return this error code after the parts before it have succeeded."""
+        """Whether some sub-operation may return this error code after the ones before it have succeeded."""
         after = list(state)
         for key, part, detail in argument:
             place = self._places[key]

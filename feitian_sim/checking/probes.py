@@ -58,13 +58,13 @@ class _Seen:
 
 
 class _Duel:
-    """Whether two members of a group consider themselves leader at the same time."""
+    """Detects two members of a Paxos group that consider themselves leader at the same time."""
 
     def __init__(self) -> None:
         self._leading: dict[tuple[str, int], int] = {}
 
     def elected(self, fact: Any) -> bool:
-        """Record a new leader; return whether another member of its group still acts as leader."""
+        """Record a new leader; return whether another member of its Paxos group still acts as leader."""
         others = [leader for leader in self._leading if leader[0] == fact.group and leader[1] != fact.member]
         self._leading[fact.group, fact.member] = fact.ballot
         return bool(others)
@@ -99,7 +99,7 @@ class _Changes:
         return self._watches.pop((fact.owner, fact.number), self._elections) < self._elections
 
     def invoked(self, fact: Any) -> bool:
-        """Record the start of a fresh read or a write."""
+        """Record the start of a linearizable ("fresh") read or of a write."""
         if fact.op == "fresh":
             self._reads[fact.client, fact.number] = self._elections
         elif fact.op in _WRITES:
@@ -107,13 +107,13 @@ class _Changes:
         return False
 
     def returned(self, fact: Any) -> bool:
-        """Whether the operation is a successful fresh read that was invoked under an earlier leader."""
+        """Whether the operation is a successful linearizable read that was invoked under an earlier leader."""
         key = (fact.client, fact.number)
         self._writes.pop(key, None)
         return self._reads.pop(key, self._elections) < self._elections and fact.outcome == "ok"
 
     def installed(self, fact: Any) -> bool:
-        """Whether a snapshot of another member was installed while clients wrote."""
+        """Whether a member installed a peer's snapshot while client writes were in flight."""
         return bool(fact.installed and self._writes)
 
 
@@ -134,7 +134,7 @@ class _Keys:
 
 
 class _Writers:
-    """Tracks the first chunk to which each piece of content was sent."""
+    """Tracks the first chunk to which each write's data was sent, to detect retries on another chunk."""
 
     def __init__(self) -> None:
         self._chunks: dict[str, int] = {}
@@ -174,7 +174,7 @@ class _Orders:
 
 
 def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
-    """Name, kind of fact and predicate of each probe. The predicates keep state for one run."""
+    """Return (name, fact kind, predicate) for each coverage probe. The predicates keep state for one run."""
     duel, changes, keys = _Duel(), _Changes(), _Keys()
     leaders = _Seen(lambda fact: fact.group)
     writers, logs = _Writers(), _Owners(lambda fact: str(fact.writer))
@@ -258,7 +258,7 @@ def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
 
 
 class Probes:
-    """Counts how often each probe is hit in a run."""
+    """Counts how often each coverage probe is hit in a run."""
 
     def __init__(self, facts: FactBus, parts: Collection[str]) -> None:
         self._counts: dict[str, int] = {}
@@ -284,5 +284,5 @@ class Probes:
 
     @property
     def counts(self) -> Mapping[str, int]:
-        """How often each probe was hit."""
+        """How often each coverage probe was hit."""
         return self._counts

@@ -37,11 +37,11 @@ class Span(NamedTuple):
 
 
 def spans_of(operations: Iterable[Operation], initial: Hashable) -> list[Span] | None:
-    """Return the spans of a register's reads and writes, or None if the zone algorithm does not apply.
+    """Return the call-to-return spans of a register's operations, or None if the zone algorithm does not apply.
 
-    The algorithm does not apply if there are operations other than "get" and "write", if a value is written twice or the
-    initial value is written, or if a client returns and calls again at an instant at which another client also has an
-    event.
+    The algorithm requires that all operations are "get" or "write", and that written values are unique and differ from
+    the initial value. It also does not apply if a client's return, its next call and another client's event all have the
+    same timestamp.
     """
     taking = [operation for operation in operations if operation.outcome != "fail"]
     if any(operation.op not in ("get", "write") for operation in taking):
@@ -106,7 +106,7 @@ def first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:
 
 
 def _explained(spans: Sequence[Span], initial: Hashable, until: int) -> bool:
-    """Whether the history up to rank ``until`` is linearizable; operations still open count as unknown."""
+    """Whether the history up to event index ``until`` is linearizable; pending calls count as unknown."""
     #: By value: the call of its write and its return. The initial value was written before all.
     written: dict[Hashable, tuple[int, int]] = {initial: (-2, -1)}
     for span in spans:
@@ -127,7 +127,7 @@ def _explained(spans: Sequence[Span], initial: Hashable, until: int) -> bool:
 
 
 def _contained(forward: list[tuple[int, int]], backward: list[tuple[int, int]]) -> bool:
-    """Whether a forward zone contains a backward one. Both are sorted; the forward ones do not overlap."""
+    """Whether any ``forward`` interval contains a ``backward`` one. Both are sorted; ``forward`` is disjoint."""
     place = 0
     for start, end in backward:
         while place < len(forward) and forward[place][1] < start:

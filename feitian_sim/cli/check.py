@@ -31,7 +31,7 @@ _LINES = 8
 
 @dataclass(frozen=True, slots=True)
 class _Checked:
-    """Result of one scenario: the search, its shrunk failures, and the seeds that were not repeatable."""
+    """Result of checking one scenario: the seed search, its minimized failures, and nondeterministic seeds."""
 
     arena: TrialGenerator
     found: Hunt
@@ -40,7 +40,7 @@ class _Checked:
 
     @property
     def failed(self) -> bool:
-        """Whether an invariant was violated or never evaluated in many seeds, or a seed was not repeatable."""
+        """Whether an invariant was violated or (despite enough seeds) never evaluated, or a rerun diverged."""
         return bool(self.found.failed or self.leaks or _unevaluated(self.found))
 
 

@@ -1,4 +1,4 @@
-"""``feitian compare``: compares variants of a scenario under the same random draws, in a table and figures."""
+"""``feitian compare``: compares scenario variants on the same random numbers, in a table and figures."""
 
 from __future__ import annotations
 

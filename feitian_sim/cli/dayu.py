@@ -184,7 +184,7 @@ def apply_command(
 
 
 def _requested() -> str:
-    """Prompt the operator for an answer at the open gate."""
+    """Prompt the operator for a decision at the approval gate where the rollout is waiting."""
     return str(click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go"))
 
 
@@ -193,7 +193,7 @@ def _requested() -> str:
 @_of_scenario
 @_output
 def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool) -> None:
-    """Show what is stored in the rollout folder of FILE, or in DIR: rollouts, answers, and the open gate."""
+    """Show the stored state of FILE's rollout, or of DIR: rollouts, operator answers, and the pending gate."""
     from feitian_sim.experiments.rollouts.rollout import Source, kept_at
 
     source = Source(file, overrides, data, output)
@@ -212,7 +212,7 @@ def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, ou
 def rollback_command(
     file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool, quiet: bool, no_figures: bool
 ) -> ExitCode:
-    """Answer the open gate of FILE with a rollback.
+    """Roll back the rollout of FILE from the approval gate where it is waiting.
 
     If the run has ended, it continues with a rollout of the previous versions.
     """
@@ -234,7 +234,7 @@ def serve_command(
     file: Path, port: int, no_open: bool, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool,
     quiet: bool, no_figures: bool,
 ) -> None:  # fmt: skip
-    """Show the rollout of FILE at its open gate on a page, with buttons for the answers, until Ctrl-C.
+    """Serve a web page with buttons to decide the pending approval gate of FILE's rollout, until Ctrl-C.
 
     Only this computer can reach the page, and it requires the token that is printed here. The answers are stored in the
     rollout folder, as those of `feitian dayu apply --step` are: the two can be mixed.
@@ -275,7 +275,7 @@ def _render(no_figures: bool) -> Callable[[Path], list[Path]] | None:
 
 
 def _answered(found: Steered, source: Source, as_json: bool) -> ExitCode:
-    """Print a rollout and its run. The expectations of the scenario count only when all gates are passed."""
+    """Print a rollout; if no approval gate is pending, also report the run's summary and expectations."""
     done = found.experiment if found.kept.gate is None else None
     for warning in done.warnings if done is not None else ():
         click.echo(f"warning: {warning}", err=True)
@@ -304,7 +304,7 @@ def _document(found: Steered) -> dict[str, Any]:
 
 
 def _print_rollout(found: Steered, source: Source) -> int:
-    """Print the rollouts of a folder and its open gate; returns the number of lines."""
+    """Print the stored rollouts and any pending approval gate; return the number of lines printed."""
     kept = found.kept
     rows: list[tuple[str, ...]] = []
     for rollout in kept.rollouts:
@@ -329,7 +329,7 @@ def _print_rollout(found: Steered, source: Source) -> int:
 
 
 def _again(source: Source) -> str:
-    """The command that continues a rollout."""
+    """Return the shell command that resumes a rollout."""
     if source.file.is_dir():
         return "feitian dayu apply FILE"
     given = ["-o", str(source.output)] if source.output != Path("results") else []

@@ -40,11 +40,11 @@ def durability_command(
     method: str | None, seed: int | None, runs: int | None, output: Path, data: Path | None, no_figures: bool,
     as_json: bool, quiet: bool,
 ) -> ExitCode:  # fmt: skip
-    """Simulate the data of FILE through years of its faults, for every variant under the same failures.
+    """Simulate years of faults on the dataset of FILE, with the same failures for every variant.
 
-    Losses are estimated by plain simulation, by counting and by failure biasing. A result is rejected if its effective
-    sample is below 100, or if the methods contradict each other. Intervals are of 95 %. The exit code is 1 when no
-    variant reaches the target, 2 when no variant has an answer, and 4 when some have none.
+    Data loss is estimated by plain simulation, by counting and by failure biasing. A result is rejected if its effective
+    sample size is below 100, or if the methods disagree. Confidence intervals are 95 %. The exit code is 1 when no
+    variant reaches the target, 2 when no variant has an accepted estimate, and 4 when only some have one.
     """
     from feitian_sim.experiments.durability.study import Options, study
     from feitian_sim.experiments.results.signals import interruptible

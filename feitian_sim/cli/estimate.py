@@ -17,10 +17,10 @@ from feitian_sim.cli.output import number, print_json, print_table, quantity
 @click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], data: Path | None, as_json: bool) -> None:
-    """Estimate roughly how much processor time and memory running FILE takes.
+    """Estimate roughly how much CPU time and memory running FILE takes.
 
-    A pilot run simulates the beginning for about ten seconds. The rest is extrapolated from its rate and from the number
-    of repairs, so the estimate can be far off if the load changes later. A short run is measured as a whole.
+    A pilot run simulates the start of the scenario for about ten seconds. The rest is extrapolated from its rate and the
+    number of repairs, so the estimate can be far off if the load changes later. A short run is measured as a whole.
     """
     from feitian_sim.experiments.estimate.estimate import estimate
     from feitian_sim.experiments.studies.study import axes_of, points_of

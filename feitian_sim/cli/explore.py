@@ -1,4 +1,4 @@
-"""``feitian explore``: writes the console of a run as one HTML file, and opens it."""
+"""``feitian explore``: writes an interactive viewer for a run as one HTML file, and opens it."""
 
 from __future__ import annotations
 

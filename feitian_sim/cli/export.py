@@ -52,8 +52,8 @@ def perfetto_command(
 ) -> None:
     """Write a run from the results folder DIR as a trace that ui.perfetto.dev opens.
 
-    Machines and their processes are tracks, calls are flows from caller to server, and the plots are counters. Faults,
-    requests and facts are there too. A run keeps no calls, so it is repeated, which takes a little longer than it did.
+    Machines and their processes are tracks, RPCs are flows from caller to server, and the plots are counters. Faults,
+    requests and facts are included. Results store no RPCs, so the run is repeated, which is a little slower than before.
     """
     from feitian_sim.cli.output import print_json
     from feitian_sim.cli.progress import shown_progress

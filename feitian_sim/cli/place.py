@@ -1,4 +1,4 @@
-"""``feitian place``: surveys the layouts of placement policies without a simulation."""
+"""``feitian place``: compares the data layouts of placement policies without a simulation."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ if TYPE_CHECKING:
 def place_command(
     file: Path, settings: tuple[str, ...], varied: tuple[str, ...], seed: int | None, data: Path | None, as_json: bool
 ) -> ExitCode:
-    """Place the dataset of FILE by each policy (those of its sweep, or those given) and compare the layouts.
+    """Place the dataset of FILE with each placement policy (from its sweep or the options) and compare the layouts.
 
-    It names the cheapest and the safest policy. The table has usable capacity and cost with full disks; balance,
-    copysets and expected losses when servers or racks fail, at the fill of the dataset; and the data moved when the
-    cluster grows. Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a number. The exit
-    code is 4 when some policies could not place the dataset.
+    The output names the cheapest and the safest policy. The table shows usable capacity and cost with full disks, and the
+    data moved when the cluster grows. For the actual dataset size, it shows balance, copysets, and expected losses when
+    servers or racks fail. Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a number. The exit code
+    is 4 when some policies could not place the dataset.
     """
     from feitian_sim.experiments.studies.place import ineffective_axes, placed
     from feitian_sim.experiments.studies.study import axes_of

@@ -1,4 +1,4 @@
-"""Progress on stderr: a bar on a terminal, otherwise a line from time to time, nothing with --quiet."""
+"""Progress display on stderr: a bar on a terminal, periodic lines otherwise, nothing with --quiet."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def shown_progress(quiet: bool) -> Iterator[Listener | None]:
 
 @contextmanager
 def run_progress_listener(quiet: bool) -> Iterator[Callable[[StudyProgress], None] | None]:
-    """A listener that shows the finished runs of a study: a bar on a terminal, otherwise a line for each run."""
+    """Yield a listener that shows a sweep's finished runs: a bar on a terminal, otherwise a line per run."""
     if quiet:
         yield None
     elif sys.stderr.isatty():

@@ -1,4 +1,4 @@
-"""``feitian list``, ``explain`` and ``schema``: the reference, generated from the models."""
+"""``feitian list``, ``explain`` and ``schema``: reference documentation generated from config models."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``feitian report``: draws the figures and the page of existing results."""
+"""``feitian report``: draws the figures and the HTML report of existing results."""
 
 from __future__ import annotations
 

@@ -94,7 +94,7 @@ def _dropping(file: Path, overrides: tuple[str, ...], data: Path | None) -> list
 
 
 def draw(folder: Path) -> list[Path]:
-    """Draw the figures and the page of a results folder."""
+    """Write the figures and the HTML report of a results folder."""
     # Drawing needs matplotlib, whose import takes a second, so it is imported after the simulation.
     from feitian_sim.report import report
 

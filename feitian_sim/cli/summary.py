@@ -91,12 +91,12 @@ def shown_path(path: Path) -> str:
 
 
 def _labelled(label: str, lines: Iterable[str]) -> Lines:
-    """Lines with a label in the margin of the first."""
+    """Indent the lines, and put ``label`` in the left margin of the first one."""
     return [f"{'' if place else label:<{_MARGIN}}{line}" for place, line in enumerate(lines)]
 
 
 def _aligned(rows: Sequence[Sequence[str]], width: int | None = _WIDTH - 2) -> Lines:
-    """Rows as indented columns, cut at ``width``. The last cell of a short row does not widen its column."""
+    """Format rows as aligned, indented columns cut at ``width``; a row's last cell does not widen its column."""
     columns = max(map(len, rows), default=0)
     widths = [max((len(row[at]) for row in rows if at < len(row) - 1), default=0) for at in range(columns)]
     lines = ["  ".join(cell.ljust(size) for cell, size in zip(row, widths, strict=False)).rstrip() for row in rows]

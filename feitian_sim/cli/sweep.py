@@ -1,4 +1,4 @@
-"""``feitian sweep``: runs a scenario at all combinations of the values on its axes."""
+"""``feitian sweep``: runs a scenario with every combination of the swept parameter values."""
 
 from __future__ import annotations
 
@@ -117,7 +117,7 @@ def _which(runs: list[int]) -> str:
 
 
 def print_run_warnings(done: Swept) -> None:
-    """Print the warnings of a study's runs, merging duplicates within each sweep point."""
+    """Print the warnings of a sweep's runs, merging duplicates within each parameter combination."""
     runs: dict[tuple[str, str], list[int]] = {}
     for point, record in done.records:
         for warning in record.warnings:
@@ -127,7 +127,7 @@ def print_run_warnings(done: Swept) -> None:
 
 
 def warn_of(file: Path, options: SweepOptions) -> None:
-    """Print the warnings for all points of a study before anything is run."""
+    """Print the configuration warnings for all parameter combinations of a sweep before it runs."""
     from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
 
@@ -252,7 +252,7 @@ def _print(done: Swept) -> None:
 
 
 def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]:
-    """Return a line per expectation that lists the sweep points where it failed, with values and runs.
+    """Return a line per expectation, listing the parameter combinations where it failed, with values and runs.
 
     Failed expectations come first.
     """
@@ -280,7 +280,7 @@ def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]
 
 
 def _cell(name: str, unit: str, records: Sequence[RunRecord], verdicts: Sequence[Verdict]) -> str:
-    """Format a metric's mean at one sweep point, prefixed with the verdict of any expectations on it."""
+    """Format a metric's mean for one parameter combination, prefixed with the verdict of its expectations."""
     from feitian_sim.experiments.results.statistics import mean
 
     values = [record.metrics[name] for record in records if name in record.metrics]

@@ -24,9 +24,9 @@ if TYPE_CHECKING:
 def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: Path | None, quiet: bool) -> ExitCode:
     """Run scenarios/validation/NAME.yaml (all by default) and compare the results with published ones.
 
-    The exit code is 1 when a value is outside its tolerance, or when a known gap has closed or has widened by more than
-    the tolerance. A validation whose published trace is missing is left out, with the reason; the exit code is then 2 if
-    it was named, or if no other one ran.
+    The exit code is 1 when a value is outside its tolerance, or when a documented deviation (`known_gap`) has vanished or
+    grown by more than the tolerance. A validation whose published trace is missing is skipped, with the reason; the exit
+    code is then 2 if it was requested by name, or if no other one ran.
     """
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.shipped_scenarios import validations

@@ -1,4 +1,4 @@
-"""``feitian verify``: runs a result again and compares the digests."""
+"""``feitian verify``: repeats the runs of a results folder and compares their digests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``feitian why``: prints the chain of causes of what happened in a finished run."""
+"""``feitian why``: prints the causal chain of an event in a finished run."""
 
 from __future__ import annotations
 

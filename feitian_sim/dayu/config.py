@@ -89,7 +89,7 @@ class CareConfig(StrictModel):
 
 
 class UpgradeOrder(StrictModel):
-    """Command: roll out other versions of some modules. Downgrades are allowed."""
+    """Operator command: upgrade or downgrade some modules to the given versions."""
 
     kind: Literal["upgrade"]
     at: Duration = Field(description="When the operator issues the command, in time units; no default.")
@@ -99,7 +99,7 @@ class UpgradeOrder(StrictModel):
 
 
 class SteerOrder(StrictModel):
-    """Pauses, resumes, rolls back or stops the rollout in progress."""
+    """Operator command: pause, resume, roll back or stop the rollout in progress."""
 
     kind: Literal["pause", "resume", "rollback", "stop"]
     at: Duration = Field(description="When the operator issues the command, in time units; no default.")
@@ -109,7 +109,7 @@ DayuOrder = Annotated[UpgradeOrder | SteerOrder, Field(discriminator="kind")]
 
 
 class DayuConfig(StrictModel):
-    """The deployment system."""
+    """Settings of the deployment system: its servers, releases, rollout strategy and operator commands."""
 
     servers: int = Field(
         default=3,

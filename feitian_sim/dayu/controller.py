@@ -214,7 +214,7 @@ class Controller:
             self._install_next(machine, self._sim.now)
 
     def _install_next(self, machine: str, since_ns: int) -> None:
-        """Install the next outdated role on a machine.
+        """Bring a machine's next outdated role to its desired version.
 
         ``since_ns`` is the time of the machine's last reply, or of the first attempt to reach it.
         """
@@ -316,7 +316,7 @@ class Controller:
             install()
 
     def _end_turn(self, machine: str, role: str, pause_ns: int) -> None:
-        """Release the machine's slot, and continue with its next outdated role after a pause."""
+        """Release the machine's disruption budget slot; after a pause, upgrade its next outdated role."""
         self._budget.end(role, machine)
         self._process.later(pause_ns, self._install_next, machine, self._sim.now)
 
@@ -356,7 +356,7 @@ class Controller:
         return tuple([machine for machine in installed if database.is_in_service(machine)])
 
     def _is_at_batch(self, rollout: Rollout, place: int) -> bool:
-        """Whether the rollout is still at this batch and is not rolling back."""
+        """Whether the rollout is still at batch number ``place`` and is not rolling back."""
         now = self._database.rollout
         return self._is_at(rollout, place) and now is not None and not now.rollback_reason
 
@@ -403,7 +403,7 @@ class Controller:
             self._process.later(min(_ALARMS_NS, pause_ns), self._poll, rollout, place, soak, reported)
 
     def _batch_lost(self, rollout: Rollout, place: int) -> None:
-        """Handle a batch with no machine able to test the version: replace a canary, or skip a later gate."""
+        """Handle a batch whose machines are all unavailable: replace the canaries, or skip a non-canary gate."""
         database, role = self._database, rollout.batch.role
         if rollout.verified_role == role or all(machine in database.out for machine in database.role(role).machines):
             self._pass(rollout, place, requested=False)

@@ -71,11 +71,11 @@ class PassGate:
 
 @record
 class ReplaceCanary:
-    """Command: replace the current batch's ``lost`` canaries with ``spares`` from later batches.
+    """Command: replace the current batch's unavailable canary machines (``lost``) with ``spares`` from later batches.
 
-    If the batch has not started yet, the lost machines get the version after all other machines of the role. Otherwise
-    its gate is not passed, and the spares follow as a batch with the same soak time. In a role that elects a leader, the
-    next batch acts as the spare.
+    If the batch has not started, the lost machines are upgraded last in their role. Otherwise the batch's health gate is
+    skipped, and the spares form a new canary batch with the same soak time. In a role that elects a leader, the next
+    batch becomes the canary.
     """
 
     rollout: int
@@ -265,7 +265,7 @@ class Database:
         )
 
     def is_off(self, machine: str) -> bool:
-        """Whether a machine has not joined yet, or has left."""
+        """Whether a machine is outside the cluster: it has not joined yet, or was decommissioned."""
         return machine not in self.moving and self.out.get(machine) in ("absent", "decommission")
 
     def is_in_service(self, machine: str) -> bool:

@@ -1,4 +1,4 @@
-"""Disruption budget: limits how many processes of a role are down for restarts at once. Pure logic.
+"""Disruption budget: limits how many processes of a role are down for restarts at once. Does no I/O.
 
 Rollout batches already respect these limits. The budget is needed because a machine that was offline is upgraded when it
 returns, which may be in the middle of a batch.
@@ -12,9 +12,10 @@ from feitian_sim.dayu.plan import rack_of
 
 
 class DisruptionBudget:
-    """Limits concurrent restarts by granting slots to machines.
+    """Limits concurrent restarts by granting restart slots to machines.
 
-    ``maximum(role)`` returns the number of slots, which must all be held within one rack, or None for no limit.
+    ``maximum(role)`` returns the role's slot count, or None for no limit. With a limit, all slot holders must share a
+    rack.
     """
 
     def __init__(self, maximum: Callable[[str], int | None]) -> None:
@@ -28,7 +29,7 @@ class DisruptionBudget:
         self._advance(role)
 
     def end(self, role: str, machine: str) -> None:
-        """Release the machine's slot: its process serves again, or was not stopped."""
+        """Release the machine's restart slot, because its process is serving again or was never stopped."""
         del self._having[role][machine]
         self._advance(role)
 

@@ -1,4 +1,4 @@
-"""Facts of Dayu: rollouts, their gates, and what was installed where."""
+"""Facts of Dayu: rollouts, their health gates, and the versions installed on each machine."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ class Installed(Fact):
 
 @fact("dayu.gate_judged")
 class GateJudged(Fact):
-    """The gate after a batch was evaluated. ``verdict``: go, pause, rollback or stop; ``reason``: the alarms."""
+    """A batch's health gate was evaluated. ``verdict``: go, pause, rollback or stop; ``reason``: the alarms."""
 
     rollout: int
     place: int
@@ -95,7 +95,7 @@ class GateJudged(Fact):
 
 @fact("dayu.gate_blocked")
 class GateBlocked(Fact):
-    """A batch's soak time has passed, but its gate stays closed for lack of evidence that it is healthy."""
+    """A batch's soak time is over, but the rollout waits: there is no evidence yet that the batch is healthy."""
 
     rollout: int
     place: int
@@ -104,7 +104,7 @@ class GateBlocked(Fact):
 
 @fact("dayu.gate_waits")
 class GateWaits(Fact):
-    """A gate waits for manual approval. ``found``: what Shennong reported."""
+    """A rollout waits at a health gate for manual approval. ``found``: the problems detected, if any."""
 
     rollout: int
     place: int
@@ -156,7 +156,7 @@ class RolloutEnded(Fact):
 
 @fact("dayu.package_listed")
 class PackageListed(Fact):
-    """A package is in the database. It is distributed in ``pieces`` pieces, over NICs of ``card_bytes_per_s``."""
+    """A package was registered. It is sent as ``pieces`` blocks, over NICs of speed ``card_bytes_per_s``."""
 
     package: str
     size_bytes: int
@@ -177,7 +177,7 @@ class PackageFetched(Fact):
 
 @fact("dayu.piece_stored", canonical=False, detail=True)
 class PieceStored(Fact):
-    """A piece of a package was written to a disk."""
+    """A package block was written to a disk."""
 
     machine: str
     disk: str
@@ -187,7 +187,7 @@ class PieceStored(Fact):
 
 @fact("dayu.package_unpacked", canonical=False, detail=True)
 class PackageUnpacked(Fact):
-    """A package of ``pieces`` pieces has been unpacked on its disk."""
+    """A package of ``pieces`` blocks has been unpacked on its disk."""
 
     machine: str
     disk: str
@@ -197,7 +197,7 @@ class PackageUnpacked(Fact):
 
 @fact("dayu.piece_handed_on", canonical=False, detail=True)
 class PieceHandedOn(Fact):
-    """A machine starts to send a piece of a package to a peer."""
+    """A machine starts to send a package block to a peer."""
 
     machine: str
     package: str
@@ -209,7 +209,7 @@ class PieceHandedOn(Fact):
 
 @fact("dayu.care_taken", canonical=False, detail=True)
 class CareTaken(Fact):
-    """The rollout strategy. ``version``: the initial version; ``batch``: a role's maximum share per batch."""
+    """Rollout settings. ``version``: initial version; ``batch``: max fraction of a role's machines per batch."""
 
     version: str
     canary_ns: int
@@ -219,10 +219,10 @@ class CareTaken(Fact):
 
 @fact("dayu.role_known", canonical=False, detail=True)
 class RoleKnown(Fact):
-    """A platform role and its machines (space-separated).
+    """Announces a platform role and its machines (space-separated) to the invariants.
 
-    ``at_once`` is the role's own limit on concurrent restarts, or 0 if it has none. ``has_log`` is true if a majority of
-    the group must run, and false if one server is enough.
+    ``at_once`` is the role's own limit on concurrent restarts, or 0 if it has none. ``has_log`` is true if the role keeps
+    a replicated log and so needs a majority of its servers; otherwise one server is enough.
     """
 
     role: str

@@ -1,10 +1,10 @@
-"""Health gates: before a rollout continues, the controller asks Shennong (monitoring) for alarms.
+"""Health gates: before a rollout continues, the controller queries Shennong (monitoring) for alarms.
 
 An alarm counts if it fired after the rollout started, and concerns an upgraded machine, a component of that machine, or
 the role that was changed. Other problems in the cluster do not stop a rollout.
 
 The absence of alarms is not enough: a gate opens only on evidence that the batch has run the version (:class:`Soak`). In
-a cell without Shennong, the gate checks only that the processes serve.
+a cluster without Shennong, the gate checks only that the processes are serving.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ def _is_about(subject: str, role: str, machines: Collection[str]) -> bool:
 
 
 class Gate:
-    """Queries Shennong for alarms on behalf of a controller. ``finder`` is None in a cell without Shennong."""
+    """Queries Shennong (monitoring) for alarms during a rollout. ``finder`` is None without Shennong."""
 
     def __init__(self, finder: LeaderFinder | None, retry_ns: int) -> None:
         self._finder = finder
@@ -52,7 +52,7 @@ class Gate:
         done: Callable[[AlarmsFiring], object],
         is_needed: Callable[[], bool],
     ) -> None:
-        """Fetch all firing alarms and the unmonitored ``machines`` from Shennong, then call ``done(reply)``.
+        """Query Shennong for all firing alarms and for which ``machines`` are unmonitored; then call ``done(reply)``.
 
         The query is retried until Shennong answers. After a retry, all of ``machines`` count as unmonitored.
         """

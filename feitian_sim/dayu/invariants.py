@@ -40,7 +40,7 @@ def _numbers(version: str) -> list[int]:
 
 
 def _quorum(role: facts.RoleKnown) -> int:
-    """The minimum number of a group's servers that must run."""
+    """Return how many servers of a leader-electing role must run: a majority with a replicated log, else 1."""
     return len(role.machines.split()) // 2 + 1 if role.has_log else 1
 
 
@@ -166,7 +166,7 @@ class VersionsAreInstalled(Invariant):
 
 
 class EnoughStayUp(Invariant):
-    """DY2: a rollout respects the batch size limits and preserves every group's majority."""
+    """DY2: a rollout respects the batch size limits and never breaks a replicated role's quorum."""
 
     id = "DY2"
     name = "dayu.disruption-budget"
@@ -448,7 +448,7 @@ class RolloutsEnd(Invariant):
             self.violate(now_ns, f"{self._waits.role} waits for a majority, and {' '.join(healthy)} are healthy")
 
     def at_end(self, now_ns: int) -> None:
-        """Check the final versions."""
+        """Check that healed machines have restarted their stopped processes and run their desired versions."""
         if now_ns < self._from_ns + self._bound_ns or self._recoverable.rejection_reason():
             return
         for machine, role in self._installed.stopped:

@@ -50,8 +50,8 @@ class AskProcess:
 class ProcessState:
     """Node daemon to controller: the state of a process.
 
-    ``serves``: the process is serving and no install is pending. ``leads``: it is its group's leader. ``started_ns``:
-    when it last started.
+    ``serves``: the process is serving and no install is pending. ``leads``: it is the elected leader of its role.
+    ``started_ns``: when it last started.
     """
 
     serves: bool

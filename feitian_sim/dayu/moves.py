@@ -1,9 +1,9 @@
-"""Moves: adding, draining and decommissioning machines while the cluster serves.
+"""Machine moves: adding, draining and decommissioning machines while the cluster keeps serving.
 
-A joining machine first gets the cluster's software, and then its share of data and work. A leaving machine hands its Nuwa
-membership over to another machine, then drains its work, and drains its data last, because the earlier steps need the
-data. Each subsystem is driven through its own operator client. All commands are idempotent, so the next controller can
-resend them.
+A joining machine first gets the cluster's software, and then its share of data and work. A leaving machine first hands
+its Nuwa server over to another machine, then drains its work. Its data is drained last, because the earlier steps need
+it. Each subsystem is driven through its own admin client. All commands are idempotent, so the next controller can resend
+them.
 """
 
 from __future__ import annotations
@@ -66,12 +66,12 @@ class MachineMoves:
         self._is_over = False
 
     def end(self) -> None:
-        """Stop all moves, because another controller may have taken over."""
+        """Stop adding and removing machines, because another controller may have taken over."""
         self._is_over = True
         self._operators.end()
 
     def check(self) -> None:
-        """Start the requested moves."""
+        """Start each requested machine addition, drain or decommission that is not yet in progress."""
         for machine, move in list(self._database.moving.items()):
             if self._started.get(machine) != move:
                 self._started[machine] = move

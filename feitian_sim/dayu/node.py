@@ -34,7 +34,7 @@ _CHECK_NS = 250 * MILLISECOND
 
 @dataclass(frozen=True, slots=True)
 class NodeContext:
-    """Context of all node daemons. ``packages``: by module and version; ``cache_of`` makes the cache of a machine."""
+    """Context shared by all node daemons. ``packages`` is keyed by module and version."""
 
     kuafu: Kuafu
     identities: Identities
@@ -50,7 +50,7 @@ class NodeContext:
 
 @dataclass(slots=True)
 class _Work:
-    """An install in progress, with the commands that wait for its end."""
+    """An install in progress, with the RPCs that wait for it to finish."""
 
     version: str
     since_ns: int
@@ -176,7 +176,7 @@ class NodeDaemon:
         return (yield fetched)
 
     def _replace(self, role: str, daemon: Daemon, package: PackageConfig) -> Steps:
-        """Restart a process in another version, clearing its release meanwhile so that nothing else starts it."""
+        """Restart a process in another version; its release is unset meanwhile, so nothing else can start it."""
         self._stopped[role], daemon.release = daemon.release, None
         daemon.kill()
         if package.convert:

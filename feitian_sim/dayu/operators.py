@@ -1,7 +1,7 @@
 """Admin clients for each subsystem, which the controller uses to add and remove machines.
 
-The clients are created on first use, since most rollouts move no machine. They hold the operator's permissions, which the
-master itself lacks.
+The clients are created on first use, since most rollouts add or remove no machine. They use the operator's permissions,
+which the master itself does not have.
 """
 
 from __future__ import annotations

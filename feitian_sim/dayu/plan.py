@@ -1,10 +1,10 @@
-"""The plan of a rolling upgrade: which processes get another version, in which order and batches. Pure.
+"""Plans a rolling upgrade: which processes get another version, in which order and batches. Does no I/O.
 
-Dayu's own processes come first, then the modules in dependency order. The package of a module is on all machines before
-its first process is restarted. Within a module, roles are upgraded one at a time. Each role starts with a canary: a few
-machines that run the new version for a while. The servers of a *group* need a majority, so they are restarted one at a
-time. Any other role is restarted in batches, each within one rack and not more than a share of the role. A gate follows
-each batch.
+Dayu's own processes come first, then the modules in dependency order. A module's package is on all machines before its
+first process is restarted. Within a module, roles are upgraded one at a time. Each role starts with a canary: a few
+machines that run the new version for a while. Servers that elect a leader need a quorum, so they are restarted one at a
+time. Any other role is restarted in batches, each limited to one rack and to a fraction of the role's machines. A health
+gate follows each batch.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ class Role:
 
     @property
     def quorum(self) -> int:
-        """The minimum number of a group's servers that must run."""
+        """The minimum number of this role's servers that must run: a majority with a replicated log, else 1."""
         return len(self.machines) // 2 + 1 if self.has_log else 1
 
 
@@ -166,7 +166,7 @@ def package_batch(module: str, version: str, roles: Iterable[Role]) -> Batch:
 def in_order(
     modules: Sequence[str], known: Mapping[tuple[str, str], PackageConfig], versions: Mapping[str, str]
 ) -> list[str]:
-    """Sort modules so that dependencies come first; otherwise Dayu leads and the given order is kept.
+    """Sort modules in dependency order; ties put Dayu first and otherwise keep the given order.
 
     Raises PlanRejected for a dependency cycle.
     """
@@ -230,7 +230,7 @@ def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[st
 
 
 def _check_ways_back(packages: Sequence[PackageConfig], before: Sequence[PackageConfig | None], care: CareConfig) -> None:
-    """Check that each package can be rolled back if a gate may require it, and installed over ``before``."""
+    """Reject a plan that might have to undo an irreversible release, whether new or already installed."""
     for package, old in zip(packages, before, strict=True):
         name, version = package.module, package.version
         if not package.can_roll_back and care.on_alarm == "rollback":

@@ -1,4 +1,4 @@
-"""The ports of Dayu's processes, and the roles by which faults find them."""
+"""The ports of Dayu's processes, and the role names that fault injection uses to target them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Rollback decision: whether a rollout continues, pauses, stops or rolls back at a gate. Pure.
+"""Decides, without I/O, whether a rollout continues, pauses, stops or rolls back at a health gate.
 
 :mod:`.gates` finds the problems, and :mod:`.controller` carries out the decision.
 """
@@ -13,7 +13,7 @@ from feitian_sim.dayu.config import Answer
 
 @dataclass(frozen=True, slots=True)
 class GateDecision:
-    """The verdict at a gate, and whether it used up one of the operator's answers."""
+    """The decision at a rollout's health gate, and whether it consumed one of the operator's answers."""
 
     verdict: Answer
     by_operator: bool

@@ -1,4 +1,4 @@
-"""Rollouts whose gate was still blocked by insufficient evidence at the end of a run."""
+"""Detects rollouts that were still blocked at a health gate when the run ended."""
 
 from __future__ import annotations
 

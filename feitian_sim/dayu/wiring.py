@@ -1,4 +1,4 @@
-"""Wiring of Dayu: the masters, a node daemon on every machine with servers, and the operator.
+"""Deploys Dayu: its masters, a node daemon on every server machine, and the operator's client.
 
 Dayu is built last, so it can discover all platform processes on their machines. At time 0 they are already in its
 database.
@@ -52,7 +52,7 @@ _CALL_NS = 10 * SECOND
 
 
 class DayuCell:
-    """Dayu in one cell."""
+    """Dayu's processes in one cluster: the masters, the package source and the node daemons."""
 
     def __init__(self, context: CellContext, config: DayuConfig) -> None:
         self._context = context
@@ -125,7 +125,7 @@ class DayuCell:
         return {(package.module, package.version): package for package in packages}
 
     def _new_source(self, machine: Machine, _: int) -> ServerProcess:
-        """The package source: the process that has all packages from the start."""
+        """Create the package source: the server process that has all packages from the start."""
         process = ServerProcess(self._context.kuafu, self._context.identities, machine, SOURCE_ROLE, SOURCE_PORT)
         process.on_start.append(lambda: self._files.serve(process.endpoint, BE_DAYU))
         return process
@@ -205,7 +205,7 @@ class DayuCell:
 
 
 def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:
-    """The settings of the package caches of node daemons."""
+    """Return the settings for the node daemons' package caches."""
     return CacheSettings(
         spread=config.spread,
         unpack=config.unpack,

@@ -1,4 +1,4 @@
-"""The bottleneck of repair and of the load, from the metrics of one run or their means over runs."""
+"""Finds the bottlenecks of data repair and of the client load, from one run's metrics or their means."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
 
 
 def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """Return failure detection as the bottleneck if it accounts for over half of the time at risk."""
+    """Return failure detection as the bottleneck if it is over half of the time with reduced redundancy."""
     at_risk_s, detection_s = values.get("pangu.time_at_risk_s", 0.0), values.get("pangu.detection_s.max", 0.0)
     if not at_risk_s or detection_s <= at_risk_s / 2:
         return None

@@ -25,7 +25,7 @@ _ROUNDING = 1e-9
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """A value that breaks a rule: the id of its metric, its full name (with kind and statistic), and what is wrong."""
+    """A metric value that breaks a sanity rule: the metric's id, the value's full name, and the problem."""
 
     metric: str
     name: str
@@ -36,11 +36,11 @@ class Violation:
 
 
 def caused_by(scenario: Scenario) -> tuple[Category, ...]:
-    """The categories among ``loss`` and ``failure`` that this scenario can cause on purpose.
+    """Return which of the metric categories ``loss`` and ``failure`` this scenario can cause on purpose.
 
-    Faults can cause both. Planned changes, rollouts, disruptive loads and the loads of a check, which provoke errors,
-    can cause failures but must lose nothing. Overload and errors in a user's own program cannot be derived from a
-    scenario.
+    Faults can cause both. Planned changes, rollouts, disruptive loads and the error-provoking loads of a check can cause
+    failures, but must lose nothing. Overload and bugs in a user's program are not covered: a scenario does not reveal
+    them.
     """
     if scenario.faults:
         return "loss", "failure"
@@ -85,7 +85,7 @@ def _problem(metric: Metric, statistic: str | None, value: float, caused: Collec
 
 
 def sampling_violations(metrics: MetricTable, first: Mapping[str, float], second: Mapping[str, float]) -> list[Violation]:
-    """The values that differ between two runs which differ only in ``sample_every``.
+    """Compare two runs that differ only in ``sample_every``; return the metric values that wrongly depend on it.
 
     Raises ValueError for a value that belongs to none of ``metrics``.
     """

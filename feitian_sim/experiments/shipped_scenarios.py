@@ -21,7 +21,7 @@ _SUMMARY_KEYS = re.compile(r"^(?:question|description):.*\n?(?:(?:[ \t].*)?\n)*"
 
 @dataclass(frozen=True, slots=True)
 class ShippedScenario:
-    """A shipped scenario. ``id``: its path under the folder, without ``.yaml``."""
+    """A scenario file from the repository. ``id``: its path under ``scenarios``, without ``.yaml``."""
 
     id: str
     path: Path

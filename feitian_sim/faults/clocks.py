@@ -1,7 +1,7 @@
 """Faults of machines' clocks: skew, step, drift, strobe and freeze (:mod:`feitian_sim.hardware.clock`).
 
-Offsets of the wall clock add up. A clock has one rate: 0 while any freeze lasts, else that of the latest drift, else the
-true rate.
+When faults overlap, wall clock offsets add up. A clock's rate is 0 during any freeze; otherwise the latest active drift
+sets it, if there is one.
 """
 
 from __future__ import annotations
@@ -118,7 +118,7 @@ class ClockStrobe(Fault):
 
 
 class _Strobing:
-    """One clock that jumps to and fro."""
+    """An active strobe fault on one clock, which alternates between the wrong and the correct time."""
 
     def __init__(self, context: FaultContext, fault: ClockStrobe, clock: MachineClock) -> None:
         self._sim = context.sim

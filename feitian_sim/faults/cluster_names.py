@@ -19,7 +19,7 @@ CLIENT_RACK = "clients"
 
 @dataclass(frozen=True, slots=True)
 class Places:
-    """All names of a cluster, by kind of part and in the order of the hardware, and the machines of each role."""
+    """The names of a cluster's parts (racks, machines, disks, ...), and the machines that run each role."""
 
     racks: tuple[str, ...]
     power_domains: tuple[str, ...]
@@ -44,7 +44,7 @@ class Places:
 
     @property
     def servers(self) -> tuple[str, ...]:
-        """The machines except those of clients."""
+        """The names of all machines except the client machines."""
         return tuple(machine for machine in self.machines if rack_of(machine) != CLIENT_RACK)
 
 
@@ -64,7 +64,7 @@ def process_name(role: str, machine: str) -> str:
 
 
 def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places:
-    """All names of ``cluster``; ``roles`` maps a role to the machines that run it."""
+    """Return the names of all parts of ``cluster``; ``roles`` maps a role to the machines that run it."""
     racks = tuple(f"r{rack}" for rack in range(cluster.racks))
     kinds = dict(cluster.inventory.named())
     servers = tuple(kinds)

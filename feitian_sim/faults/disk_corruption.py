@@ -18,7 +18,7 @@ from feitian_sim.kernel import DurationDistribution
 
 
 class ChunkFault(DiskFault):
-    """A fault of the chunk replicas on a disk."""
+    """Base class for faults that damage the chunk replicas on a disk."""
 
     def absorbs(self, context: FaultContext, target: str) -> str:
         """Return a reason to skip the fault if the disk is empty or has failed, otherwise ""."""
@@ -32,7 +32,7 @@ def _has_chunks(disk: Disk) -> bool:
 
 
 class DiskSectorError(ChunkFault):
-    """A latent sector error: one stored piece of data can no longer be read; it is noticed when it is read."""
+    """A latent sector error: some stored data becomes unreadable, which is noticed only when it is read."""
 
     kind: Literal["disk-sector-error"]
 
@@ -52,7 +52,7 @@ class DiskBitrot(ChunkFault):
 
 
 class DiskTorn(DiskFault):
-    """While active, a machine crash keeps a random part of the unsynced data: records may be torn or lost."""
+    """While this fault is active, a machine crash may tear or lose any of the disk's unsynced records."""
 
     kind: Literal["disk-torn"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -64,9 +64,9 @@ class DiskTorn(DiskFault):
 
 
 class DiskLostWrite(DiskFault):
-    """A write that was acknowledged and synced has never reached the medium; noticed when it is read again.
+    """An acknowledged, synced write never reaches the medium; the loss is noticed when the data is read.
 
-    In a journal it is a gap in the sequence numbers; in a chunk replica the extents do not match their checksum.
+    In a journal it shows as a gap in the sequence numbers; in a chunk replica, as a checksum mismatch.
     """
 
     kind: Literal["disk-lost-write"]

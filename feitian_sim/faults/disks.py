@@ -73,7 +73,7 @@ class DiskSlow(Traced):
 
 
 class DiskFull(DiskFault):
-    """While it lasts, something else fills the disk: larger writes are rejected; stored data is not harmed."""
+    """Unrelated data fills the disk, so writes that do not fit are rejected; stored data is not harmed."""
 
     kind: Literal["disk-full"]
     free: Annotated[Size, DRAWN] = Field(
@@ -130,7 +130,7 @@ class DiskIoError(DiskFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Let IOs fail. Each fault has its own draws, one for each IO."""
+        """Make a fraction ``share`` of the disk's IOs fail, chosen at random and independently of other faults."""
         return context.datacenter.disk(target).trouble.fail_share(self.share, streams(target, "which IO fails"))
 
 

@@ -16,7 +16,7 @@ class FaultStarted(Fact):
 
 @fact("faults.ended")
 class FaultEnded(Fact):
-    """A fault on ``target`` ended. A part that another fault still holds down stays down."""
+    """A fault on ``target`` ended. The target stays down if another fault on it is still active."""
 
     fault: str
     fault_kind: str
@@ -35,7 +35,7 @@ class FaultAbsorbed(Fact):
 
 @fact("faults.severity_drawn")
 class SeverityDrawn(Fact):
-    """An option of a fault was drawn for the next injection on ``target``.
+    """A randomised fault option was sampled for the next injection on ``target``.
 
     ``value``: a factor, a share, or a number of bytes or nanoseconds.
     """
@@ -48,10 +48,10 @@ class SeverityDrawn(Fact):
 
 @fact("faults.deviation", canonical=False, detail=True)
 class Deviation(Fact):
-    """A fault hit one message: the ``number``-th of the run from ``source`` to ``target``, counted from 0.
+    """A fault affected one message: the ``number``-th from ``source`` to ``target``, counted from 0.
 
     ``effect`` is lose, delay, duplicate or corrupt. ``delay_ns`` is how much later the message, or its copy, arrives. A
-    ``network-message`` with these values affects the same message in the same way.
+    ``network-message`` fault with these values affects the same message in the same way.
     """
 
     fault: str

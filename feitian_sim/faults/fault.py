@@ -88,9 +88,9 @@ class Target(StrictModel):
 
 
 class Fault(StrictModel):
-    """One kind of fault: its trigger (the fields here), target (``unit``, ``target``) and effect (``begin``).
+    """Base class for faults, with a trigger (the fields here), a target and an effect (``inject``).
 
-    A new kind is a subclass with ``kind``, its own fields and ``begin``, and a line in :data:`.config.FaultConfig`.
+    To add a kind, subclass this with ``kind``, ``unit`` and ``inject``, and list it in :data:`.config.FaultConfig`.
     """
 
     #: The kind of part that an injection hits; ``begin`` is given the name of one.
@@ -156,7 +156,7 @@ class Fault(StrictModel):
 
     @property
     def trigger(self) -> str:
-        """The name of the trigger that is given."""
+        """The name of the configured trigger field, such as ``at`` or ``rate``."""
         return next(name for name in _TRIGGERS if getattr(self, name, None) is not None)
 
     @property
@@ -167,7 +167,7 @@ class Fault(StrictModel):
 
     @property
     def ends(self) -> bool:
-        """Whether an injection can have a duration: if not, the down time in a trace is not read."""
+        """Whether an injection can have a duration. If not, the downtime column of a failure trace is ignored."""
         return hasattr(self, "duration")
 
     @property
@@ -176,7 +176,7 @@ class Fault(StrictModel):
         return False
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """The targets of one injection, drawn from the candidates ``names``. Each starts and ends on its own."""
+        """Select the targets of one injection from the candidates ``names``; each is handled independently."""
         return select(getattr(self, "target", None), names, stream)
 
     def problems(self, where: Places) -> list[str]:

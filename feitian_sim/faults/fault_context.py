@@ -72,7 +72,7 @@ class FaultContext:
         return next((daemon.machine.name for daemon in self.daemons if daemon.role == role and daemon.alive), None)
 
     def hold(self, what: str, name: str, start: Callable[[], object], end: Callable[[], object]) -> Undo:
-        """Hold ``name`` in the state ``what`` from the start of the first overlapping fault to the end of the last."""
+        """Reference-count overlapping faults on ``name``: the first calls ``start``, the last undo calls ``end``."""
         if self.holds.take(what, name):
             start()
 
@@ -83,7 +83,7 @@ class FaultContext:
         return undo
 
     def slow_down(self, part: Machine | Disk | Daemon, name: str, factor: float) -> Undo:
-        """Slow a part down. Factors of several faults multiply."""
+        """Slow down a machine, disk or process. The factors of overlapping faults multiply."""
         remove = self.slow_factors.add(name, factor)
         part.slow_factor = self.slow_factor(name)
 

@@ -1,4 +1,4 @@
-"""The sampler of random faults for ``feitian check``: it draws times, targets and strengths."""
+"""The random fault sampler for ``feitian check``: it picks fault times, targets and severities."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class FaultTargets:
 
 
 class FaultSampler:
-    """Draws the faults of one family for one seed."""
+    """Picks random times and targets for one family of related faults, for one seed."""
 
     def __init__(self, stream: Stream, targets: FaultTargets, until_ns: int, haste: float = 1.0) -> None:
         self.stream = stream
@@ -55,7 +55,7 @@ class FaultSampler:
         self._haste = haste
 
     def of(self, options: Sequence[Any]) -> Any:
-        """One of the options, each equally likely."""
+        """Pick one of ``options`` uniformly at random."""
         return options[self.stream.integer(len(options))]
 
     def chance(self, probability: float) -> bool:
@@ -73,14 +73,14 @@ class FaultSampler:
         return low * factor
 
     def when(self, longest_ms: float, shortest_ms: float = 5.0, *, hasty: bool = True) -> Line:
-        """Draw ``at`` and ``duration`` for a fault that ends within the fault-injection phase."""
+        """Pick a random ``at`` and ``duration`` for a fault that ends within the fault-injection phase."""
         at_us = int(self.stream.uniform() * self._until_ns * 0.9) // _US
         left_us = self._until_ns // _US - at_us
         lasts_us = min(int(self.between(shortest_ms, longest_ms) * (self._haste if hasty else 1.0) * 1000), left_us)
         return {"at": f"{at_us}us", "duration": f"{lasts_us}us"}
 
     def much_of_the_phase(self) -> Line:
-        """Draw ``at`` and ``duration`` for a fault that covers at least half of the fault phase and ends within it."""
+        """Pick a random ``at`` and ``duration`` for a fault that covers 50 to 90% of the fault-injection phase."""
         until_us = self._until_ns // _US
         lasts_us = int((0.5 + 0.4 * self.stream.uniform()) * until_us)
         return {"at": f"{int(self.stream.uniform() * (until_us - lasts_us))}us", "duration": f"{lasts_us}us"}
@@ -91,17 +91,17 @@ class FaultSampler:
         return f"{self._until_ns // _US}us"
 
     def message_number(self) -> int:
-        """Draw a message sequence number, up to roughly the count that two busy members exchange in the phase."""
+        """Pick a random message number, up to about as many as two busy servers exchange in the fault phase."""
         timeouts = self._until_ns / 1_000_000 / self.targets.timeout_ms
         return int(self.between(1, 2 + 5 * timeouts)) - 1
 
     def left(self, when: Line) -> str:
-        """Return the time left in the fault phase after the fault timed by ``when`` ends; at least 1 microsecond."""
+        """Return the time from the end of the fault ``when`` to the end of the fault phase; at least 1us."""
         at_us, lasts_us = (int(str(when[key]).removesuffix("us")) for key in ("at", "duration"))
         return f"{max(1, self._until_ns // _US - at_us - lasts_us)}us"
 
     def again(self) -> Line:
-        """Draw the timing of a periodic fault whose interval is on the order of the election timeout."""
+        """Pick random timing for a periodic fault whose interval is on the order of the election timeout."""
         # The first injection comes after one interval, and must be over before the phase is.
         longest_ms = min(8 * self.targets.timeout_ms, self._until_ns / 1_000_000 / 2.5)
         every_us = int(self.between(min(self.targets.timeout_ms, 0.9 * longest_ms), longest_ms) * 1000)
@@ -116,18 +116,18 @@ class FaultSampler:
         }
 
     def every(self, every_ms: float) -> Line:
-        """Draw the timing of an instantaneous fault that repeats every ``every_ms`` until the fault phase ends."""
+        """Pick a random start for an instantaneous fault that repeats every ``every_ms`` during the fault phase."""
         every_us, until_us = int(every_ms * 1000), self._until_ns // _US
         start_us = int(self.stream.uniform() * 0.5 * until_us)
         return {"every": f"{every_us}us", "start": f"{start_us}us", "until": f"{until_us}us"}
 
     def machine(self) -> str:
-        """Pick a random server, usually a member of a group that elects a leader."""
+        """Pick a random server, usually a member of a leader-election group."""
         groups = [member for role in self.targets.groups for member in self.targets.roles[role]]
         return str(self.of(groups if groups and self.chance(0.7) else self.targets.servers))
 
     def process(self) -> Line:
-        """Pick a random target for a process fault: usually a member of a group, often its leader."""
+        """Pick a random target for a process fault: usually a leader-election group member, often the leader."""
         groups, crowds = self.targets.groups, self.targets.crowds
         if crowds and self.chance(0.5):
             role = self.of(crowds)
@@ -138,7 +138,7 @@ class FaultSampler:
         return {"role": role, "machine": self.of(self.targets.roles[role])}
 
     def cards(self) -> Line:
-        """The target of a NIC fault: one machine, or all members of a group."""
+        """Pick a random target for a NIC fault: one machine, or all members of a leader-election group."""
         if self.targets.groups and self.chance(0.4):
             return {"role": self.of(self.targets.groups), "mode": "all"}
         return {"machine": self.machine()}

@@ -1,6 +1,6 @@
-"""Random faults that produce two leaders (split brain): each hits a group around its elections.
+"""Random faults that try to produce two leaders (split brain) by disrupting elections.
 
-They are drawn only in scenarios with groups that elect a leader.
+They are used only in scenarios with leader-election groups.
 """
 
 from __future__ import annotations
@@ -9,9 +9,9 @@ from feitian_sim.faults.fault_sampler import FaultSampler, Line
 
 
 def chairs(draw: FaultSampler) -> Line:
-    """Leader churn: cut off, clog or pause each leader in turn for longer than the election timeout.
+    """Leader churn: cut off, clog or pause each successive leader for longer than the election timeout.
 
-    This produces two members that both believe they are the leader, each with writes that the other lacks.
+    This produces two members that both believe they are the leader, each with writes that the other does not have.
     """
     role = draw.of(draw.targets.groups)
     line: Line = {"kind": draw.of(("network-partition", "network-partition", "network-clog", "process-pause"))}
@@ -30,7 +30,7 @@ def chairs(draw: FaultSampler) -> Line:
 
 
 def crash_when_requested(draw: FaultSampler) -> Line:
-    """Crash a member at its first write after a random time, which is often its promise to a new leader."""
+    """Crash a group member at its first disk sync after a random time, often its promise to a new leader."""
     role = draw.of(draw.targets.groups)
     when = draw.when(200, 1)
     return {
@@ -45,7 +45,7 @@ def crash_when_requested(draw: FaultSampler) -> Line:
 
 
 def bridge(draw: FaultSampler) -> Line:
-    """Split a group into two halves bridged by one member; only that member can prevent a second leader."""
+    """Split an election group into two halves joined by one member, which alone can prevent a second leader."""
     return {
         "kind": "network-partition",
         **draw.when(1500, 500, hasty=False),
@@ -55,7 +55,7 @@ def bridge(draw: FaultSampler) -> Line:
 
 
 def alone(draw: FaultSampler) -> Line:
-    """Cut the leader off from the other members for about the time of a lease, but not from its clients."""
+    """Cut the leader off from its peers, but not from its clients, for about one lease duration."""
     role = draw.of(draw.targets.groups)
     return {
         "kind": "network-partition",
@@ -67,7 +67,7 @@ def alone(draw: FaultSampler) -> Line:
 
 
 def forgetful(draw: FaultSampler) -> Line:
-    """Restart loop: kill a member repeatedly and restart it at once; it must not act on state that it has lost."""
+    """Kill and quickly restart an election group member many times, to test that it tolerates losing state."""
     role = draw.of(draw.targets.groups)
     every_ms = draw.between(0.1, 0.5) * draw.targets.timeout_ms
     down_ms = draw.between(0.2, 0.3 * every_ms)

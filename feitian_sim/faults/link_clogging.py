@@ -48,7 +48,7 @@ class NetworkSwizzle(Fault):
         return Constant[Duration].model_construct(value=self.duration)
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """All drawn links, joined by commas: a swizzle is one injection."""
+        """Return the selected links as one comma-separated target, because a swizzle is a single injection."""
         return (",".join(super().injection_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:

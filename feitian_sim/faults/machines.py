@@ -25,7 +25,7 @@ class MachineCrash(Traced):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Crash the machine. It restarts when the last fault that holds it down ends."""
+        """Crash the machine. It restarts when the last overlapping fault that keeps it down ends."""
         machine = context.datacenter.machine(target)
         return context.hold("machine", target, partial(machine.crash, self.kind), machine.restart)
 
@@ -50,7 +50,7 @@ class MachineLoss(Traced):
         return "the machine was lost already" if is_lost(context.datacenter.machine(target)) else ""
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Lose the machine; replace it at the end."""
+        """Crash the machine and fail its disks; replace it with an empty machine when the fault ends."""
         return lose(context, context.datacenter.machine(target), self.kind)
 
 
@@ -75,7 +75,7 @@ def lose(context: FaultContext, machine: Machine, cause: str) -> Undo:
 
 
 class MachineSlow(Traced):
-    """A gray failure: everything on the machine's cores takes ``factor`` times as long."""
+    """A gray failure: all computation on the machine takes ``factor`` times as long."""
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["machine-slow"]
@@ -83,7 +83,7 @@ class MachineSlow(Traced):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Slow the machine's cores down. If the machine is down, the slowdown applies once it restarts."""
+        """Slow down the machine's CPU. If the machine is down, the slowdown applies once it restarts."""
         return context.slow_down(context.datacenter.machine(target), target, self.factor)
 
 

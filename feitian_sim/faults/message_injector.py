@@ -27,7 +27,7 @@ class Effect(NamedTuple):
 
 
 class Injection:
-    """One active fault on one link. The n-th random draw for a machine pair applies to its n-th message."""
+    """One active per-message fault on one link; it uses a machine pair's n-th random number for message n."""
 
     def __init__(
         self, fault_id: str, link: str, streams: Streams, effect_on: Callable[[Injection, str, int], Effect | None]
@@ -41,7 +41,7 @@ class Injection:
         self._bursts: dict[str, bool] = {}
 
     def effect(self, pair: str, number: int) -> Effect | None:
-        """The effect on the ``number``-th message of a pair; called once for each message that passes the link."""
+        """Return the effect on message ``number`` of a machine pair; called once per message on the link."""
         return self._effect_on(self, pair, number)
 
     def is_affected(self, pair: str, number: int, share: float) -> bool:
@@ -76,7 +76,7 @@ _NO_INJECTIONS: Mapping[tuple[str, str], Injection] = {}
 
 
 class FaultyMessages:
-    """The injector (:mod:`feitian_sim.hardware.message_faults`): it counts messages and decides which to hit."""
+    """Numbers messages and decides which of them faults affect (:mod:`feitian_sim.hardware.message_faults`)."""
 
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim

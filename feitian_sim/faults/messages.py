@@ -45,7 +45,7 @@ class MessageFault(Fault):
 
     @abstractmethod
     def effect_on(self, injection: Injection, pair: str, number: int) -> Effect | None:
-        """Return the effect that ``injection`` draws for message ``number`` of a machine pair, or None."""
+        """Return the randomly decided effect of ``injection`` on message ``number`` of a machine pair, or None."""
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Inject into messages over the link until the fault ends."""

@@ -1,4 +1,4 @@
-"""Faults that people cause: a rolling restart, one process after another, that ignores the health of the group."""
+"""Operator-caused faults: a rolling restart that does not wait for the service to be healthy."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ class OperatorRollingRestart(ProcessFault):
 
     Each process is stopped and started again after ``down``; the next is stopped ``pause`` later. After ``pause_after``
     processes, the operator waits for ``pause_for``. With ``rollback``, those processes are then restarted again in
-    reverse order, and the rest are left alone. This is a fault because the operator does not wait for the group to become
-    healthy.
+    reverse order, and the rest are left alone. This is a fault because the operator does not wait for the service to
+    become healthy.
     """
 
     kind: Literal["operator-rolling-restart"]
@@ -64,7 +64,7 @@ class OperatorRollingRestart(ProcessFault):
         return self
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """All processes, joined by commas: the restart is one injection, not one for each process."""
+        """Return the selected processes as one comma-separated target, because the restart is a single injection."""
         return (",".join(super().injection_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:

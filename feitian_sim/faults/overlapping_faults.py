@@ -13,7 +13,7 @@ V = TypeVar("V")
 
 
 class Holds:
-    """The number of faults that hold each part in a faulty state."""
+    """Reference counts of the active faults that keep each machine, disk or other part in a faulty state."""
 
     __slots__ = ("_counts",)
 
@@ -34,12 +34,12 @@ class Holds:
         return not count
 
     def count(self, what: str, name: str) -> int:
-        """The number of faults that hold ``name`` now."""
+        """Return the number of active faults that keep ``name`` in state ``what``."""
         return self._counts.get((what, name), 0)
 
 
 class Stack(Generic[V]):
-    """The values in force for each name, in the order in which they were added."""
+    """The active fault values (such as slowdown factors) for each named part, in the order they were added."""
 
     __slots__ = ("_values",)
 
@@ -57,5 +57,5 @@ class Stack(Generic[V]):
         return end
 
     def of(self, name: str) -> tuple[V, ...]:
-        """The values in force for ``name``."""
+        """Return the active values for ``name``, oldest first."""
         return tuple(self._values.get(name, {}).values())

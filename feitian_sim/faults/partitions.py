@@ -22,7 +22,7 @@ _FEWEST = {"ring": 4, "bridge": 3}
 
 
 class NetworkPartition(Fault):
-    """Groups of machines cannot reach each other; within a group all is well."""
+    """Splits the machines into sides that cannot reach each other; traffic within a side is unaffected."""
 
     unit: ClassVar[Unit] = "groups"
     kind: Literal["network-partition"]

@@ -46,7 +46,7 @@ class RackPowerLoss(Fault):
         return self
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """Return the racks to cut: selected directly by the target's mode, or through their power domains."""
+        """Return the racks that lose power, selected individually or by whole power domains."""
         if self.by == "rack":
             return super().injection_targets(names, where, stream)
         domains = select(self.target, tuple(dict.fromkeys(where.power_domain_of[rack] for rack in names)), stream)
@@ -74,7 +74,7 @@ class RackPowerLoss(Fault):
 
 
 class RackPdu(Fault):
-    """A power strip (PDU) fails: a drawn part of a rack's machines loses power at once; the others keep running."""
+    """A power strip (PDU) fails: a random subset of a rack's machines loses power; the others keep running."""
 
     unit: ClassVar[Unit] = "rack"
     loses_replicas: ClassVar[bool] = True
@@ -104,9 +104,9 @@ class RackPdu(Fault):
 
 
 class ClusterBrownout(Fault):
-    """The voltage sags: machines throttle their cores, and some lose power for a while.
+    """The voltage sags: machines throttle their CPUs, and some lose power for a while.
 
-    Power loss is drawn independently for each machine, so it hits a fraction of all machines, anywhere.
+    Each machine loses power independently at random, so the outages are scattered over the cluster.
     """
 
     unit: ClassVar[Unit] = "machine"
@@ -135,7 +135,7 @@ class ClusterBrownout(Fault):
         return self
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Throttle the cores and, with ``power_loss_probability``, cut the power for ``power_loss_duration``."""
+        """Throttle the CPU and, with ``power_loss_probability``, cut the power for ``power_loss_duration``."""
         machine = context.datacenter.machine(target)
         speed_up = context.slow_down(machine, target, self.factor)
         restores: list[Undo] = []

@@ -36,7 +36,7 @@ class ProcessFault(Fault):
         return None if target is None else target.role or target.leader
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """Processes of the role on the drawn machines."""
+        """Return the target role's processes on the machines that this fault selected."""
         return tuple(
             process_name(self._role or "", machine) for machine in super().injection_targets(names, where, stream)
         )
@@ -68,7 +68,7 @@ class ProcessKill(ProcessFault):
         return self.restart_after
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Kill the process. It restarts with its machine, or when its last fault ends and the machine is up."""
+        """Kill the process. It restarts when its machine reboots or when the last fault on the process ends."""
         process = _process(context, target)
         context.holds.take("process", target)
         process.kill()
@@ -103,10 +103,10 @@ class ProcessPause(ProcessFault):
 
 
 class ProcessCrashAt(ProcessFault):
-    """A process, or its whole machine, dies exactly around a durable write, to test recovery code.
+    """A process, or its whole machine, dies just before or after a disk sync, to test recovery code.
 
-    ``before-sync``: the write is about to be durable; it is lost if the machine dies, while the system still writes it if
-    only the process does. ``after-sync``: it is durable, and no other process has been notified yet.
+    ``before-sync``: the write is lost if the machine dies, but the operating system completes it if only the process
+    dies. ``after-sync``: the write is durable, but no other process has been notified yet.
     """
 
     kind: Literal["process-crash-at"]
@@ -167,7 +167,7 @@ class ProcessCrashAt(ProcessFault):
 class ProcessSlow(ProcessFault):
     """A process is starved of CPU: all its computing takes ``factor`` times as long, also after restarts.
 
-    The machine's other processes keep their pace, apart from cores that are taken longer.
+    Other processes on the machine run at normal speed, but may wait longer for a free CPU core.
     """
 
     loses_replicas: ClassVar[bool] = False
@@ -188,7 +188,7 @@ class ProcessSlow(ProcessFault):
 class ProcessRunaway(ProcessFault):
     """A process spins in an endless loop, also after restarts.
 
-    Its own work continues, and shares the other cores with that of the machine's other processes.
+    Its normal work continues, and shares the remaining CPU cores with the machine's other processes.
     """
 
     loses_replicas: ClassVar[bool] = False
@@ -268,7 +268,7 @@ class ProcessRestartStorm(ProcessFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Kill the process now and every ``interval``; its supervisor restarts it unless another fault holds it."""
+        """Kill the process every ``interval``; its supervisor restarts it unless another fault keeps it down."""
         process = _process(context, target)
         lasts = [True]
 

@@ -1,4 +1,4 @@
-"""Families of random faults that make rare mechanisms run often. An injection may consist of several faults."""
+"""Random faults that exercise rarely used code paths. One injection may consist of several faults."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _WATCHED = ("fuxi.worker", "fuxi.jobmaster")
 
 
 def absence(draw: FaultSampler) -> list[Line]:
-    """Stop a chunk server for much of the fault phase, so it returns after repair with surplus replicas."""
+    """Stop a chunk server for most of the fault phase, so that it returns with already re-replicated chunks."""
     machine, when = draw.of(draw.targets.roles[CHUNK_SERVERS]), draw.much_of_the_phase()
     process = {"role": CHUNK_SERVERS, "machine": machine}
     kill = _kill(when["at"], when["duration"], process)

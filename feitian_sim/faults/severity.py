@@ -1,8 +1,8 @@
-"""Severity: an option of a fault that can be drawn for each injection: ``factor: {between: [2, 20]}``.
+"""Randomised fault options, sampled for each injection: ``factor: {between: [2, 20]}``.
 
-Any option whose type is annotated with :data:`DRAWN` can be written so, in its own unit. The value is log-uniform: as
-often between 2 and 4 as between 10 and 20. Real slowdowns spread over orders of magnitude (Gunawi et al., "Fail-Slow at
-Scale", FAST 2018), and a uniform draw would nearly always be severe.
+Any option whose type is annotated with :data:`DRAWN` accepts this syntax. The value is log-uniform: as often between 2
+and 4 as between 10 and 20. Real slowdowns spread over orders of magnitude (Gunawi et al., "Fail-Slow at Scale", FAST
+2018), and a uniform sample would nearly always be severe.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _KEY = "between"
 
 @dataclass(frozen=True, slots=True)
 class Between:
-    """Bounds of an option that is drawn. They are above 0."""
+    """The range from which a randomised fault option is sampled. Both bounds are positive."""
 
     low: float
     high: float

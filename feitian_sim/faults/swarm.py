@@ -1,11 +1,11 @@
 """Random faults for one seed of a check, by swarm testing: most fault families are off, the others frequent.
 
-After Groce et al. ("Swarm testing", ISSTA 2012): a seed draws which families of faults are on, how strong, when and
-where, so that one kind of fault does not always hide another. A profile gives the probability of each family. All is
-drawn before the run, as lines of a scenario, so that a failing seed can be shrunk line by line.
+Following Groce et al. ("Swarm testing", ISSTA 2012), each seed enables a random subset of the fault families, so that one
+kind of fault does not always hide another. A profile gives each family's probability. All faults are generated before the
+run, as scenario entries, so that a failing seed can be shrunk entry by entry.
 
-All faults of the first phase end with it. Then a core with a majority of every group stays healthy, and the machines
-outside may stay broken permanently.
+These faults all end with the first phase of the check. Afterwards a set of machines (the *core*) that includes a majority
+of every leader-election group stays healthy; the other machines may stay broken permanently.
 """
 
 from __future__ import annotations
@@ -396,7 +396,7 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
 
 
 def _can_inject(family: str, targets: FaultTargets) -> bool:
-    """Whether the cluster has targets for the family."""
+    """Return whether the cluster has the disks, roles or other targets that this fault family needs."""
     if family in _ON_DISKS and not targets.has_disks:
         return False
     if family in _ON_ROLE:
@@ -414,7 +414,7 @@ def _inject(family: str, draw: FaultSampler) -> list[Line]:
 
 
 def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[str]:
-    """The kinds of faults that :func:`draw_faults` can draw, found by sampling many injections of each family."""
+    """Return the fault kinds that :func:`draw_faults` can generate, found by sampling each fault family."""
     families = {*PROFILES[profile].on, *(PROFILES["crash-heavy"].on if profile == "swarm" else ())}
     return {
         line["kind"]
@@ -426,7 +426,7 @@ def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[s
 
 
 def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_lost: int) -> set[str]:
-    """The kinds of faults that :func:`draw_losses` and :func:`draw_core` can draw."""
+    """Return the fault kinds that :func:`draw_losses` and :func:`draw_core` can generate."""
     kinds: set[str] = set()
     if disks_lost and targets.has_disks:
         kinds |= {"machine-loss", *_DISK_LOSSES} if targets.groups else {"machine-loss", "disk-fail"}
@@ -436,7 +436,7 @@ def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_
 
 
 def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Stream], until_ns: int) -> list[Line]:
-    """Draw the faults for the first phase of a check; ``stream(purpose)`` returns the seed's random streams."""
+    """Generate random faults for a check's first phase; ``stream(purpose)`` returns a seeded random stream."""
     chosen = PROFILES[profile]
     lines: list[Line] = []
     mood = stream("mood")
@@ -456,7 +456,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
 
 
 def _broken_for_good(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
-    """Draw a permanent fault that leaves the machine down, cut off, or only briefly reachable."""
+    """Generate a random permanent fault that leaves the machine down, cut off, or only briefly reachable."""
     at = f"{after_ns // _US}us"
     draw, target = stream.uniform(), {"machine": machine}
     if draw < 0.3:
@@ -472,9 +472,9 @@ def _broken_for_good(stream: Stream, machine: str, after_ns: int, timeout_ns: in
 
 
 def draw_losses(targets: FaultTargets, stream: Stream, until_ns: int, disks_lost: int) -> list[Line]:
-    """Faults that lose the data of disks, on at most ``disks_lost`` machines, which the platform must survive.
+    """Generate disk data-loss faults on at most ``disks_lost`` machines; the platform must survive them.
 
-    A lost machine is replaced by an empty one within the phase. A failed disk is replaced then, or never.
+    A lost machine is replaced by an empty one within the fault phase. A failed disk is replaced in that phase or never.
     """
     draw = FaultSampler(stream, targets, until_ns)
     members = {member for role in targets.groups for member in targets.roles[role]}
@@ -504,11 +504,11 @@ def draw_core(
     timeout_ns: int,
     max_outside: int | None = None,
 ) -> tuple[list[Line], tuple[str, ...]]:
-    """Draw permanent faults that start at ``after_ns``; return them and the machines that stay healthy.
+    """Generate permanent faults that start at ``after_ns``; return them and the machines that stay healthy.
 
-    The healthy machines are the core. ``down_of(members)`` is how many members of a group of that size may be outside the
-    core, and ``max_outside`` limits the total over all groups. ``timeout_ns`` is the time within which the core must
-    settle; every timeout in the scenario is well below it.
+    ``down_of(members)`` is how many members of a leader-election group of that size may fail, and ``max_outside`` limits
+    the total over all groups. The healthy machines (the *core*) must recover within ``timeout_ns``; every timeout in the
+    scenario is well below it.
     """
     outside: dict[str, None] = {}
     for role in targets.groups:

@@ -1,10 +1,9 @@
-"""The injection times of a fault, computed from its trigger with keyed draws. Pure apart from its streams.
+"""Computes the injection times of a fault from its trigger. Pure apart from its random streams.
 
-``at`` injects once and ``every`` periodically, each delayed by a drawn ``jitter``. ``rate`` and ``distribution`` are
-renewal processes, one for each target. Their time runs while the target is in service and stops while it is down, so that
-a rate is per time in service (an annual failure rate is per disk-year of working disks). With ``together`` there is one
-process for all targets, whose time never stops. All draws are keyed by (fault, target, purpose, n), so that times and
-targets depend on no policy.
+``at`` injects once and ``every`` periodically, each delayed by a random ``jitter``. ``rate`` and ``distribution`` are
+renewal processes, one for each target. Their time runs only while the target is in service, so an annual failure rate is
+per disk-year of working disks. With ``together``, all targets share one process, whose time never stops. Random numbers
+are keyed by (fault, target, purpose, n), so injection times and targets are independent of the policies under test.
 """
 
 from __future__ import annotations
@@ -37,9 +36,9 @@ def fixed_injection_ns(fault: Fault, number: int, streams: Streams) -> int | Non
 
 
 def time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: float | None = None) -> int:
-    """Draw the time in service until ``target`` next fails, by ``rate`` or ``distribution``. Uses one draw.
+    """Sample the time in service until ``target`` next fails. Consumes one random number.
 
-    ``survived`` is the fraction of the distribution that a target of the fault's ``age`` has already outlived.
+    ``survived`` is the fraction of the lifetime distribution that a target of the fault's ``age`` has already outlived.
     """
     stream = streams(target, "time in service")
     if fault.distribution is not None and survived is not None:
@@ -53,7 +52,7 @@ def time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: fl
 
 
 def lasting_ns(duration: DurationDistribution | None, target: str, streams: Streams) -> int | None:
-    """The duration of this injection on ``target``; None if permanent. Spends one draw when there is a duration."""
+    """Sample this injection's duration, consuming one random number; return None if the fault is permanent."""
     if duration is None:
         return None
     return min(duration.sample(streams(target, "duration")), NEVER_NS)

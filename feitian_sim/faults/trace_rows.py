@@ -1,4 +1,4 @@
-"""The reader of failure traces: CSV rows become times and identities. A bad row is reported with file and line."""
+"""Parses the CSV rows of a failure trace into times and locations. Bad rows are reported with their line."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _LATEST_NS = 100_000_000_000 * SECOND
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One failure: its time (nanoseconds of the trace's clock) and its place, by the trace's own names."""
+    """One failure in a trace: its time and location, in the trace's own clock (nanoseconds) and names."""
 
     line: int
     #: As the trace writes it.

@@ -40,7 +40,7 @@ Key = tuple[str, ...]
 
 @dataclass(frozen=True, slots=True)
 class TraceInjection:
-    """A failure at a simulated time."""
+    """A failure trace row, mapped to a simulated time and a target in the cluster."""
 
     time_ns: int
     target: str
@@ -50,7 +50,7 @@ class TraceInjection:
 
 @dataclass(frozen=True, slots=True)
 class TraceReading:
-    """The injections of a trace and its dropped rows: ``rows`` = injections + the sum of ``dropped``."""
+    """The result of reading a failure trace. Each of its ``rows`` is either injected or dropped."""
 
     file: str
     rows: int

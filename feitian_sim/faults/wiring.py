@@ -33,10 +33,11 @@ def install(
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
-    ``daemons`` is read again at each injection, so it may grow. ``duration_ns`` is the end of the run: later rows of a
-    trace are counted as dropped. ``leaders`` returns the leader's machine for each role that elects one. Per-message
-    faults need every message to be simulated, so they disable message elision until ``explicit_until_ns``, provided that
-    they all end by then. With ``margin_ns`` they disable it only while they last, plus that margin before and after.
+    ``daemons`` is read again at each injection, so it may grow. Trace rows after ``duration_ns``, the end of the run,
+    count as dropped. ``leaders`` returns the leader's machine for each role that elects one. Per-message faults need
+    every message to be simulated, so they turn off elision (the skipping of predictable heartbeats). If they all end by
+    ``explicit_until_ns``, elision resumes then; with ``margin_ns``, it is off only during each fault and that margin
+    around it.
     """
     context = FaultContext(sim, datacenter, daemons, leaders or {})
     if any(fault.affects_messages for fault in faults):
@@ -61,7 +62,7 @@ def install(
 
 
 def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
-    """Return the time spans in which every message must be simulated rather than elided."""
+    """Return the time spans in which every message must be simulated, even predictable heartbeats."""
     # Where there is an injector, it also applies the faults that affect all messages of a link.
     spans = [_span(fault) for fault in faults if fault.affects_messages or isinstance(fault, MessageFault)]
     if any(end_ns > until_ns for _, end_ns in spans):
@@ -78,7 +79,7 @@ def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | N
 
 
 def _span(fault: Fault) -> tuple[int, float]:
-    """Return the time span in which ``fault`` needs every message simulated; empty if it names one message."""
+    """Return the time span in which ``fault`` needs every message simulated; empty for a one-message fault."""
     if fault.trigger == "message":
         return 0, 0
     lasting = fault.lasting
@@ -93,7 +94,7 @@ def _end_elision(datacenter: DataCenter, injector: FaultyMessages, until_ns: flo
 
 
 class InstalledFault:
-    """One fault of the scenario during the run."""
+    """Schedules and performs the injections of one scenario fault during the run."""
 
     def __init__(self, context: FaultContext, fault: Fault, kind: str, fault_id: str, key: str) -> None:
         self._context = context

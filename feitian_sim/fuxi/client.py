@@ -1,8 +1,8 @@
 """The client of Fuxi for other packages: it submits, watches and stops applications.
 
-Each call is retried until a FuxiMaster answers it, also after a failover. An application is known by the name that its
-client gave it, so submission is idempotent. ``done`` gets the answer, or the reason if the request was rejected.
-:meth:`FuxiClient.wait` makes any of them an event for a SimPy process.
+Each call is retried until a FuxiMaster answers it, also after a failover. The client chooses the application's name, so
+submission is idempotent. The ``done`` callback gets the answer, or the reason if the request was rejected.
+:meth:`FuxiClient.wait` wraps any call in an event that a SimPy process can yield on.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Facts about applications, machines, masters and packages, plus per-process facts for checkers.
 
 Canonical facts are few: several per application, and none for a machine unless it fails. Grants and processes number in
-the millions, so their facts are detail facts, built only if their kind has a subscriber.
+the millions, so their facts are marked ``detail``: they are created only if something subscribes to them.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ class AppSubmitted(Fact):
 
 @fact("fuxi.app_started")
 class AppStarted(Fact):
-    """An application master has registered. ``waited_ns``: time since its start became due."""
+    """An application master has registered, ``waited_ns`` after the FuxiMaster first needed to start it."""
 
     app: str
     machine: str
@@ -30,7 +30,7 @@ class AppStarted(Fact):
 
 @fact("fuxi.app_master_ended")
 class AppMasterEnded(Fact):
-    """The FuxiMaster learned that an application master has ended before its application."""
+    """The FuxiMaster learned that an application master exited while its application was still running."""
 
     app: str
     machine: str
@@ -89,7 +89,7 @@ class MachineBack(Fact):
 
 @fact("fuxi.machine_disabled")
 class MachineDisabled(Fact):
-    """No units are granted on the machine any more."""
+    """The FuxiMaster has disabled a machine and no longer grants resources on it."""
 
     machine: str
     reason: str
@@ -184,7 +184,7 @@ class UsageSampled(Fact):
 
 @fact("fuxi.units_wanted", canonical=False)
 class UnitsWanted(Fact):
-    """At the end of a run, an application is still waiting for ``count`` grants of ``unit`` (0 is its master).
+    """At the end of a run, an application still waits for ``count`` resource units (unit 0 is its master).
 
     ``reason`` describes the request and why it is pending. ``for_ever`` means that it would stay pending even if other
     applications ended.
@@ -200,7 +200,7 @@ class UnitsWanted(Fact):
 
 @fact("fuxi.queue", canonical=False)
 class QueueSampled(Fact):
-    """Numbers of jobs and instances at an instant: waiting for their master or for a worker, and running."""
+    """A sample of the numbers of waiting and running jobs and task instances."""
 
     jobs_waiting: int
     jobs_running: int
@@ -220,7 +220,7 @@ class QuotaSampled(Fact):
 
 @fact("fuxi.quota_restored", canonical=False)
 class QuotaRestored(Fact):
-    """A quota group has regained its guaranteed share, capped by its demand, to within 2 % of the cell.
+    """A quota group is back at its guaranteed share (or its demand, if lower), within 2 % of cell capacity.
 
     The group had been below that share since ``start_ns``.
     """
@@ -231,9 +231,9 @@ class QuotaRestored(Fact):
 
 @fact("fuxi.asked_back", canonical=False)
 class UnitsAskedBack(Fact):
-    """An application above its fair share was asked to return units as their current instances finish.
+    """An application above its fair share was requested to return resource units as its task instances finish.
 
-    A negative count withdraws the request, since the units may be preempted for a request that takes precedence.
+    A negative count withdraws the request, because those units may instead be preempted for a more urgent request.
     """
 
     app: str
@@ -247,7 +247,7 @@ class UnitsAskedBack(Fact):
 
 @fact("fuxi.granted", canonical=False, detail=True)
 class UnitsGranted(Fact):
-    """Units were granted to an application on a machine, or revoked if the count is negative.
+    """Resource units were granted to an application on a machine, or revoked if the count is negative.
 
     ``reason``: the reason for revoking, else empty.
     """
@@ -270,7 +270,7 @@ class Decided(Fact):
 
 @fact("fuxi.allowed", canonical=False, detail=True)
 class Allowed(Fact):
-    """A Tubo has changed by ``delta`` the number of processes of a unit that may run on its machine."""
+    """A Tubo has changed by ``delta`` how many of an application's processes of type ``unit`` it may run."""
 
     machine: str
     app: str
@@ -280,7 +280,7 @@ class Allowed(Fact):
 
 @fact("fuxi.process_started", canonical=False, detail=True)
 class ProcessStarted(Fact):
-    """A process has started and holds its unit's resources; worker 0 of unit 0 is an application master."""
+    """A process has started and holds one resource unit; worker 0 of unit 0 is the application master."""
 
     machine: str
     app: str

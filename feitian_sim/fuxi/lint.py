@@ -27,7 +27,7 @@ from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, ne
 
 @runtime_checkable
 class RunsWorkers(Protocol):
-    """The section of a service that gets its workers from Fuxi."""
+    """The scenario section of a service that gets its workers from Fuxi."""
 
     def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """Return the key path of a worker's resources within this section, and the amounts by name."""
@@ -162,7 +162,7 @@ def _packages(draft: LintContext, path: KeyPath, load: Any) -> Iterator[tuple[Ke
 
 
 def _written(draft: LintContext, number: KeyPath, below: KeyPath) -> KeyPath:
-    """The key path of a task's resource."""
+    """Return the scenario key path of a task's resource request, for error messages."""
     return (*_place_of_job(draft, number), *below[:-1], *_key_of(str(below[-1])))
 
 
@@ -174,7 +174,7 @@ def _key_of(resource: str) -> KeyPath:
 
 
 def _place_of_job(draft: LintContext, number: KeyPath) -> KeyPath:
-    """The key path of a job: under ``job``, or the item of the list itself."""
+    """Return a job's scenario key path: its list entry, or the entry's ``job`` key if it has one."""
     reported: Any = draft.source.data
     for part in number:
         reported = reported[part]

@@ -1,7 +1,7 @@
 """Fuxi's processes on one machine: its process table, its Tubo, its worker runtime, its application masters.
 
-The table is kept by the machine's operating system, and lasts while the machine is up. Application masters come and go,
-so for fault injection one daemon represents all those on the machine: killing it kills them.
+The process table belongs to the operating system, and lasts while the machine is up. For fault injection, one placeholder
+daemon represents all application masters on the machine: killing it kills them all.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class MachineHost:
             daemon.children = partial(self._children, kind)
 
     def _occupied(self) -> tuple[int, int, int]:
-        """Resources held by all applications' processes: thousandths of cores, bytes of memory, thousandths of GPUs."""
+        """Return the resources of all application processes here: (millicores, memory bytes, milli-GPUs)."""
         units = [unit for app in self.table.live for unit in app.units.values() if unit.held]
         cores, memory = (sum(unit.vector[place] * unit.held for unit in units) for place in (0, 1))
         return cores, memory, sum(unit.vector[self._gpu] * unit.held for unit in units) if self._gpu >= 0 else 0

@@ -137,9 +137,9 @@ class DrainStatus:
 
 @record
 class Running:
-    """Tubo to FuxiMaster: the process counts for one unit; ``allowed`` may run and ``held`` exist.
+    """Tubo to FuxiMaster: the process counts of one application's resource unit on this machine.
 
-    ``returning`` counts the processes beyond ``allowed`` whose units were revoked and which have not exited yet.
+    ``allowed`` processes may run and ``held`` exist. ``returning`` counts revoked processes that have not exited yet.
     """
 
     app: str
@@ -188,10 +188,9 @@ class Hello:
 
 @record
 class Welcome:
-    """FuxiMaster to Tubo: the machine is registered. ``known`` applications may stay; the processes of all others must
-    be ended.
+    """FuxiMaster to Tubo: the machine is registered; stop all applications except the ``known`` ones.
 
-    Allowances with numbers up to ``settled`` that the Tubo has not applied by now are void.
+    The Tubo must ignore any unapplied :class:`Allow` message with a sequence number up to ``settled``.
     """
 
     epoch: int
@@ -210,7 +209,7 @@ class Beat:
 
 @record
 class Freed:
-    """``count`` processes of a unit have ended for ``reason``, and their resources are free."""
+    """``count`` processes of an application's resource unit have exited, and their resources are free."""
 
     app: str
     unit: int
@@ -251,7 +250,7 @@ class Heard:
 
 @record
 class Allowance:
-    """A change of how many processes of a unit an application may have on a machine."""
+    """A change in how many processes of one resource unit an application may run on a machine."""
 
     app: str
     unit: int
@@ -261,9 +260,9 @@ class Allowance:
 
 @record
 class Allow:
-    """FuxiMaster to Tubo: changes to process allowances. Excess processes are killed after ``grace_ns``.
+    """FuxiMaster to Tubo: changes to how many processes may run. Excess ones are killed after ``grace_ns``.
 
-    Within one epoch, ``seq`` is never reused, and is one more than the last number that was applied or is void.
+    Within one epoch, ``seq`` is never reused, and is one more than the last number that was applied or cancelled.
     """
 
     epoch: int
@@ -279,7 +278,7 @@ class Allow:
 
 @record
 class StartMaster:
-    """FuxiMaster to Tubo: start an application master. It has an allowance for unit 0, the master's own."""
+    """FuxiMaster to Tubo: start an application master, using the resources granted as its resource unit 0."""
 
     epoch: int
     app: str
@@ -316,7 +315,7 @@ class EndMaster:
 
 @record
 class Preference:
-    """A request to place ``count`` of the requested units on a given machine or rack, if possible.
+    """A request to place ``count`` of the requested resource units on a given machine or rack, if possible.
 
     These units are part of the total request, not additional to it.
     """
@@ -345,7 +344,7 @@ class UnitDemand:
 
 @record
 class Holding:
-    """The number of units that an application counts as granted on a machine."""
+    """The number of resource units of one type that are granted to an application on a machine."""
 
     unit: int
     machine: str
@@ -376,10 +375,10 @@ class Register:
 
 @record
 class Registered:
-    """FuxiMaster to application master: confirms registration, with its holdings and the disabled machines.
+    """FuxiMaster to application master: confirms registration, listing its resources and the disabled machines.
 
-    The holdings are those that the Tubos report. Grants with numbers up to ``settled`` are included in the holdings, or
-    void.
+    ``holdings`` are the granted resources, as reported by the Tubos. Grant messages with sequence numbers up to
+    ``settled`` are either included in them or cancelled.
     """
 
     epoch: int
@@ -449,7 +448,7 @@ class BadMachine:
 
 @record
 class Ended:
-    """Application master to FuxiMaster: the application has ended, and its units can be freed."""
+    """Application master to FuxiMaster: the application has ended, and its resources can be freed."""
 
     app: str
     attempt: int

@@ -60,7 +60,7 @@ def _decisions(tables: Tables) -> dict[str, Column]:
 
 
 def _queued(tables: Tables) -> Floats:
-    """The wait of each request that the FuxiMaster had not decided at the end."""
+    """Return the waiting time of each FuxiMaster request that was still queued at the end of the run."""
     found = tables.durations(None, "fuxi.decided")
     return found.open if found is not None else np.zeros(0)
 

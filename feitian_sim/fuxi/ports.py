@@ -1,4 +1,4 @@
-"""The ports of Fuxi's processes, the roles by which faults find them, and the folder of jobs' snapshots in Nuwa."""
+"""Constants: Fuxi's ports, its role names for fault targets, and the Nuwa directory for job snapshots."""
 
 from __future__ import annotations
 

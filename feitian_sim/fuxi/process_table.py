@@ -1,9 +1,9 @@
 """The process table of a machine: its processes and their limits, as the machine's operating system keeps them.
 
-Like control groups and process ids in a kernel, limits and processes outlive the Tubo that made them. A Tubo that
-restarts finds them here and continues. They are lost with the machine. For each unit of an application there are three
-counts. ``allowed``: how many processes it may have. ``returning``: how many beyond that were taken back and have not
-ended yet. ``held``: how many exist. ``held`` is never above ``allowed + returning``; the difference is *unused*.
+Like cgroups and process ids in a kernel, limits and processes outlive the Tubo that created them, so a restarted Tubo
+takes them over. They are lost when the machine goes down. Each resource unit of an application has three counts.
+``allowed``: how many processes it may have. ``returning``: how many more were revoked but have not exited yet. ``held``:
+how many exist. ``held`` is never above ``allowed + returning``; the difference is *unused*.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ class WorkerProcess(Process):
 
 
 class MasterHere(Process):
-    """An application master."""
+    """An application master's entry in a machine's process table."""
 
     __slots__ = ("address", "start")
 
@@ -77,7 +77,7 @@ class MasterHere(Process):
 
 
 class ProcessCounts:
-    """The total resources of processes, by dimension, over all machines that share this object."""
+    """Total resources of the running and exiting processes on all machines that share this object."""
 
     __slots__ = ("ending", "held")
 
@@ -94,7 +94,7 @@ def _add(amounts: defaultdict[int, int], vector: Vector, count: int) -> None:
 
 
 class UnitHere:
-    """The process allowance and process counts of one application's resource unit on this machine."""
+    """The process limit and process counts of one application's resource unit on this machine."""
 
     __slots__ = (
         "allowed", "app", "ending", "forgone", "forgone_until_ns", "held", "number", "returning", "revoked", "unused_ns",
@@ -127,11 +127,11 @@ class UnitHere:
 
     @property
     def is_idle(self) -> bool:
-        """Whether the unit has no process, no allowance, and no process waiting for an allowance."""
+        """Whether this resource unit has no processes, no granted slots, and no process waiting for a slot."""
         return not (self.allowed or self.held or self.waiting or self.revoked) and self.unused_ns < 0
 
     def revoke(self, count: int, due_ns: int) -> int:
-        """Revoke ``count`` allowances with deadline ``due_ns``. Return how many are unused and can be freed now."""
+        """Revoke ``count`` process slots with deadline ``due_ns``. Return how many are unused and can be freed now."""
         revoked = min(count, self.allowed)
         idle = min(revoked, self.unused)
         left = revoked - idle
@@ -163,7 +163,7 @@ class UnitHere:
             self.add_ending(ending)
 
     def release(self) -> None:
-        """Remove one exited process and its allowance, using up revoked allowances first."""
+        """Remove one exited process and its granted slot, using up revoked slots first."""
         self.add_held(-1)
         if not self.revoked:
             self.allowed -= 1
@@ -177,7 +177,7 @@ class UnitHere:
 
 
 class AppHere:
-    """The processes and allowances of one application on this machine."""
+    """The processes and resource grants of one application on this machine."""
 
     __slots__ = ("address", "attempt", "counts", "ended", "gone", "master", "name", "past", "serial", "units", "workers")
 
@@ -202,11 +202,11 @@ class AppHere:
 
     @property
     def is_idle(self) -> bool:
-        """Whether it has no process and no allowance here, and waits for none."""
+        """Whether the application has no processes, grants or pending process starts on this machine."""
         return all(unit.is_idle for unit in self.units.values())
 
     def unit(self, number: int, vector: Vector) -> UnitHere:
-        """Return unit ``number``, creating it on first use."""
+        """Return the application's resource unit ``number``, creating it on first use."""
         known = self.units.get(number)
         if known is None:
             known = self.units[number] = UnitHere(self, number, vector)
@@ -291,7 +291,7 @@ class ProcessTable:
             self._live.pop(app, None)
 
     def forget_if_done(self, app: AppHere) -> None:
-        """Remove ``app`` if it has ended and has no processes or allowances left on this machine."""
+        """Remove ``app`` if it has ended and has no processes or grants left on this machine."""
         if app.ended and not any(unit.allowed or unit.held for unit in app.units.values()):
             self.apps.pop(app.name, None)
             self._live.pop(app, None)
@@ -319,7 +319,7 @@ class ProcessTable:
     # Views
 
     def running(self) -> tuple[Running, ...]:
-        """Return the allowed and existing process counts for each active unit of each application."""
+        """Return the allowed and existing process counts for each active resource unit of each application."""
         return tuple(
             Running(app.name, unit.number, unit.vector, unit.allowed, unit.held, unit.returning)
             for app in self.apps.values()

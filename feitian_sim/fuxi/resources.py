@@ -79,7 +79,7 @@ class Dimensions:
         return tuple(amounts.get(name, 0) for name in self.names)
 
     def with_known_models(self, amounts: Mapping[str, int]) -> Mapping[str, int]:
-        """Return ``amounts`` without the GPU models that the cell lacks, unless that would remove every model."""
+        """Return ``amounts`` without the GPU models absent from the cell, unless that would remove every model."""
         models = _models(amounts)
         there = [name for name in models if name in self.names]
         absent = [name for name in models if name not in there] if there else []

@@ -39,7 +39,7 @@ def _reason(context: MasterContext, request: Waiting, masters: str) -> tuple[str
 
 
 def _held_by_masters(context: MasterContext) -> str:
-    """A hint if application masters hold at least half of all cores, leaving too little for workers; else empty."""
+    """Return a hint if application masters hold at least half of all CPU cores; otherwise empty."""
     scheduler = context.scheduler
     there = range(len(context.machines))
     count = sum(held for index in there for _, unit, _, held, _ in scheduler.on_machine(index) if unit == 0)

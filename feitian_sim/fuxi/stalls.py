@@ -29,7 +29,7 @@ _MOVES = {
 
 
 def stalled(tables: Tables) -> Iterator[Stalled]:
-    """The stalled jobs and services of a cell, by reason; the most frequent reason first."""
+    """Yield the stalled jobs, services and drains; jobs and services are grouped by reason."""
     before_s = silent_since_s(tables)
     wanted = _wanted(tables)
     no_master = _no_master(tables)

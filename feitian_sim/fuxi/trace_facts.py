@@ -1,6 +1,6 @@
-"""Facts that only checkers read: they are built only when a checker subscribes, and are in no digest.
+"""Facts that only checkers read. They are built only if a checker subscribes, and never affect a digest.
 
-Vectors are amounts in the order of the cell's dimensions, joined by commas.
+Resource vectors are comma-separated amounts, one per resource dimension.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ class EndUnheard(Fact):
 
 @fact("fuxi.work_begun", canonical=False, detail=True)
 class WorkBegun(Fact):
-    """A worker has started a piece of work. For a job, ``piece`` is ``task/instance/attempt``."""
+    """A worker has started a work item. For a job, ``piece`` is ``task/instance/attempt``."""
 
     machine: str
     app: str
@@ -72,7 +72,7 @@ class WorkBegun(Fact):
 
 @fact("fuxi.work_done", canonical=False, detail=True)
 class WorkDone(Fact):
-    """A worker has ended a piece of work."""
+    """A worker has finished a work item."""
 
     machine: str
     app: str
@@ -87,7 +87,7 @@ class WorkDone(Fact):
 
 @fact("fuxi.piece_stored", canonical=False, detail=True)
 class PieceStored(Fact):
-    """A piece of a package is on a disk."""
+    """A package block has been stored on a disk."""
 
     machine: str
     disk: str
@@ -97,7 +97,7 @@ class PieceStored(Fact):
 
 @fact("fuxi.package_unpacked", canonical=False, detail=True)
 class PackageUnpacked(Fact):
-    """A package of ``pieces`` pieces has been unpacked on its disk."""
+    """A package of ``pieces`` blocks has been unpacked on its disk."""
 
     machine: str
     disk: str
@@ -118,7 +118,7 @@ class PackageUsed(Fact):
 
 @fact("fuxi.piece_handed_on", canonical=False, detail=True)
 class PieceHandedOn(Fact):
-    """A machine starts sending a piece of a package to another."""
+    """A machine starts sending a package block to another machine."""
 
     machine: str
     package: str
@@ -156,9 +156,9 @@ class MasterOrdered(Fact):
 
 @fact("fuxi.group_charged", canonical=False, detail=True)
 class GroupCharged(Fact):
-    """Units were granted to a quota group.
+    """Resources were granted and charged to a quota group.
 
-    ``used``: the group's usage after the grant. ``maximum``: its limit (empty: the whole cell).
+    ``used``: the group's usage after the grant. ``maximum``: its limit (empty: the whole cluster).
     """
 
     group: str
@@ -171,8 +171,10 @@ class GroupCharged(Fact):
 
 @fact("fuxi.displaced", canonical=False, detail=True)
 class Displaced(Fact):
-    """Units were preempted for others. ``spared``: the units that may stay there, ``app:unit:group:priority`` each,
-    separated by spaces."""
+    """Processes were preempted.
+
+    ``spared``: the allocations that remain on the machine, as space-separated ``app:unit:group:priority`` entries.
+    """
 
     machine: str
     app: str
@@ -187,8 +189,8 @@ class Displaced(Fact):
 class Adjusted(Fact):
     """The FuxiMaster has completed its periodic scheduling pass.
 
-    Facts about its state follow: first the groups, then the machines, then the waiting requests. ``preempts``: whether
-    preemption is enabled.
+    Facts about its state follow: first the quota groups, then the machines, then the waiting requests. ``preempts``:
+    whether preemption is enabled.
     """
 
     epoch: int
@@ -197,7 +199,7 @@ class Adjusted(Fact):
 
 @fact("fuxi.group_stands", canonical=False, detail=True)
 class GroupStands(Fact):
-    """A quota group after a scheduling pass: usage without preempted units, reservations, and minimum quota."""
+    """A quota group after a scheduling pass: its usage (minus pending releases), reservations and minimum."""
 
     group: str
     stays: str
@@ -225,10 +227,10 @@ class GroupHolds(Fact):
 
 @fact("fuxi.unit_waits", canonical=False, detail=True)
 class UnitWaits(Fact):
-    """A request that is still waiting after a scheduling pass.
+    """A resource request that is still waiting after a scheduling pass.
 
-    ``room``: the number of units that its quota group may still be granted; -1 for no limit. ``avoid``: the machines to
-    avoid, separated by spaces. ``unclaimed``: the number of requested units without a reservation.
+    ``room``: how many more grants its quota group allows; -1 for no limit. ``avoid``: the machines to avoid, separated by
+    spaces. ``unclaimed``: the number of requested processes without a reservation.
     """
 
     app: str
@@ -265,7 +267,7 @@ class BooksAudited(Fact):
 
 @fact("fuxi.machine_booked", canonical=False, detail=True)
 class MachineBooked(Fact):
-    """Compares the FuxiMaster's and the Tubo's count of one application's unit on a machine, at the run's end."""
+    """The FuxiMaster's and the Tubo's count of one allocation on a machine, at the end of the run."""
 
     machine: str
     app: str

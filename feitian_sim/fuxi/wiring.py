@@ -1,7 +1,7 @@
-"""Fuxi on a data centre: FuxiMasters on machines of different racks, a Tubo and a worker runtime on every machine.
+"""Deploys Fuxi: FuxiMasters in different racks, and a Tubo and a worker runtime on every machine.
 
-At time 0 the cell has been running for a while: the first FuxiMaster leads, and it and all Tubos know each other, without
-a message.
+The cluster starts in a steady state: at time 0 the first FuxiMaster is the leader and all Tubos are registered with it,
+without any messages being sent.
 """
 
 from __future__ import annotations

@@ -12,7 +12,7 @@ from feitian_sim.kernel import record
 
 @record
 class WorkerSpec:
-    """The specification of a worker: its resource unit, required package and behaviour.
+    """The specification of a worker: its resources, required package and behaviour.
 
     ``memory_bytes``: the worker's actual memory usage.
     """
@@ -27,7 +27,7 @@ class WorkerSpec:
 
 @record
 class StartWorkers:
-    """Application master to Tubo: start workers of one unit, numbered by the application. Idempotent.
+    """Application master to Tubo: start workers of one specification, numbered by the application. Idempotent.
 
     ``work``: initial work for some of the workers, started as soon as they are ready. These workers report only their
     results, not their readiness.
@@ -50,7 +50,7 @@ class StartWorkers:
 class StopWorkers:
     """Application master to Tubo: end workers and free their resources.
 
-    ``unused``: (unit, count) of allowances for which no worker was started, to be given back.
+    ``unused``: (unit, count) pairs of resource grants to give back because no worker was started on them.
     """
 
     app: str
@@ -86,7 +86,7 @@ class WorkersReady:
 class WorkersGone:
     """Tubo to application master: workers have exited unexpectedly or never started, with the reason.
 
-    ``unused``: allowances of the unit that no process used for too long, and that the Tubo has given back. Answered by
+    ``unused``: the number of resource grants that timed out unused and that the Tubo has given back. Answered by
     ``Heard``.
     """
 
@@ -107,12 +107,12 @@ class WorkersGone:
 class Assign:
     """Application master to worker runtime: give workers their next work. ``work`` is made by the application's code.
 
-    ``forget``: pieces whose results need not be kept any more, as in :class:`Forget`.
+    ``forget``: work items whose results may be discarded, as in :class:`Forget`.
 
-    A worker that gets several pieces does them one after the other, as a batch. It reports their results together when
-    all are done, one has failed, or ``batch_ns`` is over, and then hands back those that it has not started.
+    A worker that gets several items runs them in sequence, as a batch. It reports their results together when all are
+    done, one has failed, or ``batch_ns`` has elapsed, and then hands back the items that it has not started.
 
-    It is a call of its own, or the answer to the workers' :class:`WorkersReady` or :class:`Results`.
+    Sent as a separate call, or as the reply to the workers' :class:`WorkersReady` or :class:`Results`.
     """
 
     app: str
@@ -130,7 +130,7 @@ class Assign:
 
 @record
 class Result:
-    """The result of a piece of work; ``piece`` is the application's identifier for that work."""
+    """The result of a work item; ``piece`` is the application's identifier for that item."""
 
     worker: int
     piece: Any
@@ -143,9 +143,11 @@ class Result:
 
 @record
 class Results:
-    """Worker runtime to application master: work that has ended. Sent again until it is answered, by :class:`Assign` if
-    there is more work for these workers at once, else by ``Heard``. ``unbegun``: (worker, piece) of work that is handed
-    back."""
+    """Worker runtime to application master: the results of finished work.
+
+    Resent until answered, by :class:`Assign` if more work is available immediately, otherwise by ``Heard``. ``unbegun``:
+    (worker, work item id) pairs that are handed back unstarted.
+    """
 
     app: str
     machine: str
@@ -160,7 +162,7 @@ class Results:
 
 @record
 class Forget:
-    """Application master to worker runtime: these pieces are in the snapshot; their results need not be kept any more."""
+    """Application master to worker runtime: discard these results; the master's snapshot has them."""
 
     app: str
     attempt: int
@@ -197,7 +199,7 @@ class AskWorkers:
 
 @record
 class WorkerState:
-    """A worker of an application: idle when ``piece`` is None."""
+    """The state of an application's worker; ``piece`` is its current work item, or None if it is idle."""
 
     worker: int
     unit: int

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 class ProcessAccount:
-    """Account of the processes of one role on one machine."""
+    """Resource usage counters shared by the processes of one role on one machine."""
 
     __slots__ = (
         "answer_ns", "answers", "calls", "cpu", "disk_bytes", "failed_answers", "failed_calls", "sent_bytes",
@@ -157,18 +157,18 @@ class MachineAccount:
         self._settled_ns = -1
 
     def process(self, role: str) -> ProcessAccount:
-        """Return the account of a role; the empty role collects work that belongs to no local process."""
+        """Return a role's usage counters; the empty role collects work that belongs to no local process."""
         found = self.processes.get(role)
         if found is None:
             found = self.processes[role] = ProcessAccount(self._sim)
         return found
 
     def of(self, owner: Owner) -> ProcessAccount:
-        """The account of the process to which an owner belongs."""
+        """Return the usage counters of the process to which ``owner`` belongs."""
         return self._owners.get(owner) or self._meet(owner)
 
     def of_disk_user(self, owner: Owner | None) -> ProcessAccount:
-        """The account for an owner's disk transfers; for a remote owner, that of the storage role."""
+        """Return the counters to charge for ``owner``'s disk transfers; the storage role's if it is remote."""
         account = self.process("") if owner is None else self.of(owner)
         return self.process(self._machine.storage_role) if account is self.processes.get("") else account
 
@@ -261,7 +261,7 @@ def keep_account(machine: Machine, network: Network) -> None:
 
 
 class FlowAccounting:
-    """Notifies the accounts of the machines that a bulk transfer crosses."""
+    """Notifies the usage accounting of each machine that a bulk transfer crosses."""
 
     def started(self, flow: Flow) -> None:
         """Notify the account of each machine involved that a transfer has started."""

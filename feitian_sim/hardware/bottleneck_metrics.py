@@ -10,7 +10,7 @@ from feitian_sim.kernel.metric import Metric, Tables
 
 
 def metric_id(resource_type: ResourceType) -> str:
-    """The id of the metric of a type of resource."""
+    """Return the id of the utilisation metric for a resource type."""
     return f"hardware.busiest_{resource_type.name}_ratio"
 
 

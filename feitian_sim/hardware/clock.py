@@ -59,7 +59,7 @@ class Reading:
         return time_ns if following_ns is None else min(time_ns, following_ns)
 
     def advance(self, time_ns: int, reading_ns: int, rate_ppb: int) -> None:
-        """From ``time_ns`` on, show ``reading_ns`` and advance at ``rate_ppb``. Changes must come in order of time."""
+        """Set the clock to ``reading_ns`` at ``time_ns``, running at ``rate_ppb``. Calls must be in time order."""
         assert time_ns >= self._since_ns[-1], "a clock cannot be changed in the past"
         assert rate_ppb >= 0, "a clock does not run backwards"
         if time_ns == self._since_ns[-1]:
@@ -72,7 +72,8 @@ class Reading:
 class MachineClock:
     """The clock of one machine.
 
-    ``announce()`` is called before the clock first deviates from simulated time, so that heartbeats are no longer elided.
+    ``announce()`` is called before the clock first deviates from simulated time, so that the simulator stops skipping
+    heartbeats.
     """
 
     __slots__ = ("_announce", "_listeners", "_machine", "_monotonic", "_sim", "_wall", "is_true", "wall_is_true")
@@ -105,7 +106,7 @@ class MachineClock:
         return self._monotonic.rate_ppb, self._wall.rate_ppb
 
     def until(self, reading_ns: int) -> int | None:
-        """The simulated time at which the monotonic reading reaches, or reached, ``reading_ns``; None for never."""
+        """Return the simulated time at which the monotonic clock shows ``reading_ns``; None if it never does."""
         return reading_ns if self.is_true else self._monotonic.when(reading_ns)
 
     def timer(self, owner: Owner, reading_ns: int, callback: Callable[..., object], *args: Any) -> Timer:

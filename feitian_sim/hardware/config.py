@@ -306,7 +306,7 @@ class ClusterConfig(StrictModel):
     @field_validator("machines", mode="before")
     @classmethod
     def _kinds_start_as_machine(cls, kinds: Any, about: ValidationInfo) -> Any:
-        """Complete the machine of each kind: unspecified keys default to those of ``machine``."""
+        """Fill in each machine kind's unspecified hardware keys from ``cluster.machine``."""
         common = about.data.get("machine")
         if common is None or not isinstance(kinds, list | tuple):
             return kinds

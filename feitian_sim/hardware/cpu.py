@@ -1,7 +1,7 @@
-"""Cores of a machine: equal servers with one FIFO queue (M/M/c under Poisson jobs of exponential length).
+"""The CPU cores of a machine: identical servers with one FIFO queue (M/M/c for exponential Poisson jobs).
 
-A job is a computation that does not give up its core: receiving a message, a checksum, an instance of a task. A slow
-machine multiplies the length of the jobs that start while it is slow; a slow process multiplies that of its own.
+A job is a computation that keeps its core until it ends, such as receiving a message, a checksum or a task instance. A
+slow machine lengthens all jobs that start while it is slow; a slow process lengthens only its own.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class Cpu:
 
     @property
     def cores(self) -> int:
-        """Jobs that can run at once."""
+        """The number of CPU cores, which is how many jobs can run at once."""
         return self._queue.servers
 
     @property
@@ -39,7 +39,7 @@ class Cpu:
 
     @property
     def power(self) -> PowerDraw | None:
-        """The power that the machine draws by the load of its cores; None where it is not measured."""
+        """The machine's power meter, which follows its CPU load; None if power is not measured."""
         return self._queue.power
 
     def measure(self, power: PowerDraw) -> None:
@@ -47,7 +47,7 @@ class Cpu:
         self._queue.power = power
 
     def book(self, account: QueueAccount) -> None:
-        """Attach an account that is notified when jobs start and end."""
+        """Attach usage counters that are notified when jobs start and end."""
         self._queue.account = account
 
     def thread_pool(self, sim: Simulation, resource_type: str, name: str, threads: int, owner: Owner) -> TimeIntegral:

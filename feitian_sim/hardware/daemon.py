@@ -44,7 +44,7 @@ _ENDLESS_NS = 1000 * YEAR
 
 
 class Daemon:
-    """Daemon of a machine, through all its incarnations.
+    """A server process on a machine, across all its restarts.
 
     ``role`` is the name by which fault targets select it (``pangu.chunkserver``); ``boot(owner)`` starts an incarnation.
     With ``autostart`` it starts whenever its machine does. It runs only while ``disk``, which holds its journal, has not
@@ -113,7 +113,7 @@ class Daemon:
 
     @property
     def owner(self) -> Owner:
-        """The owner of its latest incarnation, alive or dead."""
+        """The :class:`~feitian_sim.kernel.Owner` (process handle) of the latest incarnation, alive or dead."""
         assert self._owner is not None, f"{self.name} has not been started"
         return self._owner
 
@@ -279,7 +279,7 @@ def _always() -> bool:
 
 
 def _nothing_held() -> int:
-    """Default memory callback: the process holds nothing beyond the base."""
+    """Default memory callback: the process uses no memory beyond the fixed per-process amount."""
     return 0
 
 

@@ -85,7 +85,7 @@ class PowerDomain:
 
 
 class DataCenter:
-    """Hardware of one simulation, by index and by name. ``measured``: whether machines keep :mod:`.accounts`."""
+    """The simulated hardware, accessible by index and by name. ``measured`` enables :mod:`.accounts`."""
 
     def __init__(self, sim: Simulation, config: ClusterConfig, *, measured: bool = False) -> None:
         self.sim = sim

@@ -65,11 +65,11 @@ class DiskRejected(SimulatedError):
 
 
 class DiskFull(DiskRejected):
-    """Error of a disk that has less space left than was requested."""
+    """The disk has less free space than was requested."""
 
 
 class DiskBroken(DiskRejected):
-    """The disk has failed for good."""
+    """The disk has failed permanently."""
 
 
 class DiskReadOnly(DiskRejected):
@@ -217,10 +217,10 @@ class Disk:
         place: Place | None = None,
         send_bps: int = 0,
     ) -> None:
-        """Read in one request; ``callback(*args)`` is called at the end.
+        """Read ``size_bytes`` in one request, then call ``callback(*args)``.
 
-        ``place``: where it starts, so that it can continue the previous read. ``send_bps``: the rate at which the caller
-        sends the data on, in bits per second. It can start before the last byte is read, so it is called earlier.
+        ``place``: the start position; a sequential read needs no seek. ``send_bps``: the rate at which the caller
+        forwards the data, in bits per second. Forwarding overlaps with reading, so the callback runs earlier.
         """
         if self.works:
             if self.account is not None:
@@ -345,7 +345,7 @@ class Disk:
         self._queue.request(self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, ended)
 
     def _release_held(self) -> None:
-        """Move the transfers waiting in a stopped queue onto the disk's links, where they stall."""
+        """Move the transfers waiting in the queue of a hung or stopped disk onto its links, where they stall."""
         held, self._held = self._held, {}
         for flow, link in held:
             self.network.release(flow, 0, () if link in flow.path else self.links_with(link))
@@ -353,7 +353,7 @@ class Disk:
     def trace(
         self, link: int, size_bytes: int, place: Place | None, start_ns: int, *, is_bulk: bool = False, ahead_ns: int = 0
     ) -> None:
-        """Emit a fact for a disk access that ends ``ahead_ns`` from now, for the invariants on physical bounds."""
+        """Emit a fact for a disk access that ends ``ahead_ns`` from now, for the hardware-limit invariants."""
         config = self.config
         # Bulk transfers share no time with the queue where nothing is shared, and none for positioning on an SSD.
         channel = self.network.links.names[self.links_with(link)[-1]] + " (bulk)" * (is_bulk and not self.network.sharing)
@@ -481,12 +481,12 @@ class Disk:
         self._queue.power = power
 
     def book(self, account: DiskAccount) -> None:
-        """Attach an account that records the small reads, writes and syncs."""
+        """Attach usage counters that record the small reads, writes and syncs."""
         self.account = self._queue.account = account
 
     @property
     def waited_ns(self) -> int:
-        """The age of the oldest unfinished small request, or 0 if there is none. Requires an account."""
+        """The age of the oldest unfinished small request, or 0 if there is none. Requires usage accounting."""
         oldest = self._queue.oldest
         return self._sim.now - oldest.since_ns if oldest is not None else 0
 
@@ -591,12 +591,12 @@ class Disk:
                 daemon.disk_replaced()
 
     def rot(self, uniform: float) -> str | None:
-        """Silently corrupt the data at quantile ``uniform``; return a description of that data, or None if empty."""
+        """Silently corrupt data chosen by the random number ``uniform``; describe it, or return None if empty."""
         what = None if self.contents is None or self.failed else self.contents.rot(uniform)
         return self._damaged("rot", what)
 
     def sector_error(self, uniform: float) -> str | None:
-        """Make the data at quantile ``uniform`` unreadable; return a description of that data, or None if empty."""
+        """Make data chosen by the random number ``uniform`` unreadable; describe it, or return None if empty."""
         what = None if self.contents is None or self.failed else self.contents.sector_error(uniform)
         return self._damaged("sector-error", what)
 
@@ -606,7 +606,7 @@ class Disk:
         return [(journal, position) for journal in journals for position in range(journal.durable_count)]
 
     def lose_record(self, uniform: float) -> str | None:
-        """Lose the durable journal record at quantile ``uniform``; return its description, or None if none exists."""
+        """Lose a durable journal record chosen by the random number ``uniform``; describe it, or return None."""
         records = [] if self.failed else self.durable_records()
         if not records:
             return None
@@ -615,7 +615,7 @@ class Disk:
         return self._damaged("lost-write", f"record {journal.cut_count + position} of {journal.name}")
 
     def damaged(self, damage: str, what: str | None) -> str | None:
-        """Publish damage to stored data, reported by the process that stores it; nothing when ``what`` is None."""
+        """Publish a fact that the stored data ``what`` was damaged; does nothing if ``what`` is None."""
         return self._damaged(damage, what)
 
     def _damaged(self, damage: str, what: str | None) -> str | None:

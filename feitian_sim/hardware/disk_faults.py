@@ -70,7 +70,7 @@ class DiskFaults:
         return end
 
     def io_fails(self) -> bool:
-        """Whether the IO that ends now fails; draws from the random streams."""
+        """Decide at random whether the IO that completes now fails."""
         # Every stream draws, whatever the results of the others.
         failing = [stream.uniform() < share for share, stream in self._shares.values()]
         return any(failing)

@@ -38,7 +38,7 @@ _RANK = attrgetter("rank")
 
 
 class Access(NamedTuple):
-    """The work of one request on a healthy disk."""
+    """The size and service time of one disk request on a healthy disk."""
 
     #: Its bytes, and the time for which their transfer occupies the queue.
     size_bytes: int
@@ -85,8 +85,8 @@ class DiskQueue(ServiceQueue):
     ) -> Job | None:
         """Queue a request that shares ``link`` with bulk transfers; ``callback(*args)`` is called at its end.
 
-        ``access()`` gives its work when its turn has come, or None if it was cancelled. ``transfer_ns`` is an estimate
-        for fair queueing.
+        ``access()`` is called when the request reaches the head of the queue, and returns its :class:`Access`, or None if
+        it was cancelled. ``transfer_ns`` is an estimate for fair queueing.
         """
         sharing = self._network.sharing
         if sharing is None or not sharing.classes:
@@ -125,7 +125,8 @@ class DiskQueue(ServiceQueue):
     ) -> int:
         """Return how long the request that starts now occupies the queue.
 
-        ``depth`` and ``bulk_ns`` are the values recorded when the request arrived.
+        ``depth`` (the queue depth) and ``bulk_ns`` (the link's bulk-transfer time) were recorded when the request
+        arrived.
         """
         self._virtual_ns = rank
         access = work()

@@ -36,7 +36,7 @@ _ON_DISKS = (READ_LINK, WRITE_LINK)
 
 
 class EnergyAccount:
-    """The energy that a data centre has used, by kind of part and by purpose."""
+    """The energy that a data centre has used, by hardware type and by purpose (such as an application)."""
 
     def __init__(self, datacenter: DataCenter) -> None:
         self._sim = sim = datacenter.sim
@@ -81,7 +81,7 @@ class EnergyAccount:
         self._network.links.byte_femtojoules[link] += round(_FEMTOJOULES * watts / bytes_per_s)
 
     def price_bundle(self, bundle: int, links: Sequence[int]) -> None:
-        """Set the energy per byte on ``bundle``, a link that represents ``links``, to their average."""
+        """Set the energy per byte of the aggregate link ``bundle`` to the weighted average of ``links``."""
         there = self._network.links
         rates = [there.nominal_bytes_per_s(link) for link in links]
         prices = [there.byte_femtojoules[link] for link in links]
@@ -93,10 +93,10 @@ class EnergyAccount:
             self._draws[switch].turn(not self._off[switch])
 
     def start(self, work: str, power: PowerDraw, thousandths: int) -> int:
-        """Keep ``thousandths`` of a core busy until :meth:`end` is called with the returned number.
+        """Keep ``thousandths`` of a CPU core busy until :meth:`end` is called with the returned number.
 
-        Their share of the fully loaded machine's power is charged to ``work``, a purpose such as an application. It is
-        part of the machines' energy, not in addition to it.
+        The corresponding share of the machine's full-load power is charged to ``work``, such as an application's name.
+        This energy is part of the machines' total, not an addition to it.
         """
         power.load(thousandths)
         self._started += 1
@@ -104,7 +104,7 @@ class EnergyAccount:
         return self._started
 
     def end(self, number: int) -> None:
-        """End the work with this number, and charge its energy."""
+        """End the CPU load for which :meth:`start` returned ``number``, and charge its energy."""
         work, power, thousandths, since_ns = self._in_flight.pop(number)
         power.load(-thousandths)
         self._of_work[work] = self._of_work.get(work, 0) + power.share(thousandths, self._sim.now - since_ns)
@@ -123,7 +123,7 @@ class EnergyAccount:
         }
 
     def emit_work(self) -> None:
-        """At the end of a run: publish the energy of each purpose, including work still in progress."""
+        """Publish the energy charged to each application or other purpose, at the end of a run."""
         used = dict(self._of_work)
         for work, power, thousandths, since_ns in self._in_flight.values():
             used[work] = used.get(work, 0) + power.share(thousandths, self._sim.now - since_ns)

@@ -87,7 +87,7 @@ class SwitchRestored(Fact):
 
 @fact("hardware.frame_dropped", canonical=False, detail=True)
 class FrameDropped(Fact):
-    """A machine's system dropped a frame: its ``checksum`` was wrong, or its ``sequence`` number had come before."""
+    """A machine dropped a network frame because of a bad ``checksum`` or a duplicate ``sequence`` number."""
 
     source: str
     target: str
@@ -96,7 +96,7 @@ class FrameDropped(Fact):
 
 @fact("hardware.disk_failed")
 class DiskFailed(Fact):
-    """A disk failed for good, with everything on it."""
+    """A disk failed permanently and lost all its data."""
 
     disk: str
     machine: str
@@ -161,7 +161,7 @@ class MachineInstalled(Fact):
 
 @fact("hardware.role_placed", canonical=False)
 class RolePlaced(Fact):
-    """At the start: the machines that have a daemon of a role, separated by spaces."""
+    """The machines that run a role's daemon at the start of the run, separated by spaces."""
 
     role: str
     machines: str
@@ -191,7 +191,7 @@ class MachineUse(Fact):
 
 @fact("hardware.busiest", canonical=False)
 class Busiest(Fact):
-    """At the end: the busiest resource of a type, and the share of the time after the warm-up for which it was busy."""
+    """The busiest resource of one type, and its utilisation after the warm-up; emitted at the end of a run."""
 
     resource_type: str
     resource: str
@@ -200,7 +200,7 @@ class Busiest(Fact):
 
 @fact("hardware.traffic", canonical=False)
 class Traffic(Fact):
-    """Bytes carried by all links of a class since the start: a sample."""
+    """A sample of the total bytes that all links of one class have carried since the start."""
 
     link_class: str
     bytes: int
@@ -208,7 +208,7 @@ class Traffic(Fact):
 
 @fact("hardware.energy", canonical=False)
 class EnergyUsed(Fact):
-    """Energy used since the start by all parts of a kind: a sample. ``part``: ``machines``, ``disks`` or ``switches``."""
+    """A sample of the energy used so far by one ``part``: ``machines``, ``disks`` or ``switches``."""
 
     part: str
     joules: float
@@ -224,7 +224,7 @@ class WorkEnergy(Fact):
 
 @fact("hardware.process_started", canonical=False, detail=True)
 class ProcessStarted(Fact):
-    """An incarnation of a machine's process started. ``version``: of its release; empty if none was ever installed."""
+    """A process started on a machine. ``version``: its software release; empty if none was ever installed."""
 
     machine: str
     role: str
@@ -269,8 +269,8 @@ class MessageLost(Fact):
 class DiskAccessed(Fact):
     """A disk has served a read or a transfer; includes the parameters of its model.
 
-    ``channel``: the part of the disk that serves one thing at a time. ``chunk``, ``offset_bytes``: where a read starts;
-    -1 and 0 if that is not known. ``min_positioning_ns``: positioning at the deepest queue.
+    ``channel``: the part of the disk that serves one request at a time. ``chunk``, ``offset_bytes``: where a read starts;
+    -1 and 0 if that is not known. ``min_positioning_ns``: the best-case seek time, with a full queue.
     """
 
     channel: str

@@ -43,7 +43,7 @@ _FEW = 24
 
 
 class Slots:
-    """Allocates the solver's arrays: one column per flow, and ``stride`` crossing columns for its path.
+    """Allocates the rate solver's arrays: one column per flow, and ``stride`` columns for its path's links.
 
     ``must_relist``: the solver must rebuild its per-link flow lists, because paths or links have changed.
     """
@@ -85,7 +85,7 @@ class Slots:
         return self._net
 
     def take(self, path: tuple[int, ...], size_bytes: float, weight: float, cap: float, now_ns: int) -> int:
-        """Allocate and fill a slot; the flow has no rate yet."""
+        """Allocate and initialise an array slot for a new flow, which has no rate yet; return its index."""
         if not self._free:
             self._grow()
         slot = self._free.pop()
@@ -140,7 +140,7 @@ class Slots:
         return int(self.finish_ns[self._finish_row.argmin()])
 
     def delivered(self, slot: int, size_bytes: int, now_ns: int) -> int:
-        """Whole bytes delivered by now; changes nothing."""
+        """Return the whole bytes that the flow in ``slot`` has delivered by ``now_ns``, without side effects."""
         left = float(self._float_rows[REMAINING][slot])
         elapsed_ns = now_ns - self._int_rows[SINCE_NS][slot]
         if elapsed_ns:
@@ -189,7 +189,7 @@ class Slots:
             self._crossings[LINK : PREVIOUS + 1, :kept] = crossings[LINK : PREVIOUS + 1]
 
     def _widen(self, stride: int) -> None:
-        """Increase the room per path to ``stride`` links, which moves all crossings in the array."""
+        """Increase the maximum path length to ``stride`` links, which moves all paths within the array."""
         flows = self._ints.shape[1]
         old = self._crossings[LINK].reshape(flows, -1)
         self._stride = stride

@@ -153,7 +153,7 @@ class Accounting(Protocol):
 
 
 class FlowEngine:
-    """All flows of one network, in slots of arrays that the solver reads."""
+    """Runs all bulk transfers of one network, keeping their state in arrays that the rate solver reads."""
 
     def __init__(
         self, sim: Simulation, links: Links, config: TreeNetwork | FatTreeNetwork, sharing: SharingConfig | None
@@ -215,10 +215,10 @@ class FlowEngine:
         traffic_class: TrafficClass = "normal",
         holds: int = 0,
     ) -> Flow:
-        """Start a flow; its rate is solved at the end of the instant at which its first byte arrives.
+        """Start a flow; its rate is computed when its first byte arrives, after all other events at that time.
 
-        ``weight``: its share relative to other flows of its class. ``holds``: the number of :meth:`release` calls that it
-        waits for.
+        ``weight``: its share relative to other flows of its traffic class. ``holds``: the number of :meth:`release` calls
+        that it waits for.
         """
         flow = Flow(self, self._next_number, path, machines, size_bytes, owner, on_done, on_fail)
         self._next_number += 1
@@ -248,7 +248,7 @@ class FlowEngine:
         return flow
 
     def release(self, flow: Flow, delay_ns: int) -> None:
-        """Record that one disk that the flow waits for is ready after ``delay_ns``; start the flow once all are."""
+        """Record that one of the flow's disks is ready in ``delay_ns``; the flow starts once all are ready."""
         flow.holds -= 1
         flow.ready_ns = max(flow.ready_ns, self.sim.now + delay_ns)
         if not flow.holds and flow.active:
@@ -280,12 +280,12 @@ class FlowEngine:
         self.solve_all_soon()
 
     def solve_all_soon(self) -> None:
-        """Schedule a recomputation of all flow rates for the end of this instant, after links have changed."""
+        """After a link change, schedule a recomputation of all flow rates at the end of the current timestamp."""
         self._whole = self._slots.must_relist = True
         self.solve_soon()
 
     def solve_soon(self) -> None:
-        """Schedule a rate computation for the end of this instant, unless one is already scheduled."""
+        """Schedule a rate computation at the end of the current timestamp, unless one is already scheduled."""
         if (self._flows or self._ended) and not self._solving and not self.sim.is_suppressed:
             self._solving = True
             self.sim.call_with_priority(LATE, 0, self._solve)
@@ -370,7 +370,7 @@ class FlowEngine:
     def last_finish_ns(self, link: int, slots: Collection[int]) -> int:
         """Estimate when the last flow on a link ends, assuming that remaining flows reuse the freed bandwidth.
 
-        Rates are recomputed first if flows have started or ended in this instant.
+        Rates are recomputed first if flows have started or ended at the current simulated time.
         """
         if (self._ended or self._started) and not self._delay_ns:
             self._solve()
@@ -382,7 +382,7 @@ class FlowEngine:
         return now_ns + int(plain_sum(self.rate_of(slot) * (finish_ns[slot] - now_ns) for slot in slots) / rate)
 
     def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
-        """Pause flows for ``duration_ns``; this costs one extra solve if one was due before the next solve."""
+        """Pause the flows in ``slots`` for ``duration_ns``; this may cause one extra rate computation."""
         for slot in slots:
             self._slots.set_back(slot, duration_ns)
 
@@ -480,9 +480,10 @@ class FlowEngine:
                 self._timer = self.sim.timer(next_ns - self.sim.now, self._end_due)
 
     def _due(self) -> list[int]:
-        """The slots of the flows that are finished by now, in the order in which they started.
+        """Return the slots of the flows that have finished by now, in start order.
 
-        With ``rate_delay`` many flows end between two solves, and all flows are scanned only for the first of them.
+        With ``rate_delay``, many flows end between two rate computations; only the first of them triggers a scan of all
+        flows.
         """
         slots, now_ns = self._slots, self.sim.now
         if not self._delay_ns:
@@ -494,7 +495,7 @@ class FlowEngine:
         return [slot for slot in self._soon if finish_ns[slot] <= now_ns and slot in self._flows]
 
     def _next_finish_ns(self) -> int:
-        """The earliest finish time of all flows. Between two solves no finish time becomes earlier."""
+        """Return the earliest finish time of any flow; it cannot move earlier until rates are recomputed."""
         self._soon = [slot for slot in self._soon if slot in self._flows]
         next_ns: int = min(map(self._slots.finish_ns.__getitem__, self._soon), default=NEVER)
         return next_ns if next_ns <= self._soon_ns else self._slots.next_finish_ns(self._moving)

@@ -73,10 +73,9 @@ def update(
 ) -> tuple[int, int]:
     """Update rates and finish times; ``flows`` is the number of flows.
 
-    ``order``: the flows in the order in which they started; it is read only if :func:`needs_order`. ``started``,
-    ``ended``: the flows that started and ended since the last update. ``whole``: solve for all. ``relist``: paths have
-    moved, so the lists of the links were cleared and are rebuilt. Returns how many of the solved flows are stalled, and
-    how many were solved.
+    ``order``: the flows in start order, read only if :func:`needs_order`. ``started``, ``ended``: the flows that started
+    and ended since the last update. ``whole``: recompute all flows. ``relist``: rebuild the per-link flow lists, because
+    paths have moved. Returns (number of recomputed flows that are stalled, number recomputed).
     """
     # The first solve of few flows is a whole one, which removes the rounding of regions.
     alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(started) + len(ended))
@@ -116,7 +115,7 @@ def needs_order(flows: int, whole: bool, relist: bool) -> bool:
 
 
 def _run_alone(net: Net, flow: int) -> None:
-    """Give a new flow the rate of its slowest link, or its cap; rounded as a solve would."""
+    """Give a new uncontended flow the rate of its slowest link or its cap, rounded as the solver would."""
     first, weight = net.flow_ints[FIRST, flow], net.flow_floats[WEIGHT, flow]
     bound, minimum = NONE, inf
     for step in range(first, first + net.flow_ints[LENGTH, flow]):
@@ -131,7 +130,7 @@ def _run_alone(net: Net, flow: int) -> None:
 
 
 def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints) -> int:
-    """Solve for the flows that the event affects; returns how many are in ``region``."""
+    """Recompute the rates of the flows that an event affects; store them in ``region``, return their count."""
     flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
     link_ints, link_floats = net.link_ints, net.link_floats
     size = waiting = 0
@@ -199,7 +198,7 @@ def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints) -> int:
 
 
 def _growing_on(net: Net, link: int, flows: Ints, waiting: bool) -> int:
-    """Write the distinct growing flows on a link into ``flows``, and return their number.
+    """Write a link's flows whose rates are not final yet into ``flows``, and return their number.
 
     With ``waiting``, only flows whose bottleneck is this link are included.
     """
@@ -217,7 +216,7 @@ def _growing_on(net: Net, link: int, flows: Ints, waiting: bool) -> int:
 
 
 def _list_bound(net: Net, link: int, region: Ints, size: int) -> int:
-    """Add the flows whose bottleneck is this link to the region; returns its size."""
+    """Add the flows bottlenecked on ``link`` to ``region``, the flows to recompute; return its new size."""
     if net.link_ints[IS_FREE, link]:
         return size
     flow_ints, crossings = net.flow_ints, net.crossings
@@ -233,7 +232,7 @@ def _list_bound(net: Net, link: int, region: Ints, size: int) -> int:
 
 
 def _grow(net: Net, flows: Ints) -> None:
-    """Mark flows of the region as growing: return their rates to their links, and add their weights to the demand."""
+    """Prepare flows for recomputation: free their bandwidth and add their weights to each link's demand."""
     flow_floats, crossings, link_ints, link_floats = net.flow_floats, net.crossings, net.link_ints, net.link_floats
     flow_ints, capacity = net.flow_ints, net.capacity
     for flow in flows:
@@ -260,10 +259,10 @@ def _grow(net: Net, flows: Ints) -> None:
 
 
 def _wait(net: Net, flows: Ints, waiting: int) -> int:
-    """Push each growing flow's link with the smallest share onto the heap; returns the heap's new size.
+    """Push each unfinished flow's most constraining link onto the heap; return the heap's new size.
 
-    The other links on its path cannot be full before that link, unless their shares fall when more flows join. A link
-    whose share has fallen stays in the heap.
+    That link has the smallest fair share on the flow's path. The other links cannot saturate before it, unless their
+    shares fall when more flows join. A link whose share has fallen stays in the heap.
     """
     flow_ints, crossings, link_ints, link_floats = net.flow_ints, net.crossings, net.link_ints, net.link_floats
     heap_share, heap_entry = net.heap_share, net.heap_entry
@@ -292,9 +291,9 @@ def _wait(net: Net, flows: Ints, waiting: int) -> int:
 
 
 def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size: int) -> int:
-    """Fix the final rates of growing flows, and return the new size of the region.
+    """Fix the final rates of ``flows``, and return the new size of ``region``, the flows to recompute.
 
-    Flows limited by a link that gains spare capacity join the region. ``bound``: the link that is saturated at ``share``,
+    Flows limited by a link that gains spare capacity join ``region``. ``bound``: the link that is saturated at ``share``,
     or NONE for flows that have reached their caps.
     """
     flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
@@ -327,7 +326,7 @@ def _relist(net: Net, flows: Ints) -> None:
 
 
 def _classify_links(net: Net, flows: Ints) -> None:
-    """Mark which of these flows' links are free: not full even if all flows on them had their highest possible rate."""
+    """Mark the links of these flows that cannot saturate, even with all flows at their maximum rates."""
     crossings, link_ints, maximum, capacity = net.crossings, net.link_ints, net.maximum, net.capacity
     for flow in flows:
         first = net.flow_ints[FIRST, flow]
@@ -383,7 +382,7 @@ def _leave_lists(net: Net, flow: int) -> bool:
 
 
 def _settle(net: Net, region: Ints, now_ns: int) -> int:
-    """Update the flows whose rate changed; returns how many of the region are stalled.
+    """Update the finish times of the flows in ``region`` whose rate changed; return how many are stalled.
 
     A flow whose rate did not change keeps its finish time, so that nothing is rounded twice. Finish times are whole
     nanoseconds, rounded up.

@@ -46,7 +46,7 @@ class _Work:
         self._finished: deque[tuple[int, int, float, float]] = deque(maxlen=_HISTORY)
 
     def add(self, start_ns: int, end_ns: int, busy_ns: float, slack_ns: float = 0.0) -> str:
-        """Record a request; return a message if more work completed in some interval than fits, else ""."""
+        """Record a request; return an error message if the resource exceeded its capacity, else an empty one."""
         group, first_ns = [(start_ns, end_ns, busy_ns, slack_ns)], start_ns
         for request in reversed(self._finished):
             if request[1] <= first_ns:

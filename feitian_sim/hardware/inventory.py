@@ -37,7 +37,7 @@ class ListedMachine:
 
 @dataclass(frozen=True, slots=True)
 class ListedMachines:
-    """The machines of a list, in its order."""
+    """The machines read from a machine-list file, in file order."""
 
     rows: tuple[ListedMachine, ...]
 
@@ -69,12 +69,12 @@ class Inventory:
 
     @property
     def is_mixed(self) -> bool:
-        """Whether the scenario names kinds."""
+        """Whether the scenario defines named machine kinds."""
         return bool(self.kinds[0].name)
 
     @property
     def with_disks(self) -> tuple[int, int]:
-        """Number of servers that have disks, and of racks with such servers."""
+        """The number of servers that have disks, and the number of racks that contain such servers."""
         stores = [kind.machine.disk_count > 0 for kind in self.kinds]
         servers = sum(kind.count for kind, has_disks in zip(self.kinds, stores, strict=True) if has_disks)
         return servers, sum(racks for racks, filling in self.racks if any(stores[number] for number, _ in filling))
@@ -105,7 +105,7 @@ def inventory_of(
     kinds: tuple[MachineKind, ...] | None,
     listed: ListedMachines | None,
 ) -> Inventory:
-    """The servers of a cluster: as listed, or of these kinds, or all equal to ``machine``."""
+    """Build a cluster's inventory from ``listed``, else from ``kinds``, else from copies of ``machine``."""
     if listed is not None:
         return _from_list(machines_per_rack, listed.rows)
     if not kinds:
@@ -139,7 +139,7 @@ def _from_list(machines_per_rack: int, listed: Sequence[ListedMachine]) -> Inven
 
 
 def problem_of_kinds(kinds: Sequence[MachineKind], racks: int, machines_per_rack: int) -> str:
-    """Return why these kinds do not fill the racks exactly and how to fix that; empty if they do."""
+    """Explain why these machine kinds do not fill the racks exactly, and the fix; empty if they do."""
     names = [kind.name for kind in kinds]
     twice = next((name for place, name in enumerate(names) if name in names[:place]), None)
     if twice is not None:

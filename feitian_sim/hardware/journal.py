@@ -59,7 +59,7 @@ class Journal:
 
     @property
     def has_failed(self) -> bool:
-        """Whether a sync has failed and lost some of the tail: the process that wrote it must stop."""
+        """Whether a failed sync has lost unsynced records, so that the writing process must stop."""
         return any(number - self.cut_count >= self.durable_count for number in self._outcomes)
 
     def append(
@@ -125,7 +125,7 @@ class Journal:
 
     @property
     def appended_count(self) -> int:
-        """Records ever appended and not lost, including those that were cut."""
+        """The number of records appended and not lost, including those since removed from the head."""
         return self.cut_count + len(self._records)
 
     @property
@@ -134,7 +134,7 @@ class Journal:
         return self.durable_count == len(self._records) and not self._spoiled and not self._outcomes
 
     def settle(self, count: int, generation: int) -> None:
-        """Mark the first ``count`` records as durable after a sync; ``count`` includes records already cut."""
+        """Mark the first ``count`` records as durable after a sync, counting those removed from the head."""
         if generation != self.generation:
             return
         covered = min(count - self.cut_count, len(self._records))

@@ -85,7 +85,7 @@ class Links:
         self._settle(link)
 
     def set_clogged(self, link: int, clogged: bool) -> None:
-        """Clog the link, so that nothing moves over it (True), or release it (False)."""
+        """Clog the link, so that traffic is delayed but not lost (True), or unclog it (False)."""
         if clogged:
             self._clogged[link] = None
         else:
@@ -102,7 +102,7 @@ class Links:
         return self._up[link] and not self._dark[link] and self._factor[link] > 0.0
 
     def is_slow(self, link: int) -> bool:
-        """Whether a fault has taken a part of its capacity."""
+        """Whether a fault has reduced the link's capacity."""
         return self._factor[link] != 1.0
 
     def factor(self, link: int) -> float:

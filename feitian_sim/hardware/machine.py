@@ -155,7 +155,7 @@ class Machine:
         self._on_use = callback
 
     def announce(self) -> None:
-        """Notify the listeners that a process has changed in a way that matters for elided heartbeats."""
+        """Notify listeners of a process change that affects whether the simulator may skip heartbeats."""
         self._changed(self)
 
     def crash(self, cause: str) -> None:

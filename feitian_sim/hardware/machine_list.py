@@ -90,7 +90,7 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
 
 
 def read_machines(path: Path, common: MachineConfig) -> list[ListedMachine]:
-    """The machines of a file in its order. Raises ScenarioError with the line and column of the first wrong cells."""
+    """Read the machines of a CSV file in order. Raises ScenarioError naming the first invalid values."""
     defaults = common.model_dump(mode="json")
     # Most rows are equal but for the name.
     known: dict[tuple[tuple[str, str], ...], MachineConfig] = {}

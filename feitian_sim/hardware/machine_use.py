@@ -1,9 +1,8 @@
-"""Samples of the utilisation of single machines: cores, memory, GPUs, disks, NIC.
+"""Samples of the utilisation of individual machines: CPU cores, memory, GPUs, disks and NIC.
 
-Nothing is sampled unless ``cluster.sample_machines`` requests it, since each sample reads every machine that it names.
-Cores are those of the machine's own queue and those that workers of applications hold; rates are those of the bulk
-transfers at the instant of the sample. Transfers that represent those of a whole rack (bundles of a shuffle) are on no
-single NIC.
+Sampling is off unless ``cluster.sample_machines`` is set, since each sample reads every listed machine. Busy cores
+include those running queued jobs and those allocated to application workers. Rates are those of the bulk transfers at the
+time of the sample. Aggregate transfers of a whole rack (in a shuffle) are not attributed to any NIC.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ _WHOLE = 1000
 
 
 def emit_installed(datacenter: DataCenter) -> None:
-    """Publish the hardware of each server, if the scenario names kinds or requests samples."""
+    """Publish each server's hardware, if the scenario defines machine kinds or requests usage samples."""
     config = datacenter.config
     if not (config.inventory.is_mixed or config.sample_machines) or not datacenter.sim.facts.wants(MachineInstalled):
         return
@@ -51,9 +50,9 @@ def emit_installed(datacenter: DataCenter) -> None:
 
 
 class _Use:
-    """Integrates one machine's usage of cores, memory and GPUs over time.
+    """Integrates one machine's usage of CPU cores, memory and GPUs over time.
 
-    It replaces the CPU's account, and forwards job events to the machine's own account.
+    It takes over the CPU's job notifications, and forwards them to the machine's own usage counters.
     """
 
     def __init__(self, machine: Machine) -> None:
@@ -89,7 +88,7 @@ class _Use:
 
 
 class MachineUseSampling:
-    """Samples the servers that one of ``patterns`` names."""
+    """Samples the resource usage of the servers that match one of ``patterns``."""
 
     def __init__(self, datacenter: DataCenter, patterns: Sequence[str]) -> None:
         self._datacenter = datacenter

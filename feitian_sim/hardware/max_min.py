@@ -38,10 +38,10 @@ from feitian_sim.hardware.flow_arrays import (
 
 
 def solve(net: Net, members: Ints) -> None:
-    """Write the max-min fair rate of each flow into its RATE, and its bottleneck link into its BOUND.
+    """Compute max-min fair rates; store each flow's rate in RATE and its bottleneck link in BOUND.
 
-    ``members``: int64[n], all flows in the order in which ties are broken. Free links are left out: they limit no flow,
-    so the shares are the same without them. A flow with an empty path and no cap gets inf.
+    ``members``: int64[n], all flows, in tie-breaking order. Links that cannot saturate are skipped, since they limit no
+    flow. A flow with an empty path and no cap gets inf.
     """
     flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
     links, demand, growing = _used_links(net, members)
@@ -113,8 +113,8 @@ def _used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
 def _cap_levels(net: Net, members: Ints) -> tuple[Floats, Ints, int]:
     """Build a heap of the rate-capped flows, ordered by cap divided by weight.
 
-    Returns the heap's keys, the flows' positions in ``members``, and the heap's size. Also marks all members as growing
-    (rate -1).
+    Returns the heap's keys, the flows' positions in ``members``, and the heap's size. Also sets the rate of all
+    ``members`` to -1, which means not yet final.
     """
     level, by_level = floats(len(members)), ints(len(members))
     size = 0
@@ -143,7 +143,7 @@ def _correct(heap_share: Floats, heap_link: Ints, size: int, left: Floats, deman
 
 
 def _leave(net: Net, flow: int, left: Floats, demand: Floats, growing: Ints) -> None:
-    """Remove a frozen flow from its links' remaining capacity, total weight and count of growing flows."""
+    """Subtract a flow whose rate is final from its links' remaining capacity, weight and flow count."""
     crossings, link_ints = net.crossings, net.link_ints
     first, rate, weight = net.flow_ints[FIRST, flow], net.flow_floats[RATE, flow], net.flow_floats[WEIGHT, flow]
     for step in range(first, first + net.flow_ints[LENGTH, flow]):

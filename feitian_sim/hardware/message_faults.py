@@ -1,9 +1,9 @@
 """Interface of the fault injector for single messages, in addition to faults of whole links.
 
-A :class:`MessageInjector` is called for each message, in the order in which they are sent. There is one only in runs
-whose scenario names single messages or faults them at random. Such a run is *explicit*: no message is elided (handshakes
-over healthy paths, heartbeats), so a message's number between two machines is the same whether it is faulted at random or
-by name. A check may limit this to the times around these faults (``check.liveness``).
+A :class:`MessageInjector` is called for each message, in sending order. It exists only if the scenario injects faults
+into single messages, by name or at random. Such a run is *explicit*: it simulates even the messages that are normally
+skipped (heartbeats, handshakes over healthy paths). So a message has the same number whether its fault is random or
+named. A check may limit this to the times around these faults (``check.liveness``).
 """
 
 from __future__ import annotations

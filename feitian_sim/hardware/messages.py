@@ -114,7 +114,7 @@ class _Inlet:
         self.busy_ns = self.thread_busy_ns = 0
 
     def serve(self, now_ns: int) -> None:
-        """Compute the delivery time of each message that has arrived by ``now_ns``; later ones cannot overtake it."""
+        """Compute the delivery times of the messages that have arrived by ``now_ns``, in arrival order."""
         coming, free_ns, taken_ns = self.coming, self._free_ns, self._taken_ns
         while coming and coming[0][0] <= now_ns:
             there_ns, _, message = heappop(coming)
@@ -357,7 +357,7 @@ class Messenger:
         self._sim.call_later(message.due_ns - self._sim.now, self._enter, message)
 
     def busy_ns(self, station: Station) -> tuple[int, int, int]:
-        """Return the time that messages have occupied a station's outbound NIC, inbound NIC and receiving thread."""
+        """Return how long messages have occupied a machine's outbound NIC, inbound NIC and receiving thread."""
         outlet, inlet = self._outlets.get(station.index) or _Outlet(), self._inlets.get(station.index) or _Inlet()
         return outlet.busy_ns, inlet.busy_ns, inlet.thread_busy_ns
 
@@ -368,7 +368,7 @@ class Messenger:
             self._post(max(there_ns, self._sim.now), path, message)
 
     def speed_up(self, link: int, ratio: float) -> None:
-        """Scale the remaining time of the messages waiting for a NIC by ``ratio``, after its link became faster."""
+        """After ``link`` became faster, scale the remaining delay of the messages queued on it by ``ratio``."""
         now_ns = self._sim.now
         slowed, self._slowed = self._slowed, deque()
         for out_ns, there_ns, old, path, wait_ns in slowed:
@@ -396,7 +396,7 @@ class Messenger:
             outlet.free_ns -= int((outlet.free_ns - now_ns) * (1.0 - ratio))
 
     def speed_up_threads(self, station: Station, take_ns: int, gain_ns: int) -> None:
-        """Reschedule a station's messages after its slow threads have become faster.
+        """Reschedule a machine's messages after its slow threads have become faster.
 
         Each incoming message now needs at most ``take_ns``. Outgoing messages leave up to ``gain_ns`` earlier.
         """

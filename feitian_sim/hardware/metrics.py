@@ -43,7 +43,7 @@ def flows_failed(tables: Tables) -> Measured:
 
 
 def carried_bytes(link_class: str, tables: Tables) -> Measured:
-    """Bytes that the links of a class carried after the warm-up; a lower bound while finite work has more to move."""
+    """Return the bytes carried by one link class after the warm-up; a lower bound if work is unfinished."""
     carried = tables.growth("hardware.traffic", "bytes", link_class=link_class)
     if carried is None:
         return None

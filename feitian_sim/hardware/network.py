@@ -56,7 +56,7 @@ class NoSuchLink(SimulatedError):
 class Network:
     """Carries the flows and messages of a data centre; calls ``changed`` after each change in connectivity.
 
-    ``measured``: whether traffic is charged to the machines' accounts.
+    ``measured``: whether traffic is recorded in the machines' usage counters.
     """
 
     def __init__(
@@ -139,12 +139,12 @@ class Network:
         on_done: Callable[[Flow], object],
         on_fail: Callable[[Flow, str], object],
     ) -> Flow:
-        """Transfer bytes from source over ``via`` to target, at one rate all along, and through the disk links given.
+        """Start a bulk transfer from ``source`` through ``via`` to ``target``, and over the given disk links.
 
-        The first byte arrives after the latency of the whole path, as a message does without its jitter; within a
-        machine there is none. Meanwhile each disk positions (:mod:`.disk_queue`); ``place`` says where the read starts,
-        so that it can continue the previous one. ``weight``: its share beside another transfer of its class. It ends with
-        ``on_done(flow)`` or ``on_fail(flow, reason)``; when the owner dies, with neither.
+        The whole path runs at one rate. The first byte arrives after the path's latency, without jitter; within a machine
+        there is no latency. Meanwhile each disk seeks (:mod:`.disk_queue`); ``place`` is the read's start position, so a
+        sequential read needs no seek. ``weight``: its share relative to other transfers of its traffic class. It ends
+        with ``on_done(flow)`` or ``on_fail(flow, reason)``; neither is called if the owner dies.
         """
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
@@ -183,7 +183,7 @@ class Network:
         on_done: Callable[[Flow], object],
         on_fail: Callable[[Flow, str], object],
     ) -> Flow:
-        """Start an aggregate transfer of many machines over exactly these links; machine crashes do not stop it.
+        """Start one flow over ``links`` that represents many machines' transfers and survives their crashes.
 
         It ends as in :meth:`transfer`. A link that is down stalls it until the stall timeout.
         """
@@ -247,7 +247,7 @@ class Network:
         return all(self.links.is_up(link) for link in self.topology.route(source, target))
 
     def obstacle(self, source: Station, target: Station) -> str:
-        """Describe the partition or link that blocks or drops messages from ``source`` to ``target``; else ""."""
+        """Describe the partition or link that blocks messages from ``source`` to ``target``; empty if none."""
         for token, cuts in self._partitions.items():
             if cuts(source.index, target.index):
                 return _partition_name(token)
@@ -258,9 +258,9 @@ class Network:
         )
 
     def impaired(self, source: Station, target: Station) -> bool:
-        """Whether messages between the two may be lost, late or slow, in either direction.
+        """Whether messages between the two machines may be lost, late or slow, in either direction.
 
-        While there may be faults of single messages this is always assumed.
+        Always true for distinct machines while per-message fault injection is active.
         """
         if self.affects_messages and source is not target:
             return True
@@ -278,7 +278,7 @@ class Network:
         return self.messenger.latency_ns(source, target, size_bytes)
 
     def carried(self) -> dict[str, Carried]:
-        """Bytes that flows and disks have carried so far by class of link, and the flows' energy; changes nothing."""
+        """Return, per link class, the bytes carried so far and the flows' energy, without side effects."""
         carried = self._flows.carried()
         return {link_class: carried.get(link_class, (0, 0)) for link_class in TRAFFIC_CLASSES}
 
@@ -287,7 +287,7 @@ class Network:
         return {link_class: carried for link_class, (carried, _) in self.carried().items()}
 
     def link_rates(self) -> dict[int, float]:
-        """The rates of all bulk flows together on each link that has any (bytes per second); reading changes nothing."""
+        """Return the total rate of the bulk flows on each active link, in bytes per second."""
         return self._flows.link_rates()
 
     def link_busy_now_s(self) -> defaultdict[int, float]:
@@ -378,7 +378,7 @@ class Network:
             self.messenger.release()
 
     def clogged(self, station: Station, other: Station) -> bool:
-        """Whether a clogged link holds messages between the two, in either direction."""
+        """Whether a clogged link is holding back messages between the two machines, in either direction."""
         if not self.links.any_clogged:
             return False
         route = self.topology.route
@@ -386,7 +386,7 @@ class Network:
         return self.links.is_clogged(route(here, there)) or self.links.is_clogged(route(there, here))
 
     def crosses(self, station: Station, other: Station, name: str) -> bool:
-        """Whether messages between the two cross the link of that name. Raises :class:`NoSuchLink`."""
+        """Whether the route between the two machines uses the link ``name``. Raises :class:`NoSuchLink`."""
         return not set(self.links_of(name)).isdisjoint(self.topology.route(station.index, other.index))
 
     def links_of(self, name: str) -> Sequence[int]:
@@ -395,11 +395,11 @@ class Network:
 
     @property
     def affects_messages(self) -> bool:
-        """Whether there may be faults of single messages, so that no message between two machines is elided."""
+        """Whether per-message fault injection is active, so that the simulator may not skip any message."""
         return self.messenger.injector is not None and self.sim.now <= self._explicit_until_ns
 
     def meddle(self, injector: MessageInjector, until_ns: float = math.inf) -> None:
-        """Install the fault injector for single messages: no message is elided from now until ``until_ns``."""
+        """Install the per-message fault injector; until ``until_ns``, the simulator skips no message."""
         self._explicit_until_ns = until_ns
         self.messenger.injector = injector
         self._check()

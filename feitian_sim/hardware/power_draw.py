@@ -1,4 +1,4 @@
-"""The power draw of a hardware part as a function of its load; one meter per kind of part sums the energy.
+"""The power draw of a machine, disk or switch as a function of its load; one meter per type sums the energy.
 
 Power is in whole microwatts and time in nanoseconds, so energy is a whole number of femtojoules and no rounding error
 accumulates.
@@ -17,7 +17,7 @@ _MICROWATTS = 10**6
 
 
 class _PowerByLoad(dict[int, int]):
-    """Microwatts by load, in thousandths of a core or disk; each is computed when it is first needed."""
+    """A lazily filled table from load, in thousandths of a CPU core or disk, to power in microwatts."""
 
     def __init__(self, curve: tuple[float, ...], full: int) -> None:
         super().__init__()
@@ -32,14 +32,15 @@ class _PowerByLoad(dict[int, int]):
 
 @cache
 def _power_by_load(curve: tuple[float, ...], full: int) -> _PowerByLoad:
-    """Return the cached table of power by load that all identical parts share."""
+    """Return the cached load-to-power table that all identical devices share."""
     return _PowerByLoad(curve, full)
 
 
 class PowerDraw:
-    """The power that one part draws: a machine, a disk or a switch.
+    """The power draw of one device: a machine, a disk or a switch.
 
-    ``curve``: watts at equal steps of load. ``units``: its cores; 1 for a disk. ``off_watts``: while it does not work.
+    ``curve``: watts at equally spaced loads. ``units``: the number of CPU cores; 1 for a disk. ``off_watts``: the draw
+    while the device is off.
     """
 
     __slots__ = ("_busy", "_busy_shift", "_by_load", "_meter", "_off_watts", "_working", "microwatts")
@@ -55,7 +56,7 @@ class PowerDraw:
         self.turn(True)
 
     def turn(self, on: bool, *, has_power: bool = True) -> None:
-        """Turn the part on or off; ``has_power``: whether its rack has power."""
+        """Turn the device on or off; ``has_power``: whether its rack has power."""
         off_watts = self._off_watts if has_power else 0.0
         self._by_load = self._working if on else _power_by_load((off_watts, off_watts), self._working.full)
         self.load(0)
@@ -83,10 +84,10 @@ class PowerDraw:
 
     @property
     def busy_ns(self) -> int:
-        """The part's load integrated over time so far, expressed as time at full load."""
+        """The device's load integrated over time so far, expressed as time at full load."""
         return (self._busy_shift + self._busy * self._meter.sim.now) // self._working.full
 
     def share(self, thousandths: int, duration_ns: int) -> int:
-        """Return the femtojoules that ``thousandths`` of a core use in ``duration_ns`` on a fully loaded part."""
+        """Return the femtojoules that ``thousandths`` of a CPU core use in ``duration_ns``, at full-load power."""
         full = self._working.full
         return self._working[full] * thousandths * duration_ns // full

@@ -44,7 +44,7 @@ def update(
 
 
 def compile_now() -> None:
-    """Use the compiled form from the first solve on."""
+    """Use the numba-compiled rate solver from the first rate computation on."""
     global _spent
     _spent = _BEFORE_COMPILING
 
@@ -68,9 +68,9 @@ def _is_compiled() -> bool:
 def plain(
     net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
-    """The plain form of :func:`update`.
+    """The pure-Python version of :func:`update`.
 
-    It reads memory views, whose elements are Python's own numbers, which are faster than numpy's.
+    It reads the arrays through memory views, which yield native Python numbers; these are faster than numpy's.
     """
     global _viewed
     view: Any = memoryview
@@ -82,7 +82,7 @@ def plain(
 def fast(
     net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
-    """The compiled form of :func:`update`."""
+    """The numba-compiled version of :func:`update`."""
     flows = len(order)
     listed = np.fromiter(order, np.int64, flows if incremental_rates.needs_order(flows, whole, relist) else 0)
     changes = np.array(started, dtype=np.int64), np.array(ended, dtype=np.int64)

@@ -1,7 +1,7 @@
-"""Release: the version of a module that a process runs, and how it behaves.
+"""Software releases: the version of a subsystem that a process runs, and that version's defects.
 
-A module is a subsystem (``pangu``), and all its processes come from its releases. What a version does worse than the one
-before it is stated here, so a bad release is a few lines of a scenario.
+All processes of a subsystem (a *module*, such as ``pangu``) run one of its releases. Defects are declared as parameters,
+so a bad release takes only a few lines in a scenario.
 """
 
 from __future__ import annotations

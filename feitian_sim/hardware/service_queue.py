@@ -1,7 +1,7 @@
-"""FIFO queue with equal servers, the common model of cores and disk heads.
+"""A FIFO queue with identical servers: the common model of CPU cores and disk heads.
 
-A job belongs to an owner. When the owner dies its jobs vanish, waiting or in service, and the servers that they held
-serve the next at once (DESIGN rule 4).
+Each job belongs to an owner (a simulated process). When the owner dies, its waiting and running jobs are dropped, and the
+freed servers take the next jobs at once (DESIGN rule 4).
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class Job:
 
 
 class QueueAccount(Protocol):
-    """Usage account of a queue, notified when a job is served."""
+    """Usage counters of a queue, notified when a job enters or leaves service."""
 
     def started(self, job: Job) -> None:
         """Record that a job has entered service."""
@@ -68,7 +68,7 @@ class QueueAccount(Protocol):
 
 
 class ServiceQueue:
-    """``servers`` equal servers and one queue, first come first served."""
+    """A first-come, first-served queue with ``servers`` identical servers."""
 
     def __init__(self, sim: Simulation, servers: int) -> None:
         self._sim = sim

@@ -51,7 +51,7 @@ _NEVER_NS = -(1 << 62)
 
 
 class SharingConfig(StrictModel):
-    """The weights and piece sizes by which traffic classes share disks and NICs."""
+    """The weights and time-slice sizes by which traffic classes share disks and NICs."""
 
     classes: bool = Field(
         default=True,
@@ -95,7 +95,7 @@ class SharingConfig(StrictModel):
     )
 
     def weight(self, traffic_class: TrafficClass) -> float:
-        """Weight of a bulk transfer, relative to the class normal; 1 without classes."""
+        """Return a traffic class's weight relative to ``normal``; 1 if traffic classes are disabled."""
         return float(getattr(self, traffic_class)) / self.normal if self.classes else 1.0
 
 
@@ -142,7 +142,7 @@ class SharedLink:
         self.resumed_ns = 0
 
     def enter(self, slot: int, traffic_class: TrafficClass, size_bytes: int, now_ns: int) -> None:
-        """Add a bulk transfer that has started; the first one starts a new piece."""
+        """Register a started bulk transfer on this link; if the link was idle, a new time slice starts."""
         if not self.flows:
             self._left_ns = self._left_before_ns = _NEVER_NS
             self._spare_ns = 0.0
@@ -161,7 +161,7 @@ class SharedLink:
         self._short.pop(slot, None)
 
     def bulk_ns(self, at_ns: int) -> int:
-        """Time available to bulk transfers up to ``at_ns``; small requests pass it to :meth:`wait_ns`."""
+        """Return the link time available to bulk transfers up to ``at_ns``, for use in :meth:`wait_ns`."""
         if self._until_ns <= at_ns:
             bulk_ns = at_ns - self._served_ns
             # While the head returns, the next piece has started.
@@ -228,7 +228,7 @@ class SharedLink:
         return wait_ns
 
     def speed_up(self, now_ns: int, ratio: float) -> None:
-        """Scale the pending service time and the time owed to bulk transfers by ``ratio``, after a link speedup."""
+        """Scale the pending service times on this link by ``ratio``, after the link became faster."""
         self._owed_ns *= ratio
         self._taken_ns, self._last_ns = int(self._taken_ns * ratio), int(self._last_ns * ratio)
         self._until_ns -= int(max(0, self._until_ns - now_ns) * (1.0 - ratio))

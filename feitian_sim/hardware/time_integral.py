@@ -1,4 +1,4 @@
-"""Time integral of a piecewise constant level, computed exactly and without events."""
+"""Time integral of a piecewise constant value, computed exactly and without events."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from feitian_sim.kernel import Simulation
 
 
 class TimeIntegral:
-    """Integral of a level over time since the start: energy for watts, CPU time for busy cores.
+    """The time integral of a piecewise constant value (``level``): energy for watts, CPU time for busy cores.
 
-    Level and time are integers, so no rounding error accumulates. Only a change of the level costs anything.
+    Value and time are integers, so no rounding error accumulates. Only a change of the value costs computation.
     """
 
     __slots__ = ("level", "shift", "sim")

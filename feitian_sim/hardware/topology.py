@@ -132,7 +132,7 @@ def _uplink_rate(topology: Topology, config: ClusterConfig, network: TreeNetwork
 
 
 class _Tree:
-    """Tree: every rack's switch is connected to one core."""
+    """Tree topology: every rack's switch is connected to one core switch."""
 
     def __init__(self, topology: Topology, config: ClusterConfig, network: TreeNetwork) -> None:
         self._up: list[int] = []
@@ -155,7 +155,7 @@ class _Tree:
 
 
 class _FatTree:
-    """Fat tree: pods of edge and aggregation switches under cores; the clients' switch is connected to every core."""
+    """Fat tree: pods of edge and aggregation switches below core switches; clients connect to every core."""
 
     def __init__(self, topology: Topology, config: ClusterConfig, network: FatTreeNetwork) -> None:
         half = _half_ports(config, network)

@@ -1,11 +1,11 @@
-"""The causal chain of one step, back to its root cause.
+"""Follows the causal chain of a step (one handled event) back to its root cause.
 
 Nearly every step has one cause. Three cases need a decision:
 
-* *What unblocked it?* Queued work follows from the step that enqueued it. It follows from the step that unblocked it if
-  that was part of the same work, or if it waited for more than half of the time to be explained: then the work ahead of
-  it is the reason. Work that had to wait for a state is treated in the same way.
-* *Was it answered from its own work?* A server may take requests from a queue, or answer many at once. So the same rule
+* *What unblocked it?* Queued work is normally attributed to the step that enqueued it. It is attributed to the step that
+  unblocked it if that step belongs to the same operation, or if the wait took more than half of the interval being
+  explained. Work that waited for a state is treated in the same way.
+* *Was the reply part of the same operation?* A server may queue requests, or answer many at once. So the same rule
   applies where a call arrives and where its reply does.
 * *Why is a reply missing?* The server and the path to it were healthy. So the server was still busy: it replied later, or
   was itself waiting for a reply, to which the same rule applies.
@@ -40,7 +40,7 @@ _Column = npt.NDArray[np.int32]
 
 
 class CauseChains:
-    """Traces causal chains in one run. Operations of the loads named in ``loads`` count as root causes."""
+    """Traces causal chains in one run. Operations of the workloads named in ``loads`` count as root causes."""
 
     def __init__(self, causes: Causes, loads: tuple[str, ...]) -> None:
         self._causes = causes
@@ -51,7 +51,7 @@ class CauseChains:
         self._by_answer, self._by_arrival = _sorted(self._ended), _sorted(_column(calls.arrived))
 
     def back_from(self, step: int, start_ns: int | None = None) -> Iterator[Step]:
-        """The steps from this one back to its root. ``start_ns``: start of the interval to be explained."""
+        """Yield the events from ``step`` back to its root cause. ``start_ns``: start of the period to explain."""
         now_ns = self._causes.times[step]
         # Without a start time, no wait counts as long.
         span = _Span(0, now_ns + 1) if start_ns is None else _Span(start_ns, max(1, (now_ns - start_ns) // 2))
@@ -65,9 +65,9 @@ class CauseChains:
             step = self._before(found, span)
 
     def last_call_of(self, label: Label, started_ns: int) -> int:
-        """Return the step in which an unfinished operation's last call ended or, if pending, was sent; else 0.
+        """Return the trace step at which an unfinished operation's last RPC ended, or was sent if still pending.
 
-        The operation is identified by its label and its start time.
+        The operation is identified by its label and its start time. Returns 0 if it made no RPC.
         """
         causes, calls = self._causes, self._causes.calls
         first = bisect_left(causes.times, started_ns)
@@ -88,7 +88,7 @@ class CauseChains:
         return calls.ended[call] or calls.sent[call]
 
     def is_root(self, step: Step) -> bool:
-        """Whether nothing in the run led to the step: a fault, an operation of a load, or the start."""
+        """Whether a trace step is a root cause: a fault, a workload's operation, or the start of the run."""
         sort = step.label[0]
         return sort == ROOT or step.number == START or (sort == OPERATION and step.label[3] in self._loads)
 
@@ -118,11 +118,11 @@ class CauseChains:
         return requested
 
     def _is_late(self, step: int, span: _Span) -> bool:
-        """Whether the state that a step needed began later than the span's threshold for a long wait."""
+        """Whether the precondition that ``step`` waited for became true more than ``span.long_ns`` into the span."""
         return self._causes.times[self._causes.others[step]] - span.start_ns > span.long_ns
 
     def _work_before(self, step: int) -> Iterator[int]:
-        """Yield a step and its predecessors in the same operation, including across failures blamed on a state."""
+        """Yield a trace step and the earlier steps of the same operation, continuing past failures."""
         while step != START:
             yield step
             step = self._before_in_work(step)
@@ -132,7 +132,7 @@ class CauseChains:
         return self._causes.others[step] if cause < 0 or self._causes.sort(step) == STATE else cause
 
     def _missing(self, call: int, gave_up: int, requested: list[int]) -> int:
-        """Return the step that explains why a call was still unanswered when its caller gave up in ``gave_up``."""
+        """Return the trace step that explains why an RPC was unanswered when its caller gave up at ``gave_up``."""
         calls = self._causes.calls
         if calls.answered[call] > gave_up:
             return calls.answered[call]
@@ -164,7 +164,7 @@ def _sorted(steps: _Column) -> tuple[_Column, npt.NDArray[np.int64]]:
 
 
 def _find(table: tuple[_Column, npt.NDArray[np.int64]], step: int) -> int:
-    """Look up the number of the call recorded for ``step``; 0 if there is none."""
+    """Return the number of the RPC recorded for trace step ``step``; 0 if there is none."""
     steps, calls = table
     place = int(np.searchsorted(steps, step))
     return int(calls[place]) if place < len(steps) and steps[place] == step else 0

@@ -64,7 +64,7 @@ class Step(NamedTuple):
 
 
 class Calls:
-    """Records, by call number, the steps in which each call was sent, arrived and was answered (0: never).
+    """Records, for each RPC, the trace steps at which it was sent, arrived and was answered (0: never).
 
     ``callers`` and ``servers``: the numbers of the processes at both ends. ``ended``: the step that handles the result.
     """
@@ -74,7 +74,7 @@ class Calls:
         self.sent, self.arrived, self.answered, self.ended = (array("i", [0]) for _ in range(4))
 
     def send(self, number: int, caller: int, step: int) -> None:
-        """Record a call of a process. Numbers increase; those of calls that were never sent are skipped."""
+        """Record that process ``caller`` sent RPC ``number`` at ``step``. Numbers increase but may have gaps."""
         for column in (self.callers, self.servers, self.sent, self.arrived, self.answered, self.ended):
             column.extend([0] * (number + 1 - len(column)))
         self.callers[number] = caller
@@ -82,7 +82,7 @@ class Calls:
 
 
 class Causes:
-    """The steps of one run, with the facts emitted in each."""
+    """The causal trace of one run: its handled events (steps) and the facts that each emitted."""
 
     def __init__(self) -> None:
         self.times = array("q", [0])
@@ -239,7 +239,7 @@ class CausalSimulation(Simulation):
 
 
 class _Operations(UnfinishedWork):
-    """Records the start of each operation as a step."""
+    """Records the start of each operation as a step in the causal trace."""
 
     __slots__ = ("_sim",)
 

@@ -26,7 +26,7 @@ class StrictModel(BaseModel):
 
 
 class FileOrKeys(StrictModel):
-    """A section whose optional ``file`` takes the place of some of its keys.
+    """A configuration section in which an optional ``file`` replaces some of the keys.
 
     With a file, these keys must have their defaults, and the resolved scenario omits them.
     """

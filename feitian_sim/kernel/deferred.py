@@ -15,7 +15,7 @@ from pydantic_core import CoreSchema, core_schema
 
 
 class Deferred:
-    """Annotation of ``Model | None``, or of a union of models discriminated by ``kind``.
+    """Pydantic annotation that builds validators on first use, for ``Model | None`` or a ``kind`` union.
 
     Values, errors, dumps and the JSON Schema are those of the union itself.
     """

@@ -14,23 +14,23 @@ class DiskContents(Protocol):
     """The data stored on one disk, as storage faults change it."""
 
     def rot(self, uniform: float) -> str | None:
-        """Silently corrupt the data at quantile ``uniform``; return its description, or None if the disk is empty."""
+        """Silently corrupt data chosen by the random number ``uniform``; describe it, or return None if empty."""
         ...
 
     def sector_error(self, uniform: float) -> str | None:
-        """Make the data at quantile ``uniform`` unreadable; return its description, or None if the disk is empty."""
+        """Make data chosen by the random number ``uniform`` unreadable; describe it, or return None if empty."""
         ...
 
     def lose_write(self, uniform: float) -> str | None:
-        """Undo a write to the data at quantile ``uniform``; return a description of that data, or None."""
+        """Undo a write to data chosen by the random number ``uniform``; describe that data, or return None."""
         ...
 
     def misdirect(self, meant: float, hit: float) -> str | None:
-        """Misdirect a write: a piece of the data at quantile ``meant`` overwrote other data, at quantile ``hit``."""
+        """Misdirect a write: data chosen by the random number ``meant`` overwrites data chosen by ``hit``."""
         ...
 
     def go_stale(self, uniform: float, depth: float) -> tuple[str | None, Callable[[], None]]:
-        """Serve an older version of the data at quantile ``uniform``, a randomly drawn number of writes back.
+        """Serve an older version of the data chosen by the random number ``uniform``; ``depth`` picks how old.
 
         Returns a description of the data and a function that ends the fault.
         """

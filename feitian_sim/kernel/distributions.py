@@ -1,8 +1,9 @@
-"""Probability distributions of simulated quantities, sampled by inverse CDF from one uniform draw.
+"""Probability distributions of simulated quantities, sampled by inverse CDF from one uniform random number.
 
-The list is closed. Each distribution is ``quantile(u)`` for a u in (0, 1), made of the portable operations of
-:mod:`feitian_sim.kernel.portable_math`: a draw has the same bits everywhere, and a decision spends exactly one uniform
-(common random numbers). The quantiles are the textbook ones (Law, Simulation Modeling and Analysis, ch. 8).
+The set of distributions is fixed. Each implements ``quantile(u)`` for u in (0, 1) with the operations of
+:mod:`feitian_sim.kernel.portable_math`, so samples are bit-identical on every platform. Each sample consumes exactly one
+uniform number (common random numbers). The quantiles are the textbook ones (Law, Simulation Modeling and Analysis, ch.
+8).
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ class Distribution(StrictModel):
     """Base class of distributions over a non-negative quantity (nanoseconds, bytes)."""
 
     def quantile(self, uniform: float) -> float:
-        """The value below which a share ``uniform`` of draws lies."""
+        """Return the inverse CDF at ``uniform``: the value below which that fraction of samples lies."""
         return float(self.quantiles(np.array([uniform]))[0])
 
     def quantiles(self, uniforms: FloatArray) -> FloatArray:
@@ -47,7 +48,7 @@ class Distribution(StrictModel):
         raise TypeError(f"{type(self).__name__} has no expected value")
 
     def share_below(self, value: float) -> float:
-        """The share of draws that are at most ``value`` (the CDF), by bisection of the quantiles."""
+        """Return the CDF at ``value``, found by bisection of the quantile function."""
         low, high = 0.0, 1.0
         for _ in range(_BISECTIONS):
             middle = (low + high) / 2
@@ -177,7 +178,7 @@ class Pareto(Distribution, Generic[Q]):
         return values if self.maximum is None else np.minimum(values, float(self.maximum))
 
     def expected(self) -> float:
-        """See :meth:`Distribution.expected`; of the cut distribution when there is a maximum."""
+        """See :meth:`Distribution.expected`; with a ``maximum``, the mean of the capped distribution."""
         low, shape = float(self.minimum), self.shape
         if self.maximum is None:
             return low * shape / (shape - 1) if shape > 1 else float("inf")
@@ -220,7 +221,7 @@ class Empirical(Distribution, Generic[Q]):
 
 
 class Histogram(Distribution, Generic[Q]):
-    """Histogram: a mixture of uniform distributions on adjacent intervals, the form in which downtimes are published."""
+    """Histogram distribution: a weighted mixture of uniform distributions on adjacent intervals."""
 
     kind: Literal["histogram"]
     edges: tuple[Q, ...] = Field(min_length=2, description="The bounds of the intervals, ascending.")
@@ -268,7 +269,7 @@ class Bathtub(Distribution):
 
     @cached_property
     def _periods(self) -> tuple[list[float], ...]:
-        """The start of each period, its rate per nanosecond, and the cumulative hazard at its start."""
+        """The start age, failure rate per nanosecond and initial cumulative hazard of each age interval."""
         starts, rates = np.array((0, *self.ages), dtype=np.float64), np.array(self.rates) / SECOND
         return starts.tolist(), rates.tolist(), [0.0, *np.cumsum(np.diff(starts) * rates[:-1]).tolist()]
 

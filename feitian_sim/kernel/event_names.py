@@ -82,7 +82,7 @@ def _simpy_name(event: Event) -> EventName:
 
 
 def _waiting(event: Event) -> Any:
-    """The process that waits for an event, by itself or through conditions; else its first callback; else None."""
+    """Return the process that waits for an event, possibly through a condition; else a callback or None."""
     first: Any = None
     for _ in range(_MAX_CONDITIONS):
         within: Condition | None = None
@@ -215,7 +215,7 @@ _fields: dict[type, tuple[str, ...]] = {}
 
 
 def _content(message: Any) -> str:
-    """A message as its class and its plain values, which distinguish messages of the same class."""
+    """Format a message as its class name and its scalar field values."""
     kind = type(message)
     names = _fields.get(kind)
     if names is None:

@@ -59,7 +59,7 @@ def time_of(key: int) -> int:
 
 
 class EventQueue:
-    """Queue of entries by descending key; ``ready`` is the nearest bucket, its next entry last."""
+    """A calendar queue of events; ``ready`` is the earliest time bucket, sorted with the next event last."""
 
     __slots__ = (
         "_compact_at", "_open_horizon", "_order", "_refills", "_seen", "_sift", "_uncounted", "_unpaid", "buckets",
@@ -112,7 +112,7 @@ class EventQueue:
             bucket.append(entry)
 
     def open(self, entry: Entry) -> None:
-        """Start a new bucket with an entry that is due beyond the horizon."""
+        """Create a new time bucket for an entry that is due after the current bucket."""
         number = entry[0] >> self.shift
         self.buckets[number] = [entry]
         heappush(self._order, -number)
@@ -151,8 +151,8 @@ class EventQueue:
     def suppress_scheduling(self, is_suppressed: bool) -> None:
         """Turn scheduling suppression on or off.
 
-        While it is on, the horizon is minus infinity, so every new entry takes the path on which the simulation checks
-        for suppression.
+        While it is on, ``horizon`` is minus infinity. This sends every new entry down the code path on which the
+        simulation checks for suppression.
         """
         if is_suppressed:
             self._open_horizon, self.horizon = self.horizon, float("-inf")

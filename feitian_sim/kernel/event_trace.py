@@ -149,21 +149,21 @@ class EventRecorder:
 
     @property
     def names(self) -> list[tuple[str, str, str]]:
-        """Every (owner, handler, source) in the window; events refer to them by position."""
+        """Every distinct (owner, handler, source) among the recorded events, which refer to them by index."""
         return list(self._names)
 
     def columns(self) -> tuple[array[int], array[int]]:
-        """Times and positions in :attr:`names` of the events in the window, in order."""
+        """Return two arrays for the recorded events: their times, and their indices into :attr:`names`."""
         return self._times, self._numbers_of_names
 
     def details(self) -> Iterator[str]:
-        """The details of the events in the window, in order."""
+        """Yield the formatted arguments of each recorded event, in order."""
         for block in self._packed:
             yield from decompress(block).decode().split(_BETWEEN)
         yield from self._details
 
     def lines(self) -> Iterator[EventLine]:
-        """The events in the window."""
+        """Yield the recorded events, those numbered from ``first`` up to ``end``."""
         names = self.names
         rows = zip(self._times, self._numbers_of_names, self.details(), strict=True)
         for place, (time_ns, which, detail) in enumerate(rows):

@@ -42,10 +42,10 @@ def fact(
 ) -> Callable[[type[F]], type[F]]:
     """Turn a class of annotated fields into a fact of ``kind`` (``"part.past_participle"``): frozen and slotted.
 
-    A ``detail`` is too frequent to be kept: it is built only for subscribers of exactly this kind.
+    A ``detail`` fact is too frequent to store: it is built only for subscribers of exactly this kind.
 
-    For ``feitian why`` (:mod:`.causes`): ``due_to`` names the state to which the fact is due, with the fact as ``item``
-    (``"silence of {item.server}"``); a chain of causes ends at a fact that ``is_root``.
+    For ``feitian why`` (:mod:`.causes`): ``due_to`` is a format string that names the state that caused the fact, such as
+    ``"silence of {item.server}"``. ``is_root`` marks a root cause, at which a causal chain ends.
     """
     assert not (canonical and detail), f"{kind}: what the digest is made of is kept"
 
@@ -86,10 +86,10 @@ class _Plan:
 
 
 class FactBus:
-    """Publishes each fact to its subscribers, and computes the digest of the canonical ones.
+    """Publishes each fact to its subscribers, and computes the run's digest from the canonical facts.
 
-    Facts of one instant are sorted before they are hashed: the digest depends on what happened and when, not on the
-    order in which events of the same time ran.
+    Facts with the same timestamp are sorted before they are hashed, so the digest does not depend on the order of
+    simultaneous events.
     """
 
     def __init__(self, now: Callable[[], int]) -> None:
@@ -106,7 +106,7 @@ class FactBus:
         self.canonical_count = 0
 
     def subscribe(self, what: str | type[Fact], subscriber: Subscriber) -> None:
-        """Call ``subscriber(time_ns, fact)`` for each fact of a kind or class, or of every kind but details (``"*"``)."""
+        """Call ``subscriber(time_ns, fact)`` for each fact of a kind or class; ``"*"``: all but detail facts."""
         self._plans.clear()
         self._wanted.clear()
         if what == "*":
@@ -125,11 +125,11 @@ class FactBus:
             return wanted
 
     def emit(self, item: Fact) -> None:
-        """Publish ``item`` at the present instant."""
+        """Publish ``item`` at the current simulated time."""
         self.emit_at(self._now(), item)
 
     def emit_at(self, now_ns: int, item: Fact) -> None:
-        """Publish ``item``; ``now_ns`` is the present instant."""
+        """Publish ``item``; ``now_ns`` must be the current simulated time."""
         plan = self._plans.get(item.__class__) or self._plan(item.__class__)
         if plan.is_canonical:
             if now_ns != self._instant:
@@ -164,5 +164,5 @@ class FactBus:
 
 
 def fact_line(item: Fact) -> str:
-    """The line of a fact, as it is hashed into the digest."""
+    """Format a fact as the text line that is hashed into the digest."""
     return type(item).line(item)

@@ -25,7 +25,7 @@ def merged(intervals: Iterable[Interval]) -> list[Interval]:
 
 
 def lengths(intervals: Iterable[Interval], tables: Tables) -> Durations:
-    """The length of each interval; open ones count until the end of the run, as lower bounds."""
+    """Return each interval's length; unfinished ones count until the end of the run, as lower bounds."""
     start_s, end_s = np.array(list(intervals), dtype=np.float64).reshape(-1, 2).T
     has_ended = np.isfinite(end_s)
     return Durations((end_s - start_s)[has_ended], tables.duration_s - start_s[~has_ended])

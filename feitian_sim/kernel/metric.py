@@ -69,8 +69,8 @@ def _none() -> Floats:
 class Durations:
     """A sample of durations in seconds, including those of operations unfinished at the end of the run.
 
-    ``ended`` holds the complete durations. ``open`` holds the elapsed times of operations that are expected to end, and
-    ``recurring`` those of operations whose load was still running.
+    ``ended``: the completed durations. ``open``: the elapsed times of unfinished finite work, such as a repair.
+    ``recurring``: the elapsed times of in-flight operations of a workload that was still running.
     """
 
     ended: Floats
@@ -80,10 +80,10 @@ class Durations:
     counts: tuple[int, int] | None = None
 
     def repeated(self, times: Column) -> Durations:
-        """A copy with each ended duration repeated as given by ``times``.
+        """Return a copy in which each completed duration is repeated as often as ``times`` specifies.
 
-        Above a few million, only every n-th in the order of length is kept, from the longest down. That moves a quantile
-        by less than a millionth of all durations.
+        Above a few million values, the sorted sample is thinned to every n-th value, keeping the longest. That shifts a
+        quantile's rank by less than a millionth of the sample.
         """
         total = int(times.sum())
         if total <= _MAX_DURATIONS:
@@ -97,7 +97,7 @@ class Durations:
         return len(self.ended) + len(self.open) + len(self.recurring)
 
     def longest(self) -> float:
-        """Return the longest duration; a lower bound if it is unfinished or an ``open`` one could still exceed it."""
+        """Return the longest duration; a lower bound if an unfinished operation could still exceed it."""
         ended = float(np.max(self.ended)) if len(self.ended) else -math.inf
         still = max((float(np.max(part)) for part in (self.open, self.recurring) if len(part)), default=-math.inf)
         if len(self.open) or self.has_backlog:
@@ -128,11 +128,11 @@ class Durations:
 
     @property
     def has_backlog(self) -> bool:
-        """Whether the number of open ``recurring`` operations shows that the load arrives faster than it is served."""
+        """Whether so many workload operations are unfinished that they arrive faster than they are served."""
         return len(self.recurring) > max(_MIN_BACKLOG, _BACKLOG_RATIO * len(self))
 
     def _censored(self, value: float) -> AtLeast:
-        """Wrap ``value`` as a lower bound that only the ``recurring`` operations could raise.
+        """Wrap ``value`` as a lower bound that only a running workload's unfinished operations could raise.
 
         Its upper bound equals the value, unless those operations form a backlog.
         """
@@ -176,7 +176,7 @@ def _quantile(values: Floats, censored: Floats, share: float) -> tuple[float, bo
 
 
 def _weighted(values: Floats, censored: Floats) -> tuple[Floats, Floats, int]:
-    """The sorted values, their Kaplan-Meier weights, and their number up to the last uncensored one.
+    """Return the sorted values, their Kaplan-Meier weights, and the index after the last uncensored value.
 
     A censored value passes its weight to all longer ones. Those after the last uncensored value keep theirs.
     """
@@ -212,9 +212,9 @@ def ratio(part: float, whole: float) -> float | None:
 
 
 class Tables:
-    """The facts of one run as columns by kind, with the span of simulated time that they cover.
+    """The facts of one run as one table per fact kind, with the simulated time span that they cover.
 
-    ``read`` gives the columns of a kind and ``{}`` for a kind that never happened; each kind is read once.
+    ``read`` returns the columns of a fact kind, or ``{}`` if it never occurred; each kind is read once.
     """
 
     def __init__(
@@ -233,13 +233,13 @@ class Tables:
         self.fault_kind = fault_kind
 
     def columns(self, kind: str) -> Mapping[str, Column]:
-        """Columns of one kind by name; empty when none happened. Times are float seconds."""
+        """Return the columns of one fact kind by name; empty if it never occurred. Times are float seconds."""
         if kind not in self._seen:
             self._seen[kind] = self._read(kind)
         return self._seen[kind]
 
     def column(self, kind: str, name: str) -> Column:
-        """One column; an empty one when the kind never happened. Raises KeyError for an unknown column."""
+        """Return one column of a fact kind; empty if it never occurred. Raises KeyError for an unknown column."""
         columns = self.columns(kind)
         return columns[name] if columns else np.zeros(0)
 
@@ -277,9 +277,9 @@ class Tables:
         return float(found[-1]) if len(found) else None
 
     def growth(self, kind: str, column: str, /, **values: object) -> float | None:
-        """The growth of a sampled running total from the end of the warm-up to the end of the run.
+        """Return how much a sampled running total grew from the end of the warm-up to the end of the run.
 
-        A run takes a sample at both instants. In other tables the total is interpolated, from 0 at time 0.
+        A run takes a sample at both times. Without such samples the total is interpolated, from 0 at time 0.
         """
         samples = rows(self.columns(kind), **values)
         if not samples or not len(samples[column]):
@@ -371,12 +371,12 @@ def lasted(
 
 
 def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Durations | None:
-    """Seconds of each failover: from a leader's end until one of a later epoch serves, or the run ends.
+    """Return the seconds of each failover: from a leader's end until a newer leader serves or the run ends.
 
-    ``stopped`` and ``ready`` are kinds of facts with an ``epoch``. A leader that stops before it serves does not end the
-    failover. ``service``: the name under which the leader is elected through Nuwa. With it the failover of a leader that
-    was paused or cut off counts from that fault, not from when the leader noticed. None where no leader ever served or
-    stopped.
+    ``stopped`` and ``ready`` are fact kinds with an ``epoch``. A leader that stops before it serves does not end the
+    failover. ``service``: the name under which the leader is elected through Nuwa. If it is given, the failover of a
+    paused or cut-off leader counts from that fault, not from when the leader noticed. Returns None if no leader ever
+    served or stopped.
     """
     ends, starts = tables.columns(stopped), tables.columns(ready)
     if not ends and not starts:
@@ -411,7 +411,7 @@ def kind_of(name: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Kinds:
-    """The kinds by which a metric can be broken down, in addition to its overall value."""
+    """A breakdown of a metric by machine kind or fault kind, in addition to its overall value."""
 
     #: Kinds of what: ``machine`` or ``fault``.
     what: str
@@ -470,7 +470,7 @@ class Metric:
         return tuple(name for name in STATISTICS if name not in left_out)
 
     def of_kind(self, kind: str) -> Metric:
-        """The same metric for the tables of one kind: ``hardware.disk_use_ratio[new]``."""
+        """Return this metric with its id tagged by a machine or fault kind: ``hardware.disk_use_ratio[new]``."""
         return replace(self, id=f"{self.id}[{kind}]")
 
     def names(self) -> tuple[str, ...]:

@@ -24,7 +24,7 @@ _ALIASES: Mapping[str, str] = {"bytes": "B", "bytes_per_s": "B/s", "bps": "bit/s
 
 
 def format_number(value: float | None) -> str:
-    """``16.4``, ``1,213``, ``4.41e+12``: three significant digits, or all digits before the decimal point.
+    """Format a number with three significant digits, or all integer digits: ``16.4``, ``1,213``, ``4.41e+12``.
 
     A lower bound is ``> 1,213``, a missing value ``-``, and an infinite one (the open end of an interval) ``?``.
     """

@@ -67,7 +67,7 @@ class Owner:
         return f"<Owner {self.name} {'alive' if self.alive else 'dead'}>"
 
     def part(self, name: str) -> Owner:
-        """Create a child owner that is paused, resumed and killed together with this process.
+        """Create a part: a child owner that is paused, resumed and killed together with this process.
 
         The child may also be killed earlier. A child that was paused separately stays paused when the process resumes.
         """
@@ -89,7 +89,7 @@ class Owner:
         self.forget_death(part.kill)
 
     def hand_over(self, part: Owner, to: Owner) -> None:
-        """Move a part of this process to another process, with all its activity. Its pause state is unchanged."""
+        """Move a child owner, with all its activity, to another process. Its pause state is unchanged."""
         self._forget(part)
         part.whole = to.whole or to
         if to.alive:

@@ -66,7 +66,7 @@ def philox(key: int, first: int, count: int) -> npt.NDArray[np.uint64]:
 
 
 class Stream:
-    """A keyed, reproducible sequence of uniform random draws.
+    """A keyed, reproducible sequence of uniform random numbers ("draws").
 
     Each decision consumes one draw, which distributions turn into a value by their inverse CDF. ``first_block``: the
     number of draws precomputed on first use; it affects only speed, never the values.
@@ -129,7 +129,7 @@ class Stream:
         return self._around[number & 3]
 
     def child(self, purpose: str) -> Stream:
-        """A derived stream, keyed by this stream's identity and ``purpose``; uses no draw of this one."""
+        """Return a new stream keyed by this stream's key and ``purpose``, without advancing this stream."""
         text = f"{self._key}:{purpose}"
         return Stream(int.from_bytes(blake2b(text.encode(), digest_size=16).digest(), "big"))
 

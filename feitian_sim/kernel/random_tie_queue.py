@@ -1,9 +1,9 @@
-"""Event queue with random tie-breaking: events of one instant run in a drawn order. Only ``feitian check`` uses it.
+"""Event queue that runs events with the same timestamp in random order. Only ``feitian check`` uses it.
 
-A correct model does not depend on which of two events of the same nanosecond comes first, as long as neither caused the
-other. A run with random ties shows where a model does depend on it. Events that an event causes at its own instant
-still come after all that were there already, in the order in which they were caused: that order is causal. The draws
-come from a stream of their own, so the same seed gives the same order in every process.
+A correct model does not depend on the order of two events in the same nanosecond, unless one caused the other. Random
+tie-breaking exposes models that do. Events scheduled with zero delay keep their causal order: they run first in, first
+out, after the events already queued for that time. A dedicated random stream breaks the ties, so the same seed always
+gives the same order.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ _key = itemgetter(0)
 
 
 class TieQueue(EventQueue):
-    """Queue of entries by descending key; entries of equal keys are in a drawn order."""
+    """Event queue sorted by descending key, in which entries with equal keys are ordered randomly."""
 
     __slots__ = ("_dice",)
 

@@ -33,7 +33,7 @@ def record(cls: type[C]) -> type[C]:
 
 
 def values_reader(names: Sequence[str]) -> Callable[[Any], tuple[Any, ...]]:
-    """The function that reads these attributes of an object, as a tuple."""
+    """Return a function that reads the named attributes of an object into a tuple."""
     if not names:
         return lambda _: ()
     if len(names) == 1:

@@ -44,7 +44,7 @@ _MANY_AT_AN_INSTANT = 200_000
 
 @fact("kernel.time_stood_still", canonical=False, detail=True)
 class TimeStoodStill(Fact):
-    """Simulated time is not advancing: ``events`` events have run at this instant, and more are pending."""
+    """Simulated time is not advancing: ``events`` events have run at this timestamp, and more are pending."""
 
     events: int
 
@@ -56,13 +56,12 @@ _new = object.__new__
 
 
 class Simulation(simpy.Environment):
-    """One run: its clock, event queue, random streams and fact bus.
+    """One simulation run: its clock, event queue, random streams and fact bus.
 
-    ``seed`` and ``run`` name the random substream (replications advance ``run``, never the seed). With ``event_hash``
-    every event is hashed in order. A ``recorder`` keeps the event trace, in which the first difference between two runs
-    is found. With ``drawn_ties`` a random draw decides the order of events of one instant, not their insertion. With
-    ``common_secrets`` keys and challenges are equal in all such simulations: results that depend only on them are then
-    the same for many seeds and are computed once.
+    ``seed`` and ``run`` select the random substream (replications advance ``run``, never the seed). ``event_hash`` hashes
+    every event in order. ``recorder`` keeps the event trace, used to find where two runs diverge. ``drawn_ties`` runs
+    events with the same timestamp in random order instead of insertion order. ``common_secrets`` makes cryptographic keys
+    and challenges independent of the seed, so results that depend only on them are computed once for many seeds.
     """
 
     #: The present instant, nanoseconds since the start. An attribute, not a property as in SimPy, because models read it
@@ -156,7 +155,7 @@ class Simulation(simpy.Environment):
             events.open((key, callback, args))
 
     def call_with_priority(self, priority: int, delay_ns: int, callback: Callable[..., object], *args: Any) -> None:
-        """As :meth:`call_later`, but ordered within its instant by ``priority`` (0 to 6; lower first; usually 1)."""
+        """As :meth:`call_later`, but ``priority`` orders simultaneous events (0 to 6; lower first; usually 1)."""
         if delay_ns < 0:
             raise _negative(delay_ns)
         # As a timer, because an entry with arguments always has normal priority.
@@ -351,7 +350,7 @@ class Simulation(simpy.Environment):
                 maximum -= taken - skipped
 
     def _report_livelock(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
-        """Report the number of events run at this instant. Raises ScenarioError beyond the limit."""
+        """Report how many events ran without time advancing. Raises ScenarioError at the limit."""
         self.trace(TimeStoodStill, events)
         if events >= self.max_events_per_instant:
             # A timer or an event that has run no longer has its callbacks.
@@ -372,7 +371,7 @@ class Simulation(simpy.Environment):
             self.run(until=time_ns)
 
     def end(self, reason: str) -> None:
-        """End the run after the events of this instant; ``reason`` is shown to the user."""
+        """End the run after the events at the current time; ``reason`` is shown to the user."""
         self.ended_because = reason
         end = Event(self)
         end._ok, end._value = True, None
@@ -382,7 +381,7 @@ class Simulation(simpy.Environment):
     # --- random streams, owners, facts ------------------------------------------------------------
 
     def stream(self, name: str, entity: str = "", purpose: str = "") -> Stream:
-        """The random stream with this identity; the same identity gives the same object."""
+        """Return the random stream for this name, entity and purpose; repeated calls return the same object."""
         key = (name, entity, purpose)
         stream = self._streams.get(key)
         if stream is None:
@@ -395,7 +394,7 @@ class Simulation(simpy.Environment):
         return Stream(stream_key(self.seed, self.run_number, name, entity, purpose), first_block)
 
     def random_bytes(self, name: str, entity: str = "", purpose: str = "") -> bytes:
-        """16 random bytes that depend on this identity only, without a stream: for keys and challenges."""
+        """Return 16 random bytes determined by name, entity and purpose, for keys and challenges."""
         return _secret(*self._secrets_of, name, entity, purpose)
 
     def owner(self, name: str) -> Owner:
@@ -403,7 +402,7 @@ class Simulation(simpy.Environment):
         return Owner(self, name)
 
     def emit(self, item: Fact) -> None:
-        """Publish a fact at the present instant."""
+        """Publish a fact at the current simulated time."""
         self.facts.emit_at(self.now, item)
 
     def trace(self, fact_class: Callable[_Fields, Fact], *args: _Fields.args, **fields: _Fields.kwargs) -> None:
@@ -414,11 +413,11 @@ class Simulation(simpy.Environment):
     # --- causes: these do nothing in a run that does not record them (:mod:`.causes`) ----------------
 
     def continuation(self, callback: C) -> C:
-        """Wrap the callback so that its cause is the current step, whichever event calls it."""
+        """Wrap the callback so that causal tracing attributes it to the current event, whoever calls it."""
         return callback
 
     def queued(self, callback: C) -> C:
-        """Wrap the callback to record that it is queued behind other work from now on."""
+        """Wrap the callback so that causal tracing records it as queued behind other work from now on."""
         return callback
 
     def on_behalf(self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
@@ -426,14 +425,14 @@ class Simulation(simpy.Environment):
         return callback(*args)
 
     def starts(self, state: str | int, text: str = "") -> None:
-        """Record the start of a state for later :meth:`blame` or :meth:`needs` calls; ``text`` describes it."""
+        """Record the start of a condition, such as a pause, for later :meth:`blame` or :meth:`needs` calls."""
 
     def blame(self, state: str) -> bool:
-        """Attribute the rest of this event to a state. Returns False if the start of the state is unknown."""
+        """Record the condition ``state`` as the cause of what follows; return False if its start is unknown."""
         return False
 
     def needs(self, state: str) -> None:
-        """Record that the rest of this event was possible only since that state started."""
+        """Record the condition ``state`` as a prerequisite for the rest of the current event."""
 
     # --- hashes -----------------------------------------------------------------------------------
 

@@ -1,7 +1,7 @@
-"""Detection of stalled work: operations that were open at the end of a run and had made no progress for a long time.
+"""Detection of stalled work: operations that are unfinished at the end of a run and have long made no progress.
 
-Each subsystem has a function from the tables of a run to its stalled work, which is called once, when the run is over.
-The result is a fact of the run, and a warning to the user.
+Each subsystem provides a function that finds its stalled work in the run's fact tables; it is called once, after the run.
+The result is published as a fact and shown to the user as a warning.
 """
 
 from __future__ import annotations

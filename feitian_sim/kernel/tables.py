@@ -53,21 +53,21 @@ class FactTables:
         table.cells += table.values(item)
 
     def kinds(self) -> tuple[str, ...]:
-        """The kinds seen so far, sorted."""
+        """Return the fact kinds seen so far, sorted."""
         return tuple(sorted(self._tables))
 
     def column_names(self, kind: str) -> tuple[str, ...]:
-        """The names of the columns of a kind that was seen, without building them."""
+        """Return the column names of a fact kind that has occurred, without building the columns."""
         return ("time_s", *map(_column_name, self._tables[kind].names))
 
     def row(self, kind: str, number: int) -> dict[str, Any]:
-        """The fields of one fact, by its place in the table of its kind."""
+        """Return the fields of the fact in row ``number`` of the table for ``kind``."""
         table = self._tables[kind]
         first = range(len(table.times))[number] * len(table.names)
         return {name: table.cells[first + place] for place, name in enumerate(table.names)}
 
     def columns(self, kind: str) -> dict[str, Column]:
-        """Columns of one kind by name; empty when there was no such fact. Times are float seconds."""
+        """Return a fact kind's columns by name; empty if there was no such fact. Times are float seconds."""
         table = self._tables.get(kind)
         if table is None:
             return {}

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 class Timer:
     """One pending callback; it is cancelled when its owner dies.
 
-    A cancelled timer stays in the queue until its turn comes or the queue removes cancelled entries; it calls nothing.
+    A cancelled timer calls nothing, but stays in the event queue until it is due or the queue purges cancelled entries.
     """
 
     __slots__ = ("args", "callback", "owner")

@@ -19,7 +19,7 @@ class Unfinished(Fact):
     """At the end of a run, ``count`` operations that started at ``start_ns`` had not ended.
 
     ``ends_as`` is the kind of fact that reports the end of such an operation; ``what`` names the operation. ``load`` is
-    the load that requested it; empty for the platform's own work.
+    the workload that requested it; empty for the platform's own work.
     """
 
     ends_as: str
@@ -31,7 +31,7 @@ class Unfinished(Fact):
 
 @fact("run.load_complete", canonical=False)
 class LoadComplete(Fact):
-    """A load had issued all its operations (by ``limit`` or ``stop``), so all of them are expected to finish."""
+    """A workload reached its ``limit`` or ``stop``, so all operations that it issued are expected to finish."""
 
     load: str
 
@@ -57,7 +57,7 @@ class UnfinishedWork:
 
     @contextmanager
     def during(self, now_ns: int, ends_as: str, what: str) -> Iterator[None]:
-        """Register work of the platform for the duration of a ``with`` block, or until its process dies."""
+        """Register a platform operation as in progress until the ``with`` block ends or its process dies."""
         number = self.start(now_ns, ends_as, what)
         try:
             yield
@@ -65,6 +65,6 @@ class UnfinishedWork:
             self.end(number)
 
     def told(self) -> Iterator[Unfinished]:
-        """The open operations, as facts."""
+        """Yield an :class:`Unfinished` fact for each operation still in progress."""
         for ends_as, what, load, start_ns in self._open.values():
             yield Unfinished(ends_as, what, load, start_ns, 1)

@@ -177,7 +177,7 @@ def format_size(value_bytes: int) -> str:
 
 
 def rounded_size(value_bytes: int) -> str:
-    """A size for a message: exact if that takes at most four digits, otherwise rounded to four in a decimal unit."""
+    """Format a size for display: exactly if four digits suffice, else rounded to four in a decimal unit."""
     exact = format_size(value_bytes)
     if len(exact.rstrip("iBkKMGTP")) <= 4:
         return exact

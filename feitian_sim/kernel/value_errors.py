@@ -1,4 +1,4 @@
-"""Wording of pydantic's errors about single values, for scenarios and for the files that they name."""
+"""Readable messages for pydantic validation errors in scenarios and in the files that they reference."""
 
 from __future__ import annotations
 
@@ -43,9 +43,9 @@ def describe(value: Any) -> str:
 
 
 def format_value_error(error: ErrorDetails, written: str = "") -> str:
-    """The text of an error: what would be right and what was found, as ``must be a whole number; found 'x'``.
+    """Format a validation error as expected and actual value: ``must be a whole number; found 'x'``.
 
-    ``written``: how the value is written in its file, if that is known.
+    ``written``: the value's original text in its file, if known.
     """
     kind, found = error["type"], describe(error["input"])
     context = error.get("ctx", {})

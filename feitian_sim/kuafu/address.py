@@ -37,7 +37,7 @@ class TcpAddress(NamedTuple):
 
 
 class ServiceName(NamedTuple):
-    """The name of a service in a cell."""
+    """A service address, ``nuwa://cell/service``: the cell (cluster) and the service name."""
 
     cell: str
     service: str

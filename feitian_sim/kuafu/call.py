@@ -109,7 +109,7 @@ class PendingCall:
 
     @property
     def moves(self) -> bool:
-        """Whether data of the answer is arriving now."""
+        """Whether the reply's data is currently streaming in at a nonzero rate."""
         return self.stream is not None and self.stream.active and self.stream.rate_bytes_per_s > 0
 
     def stop_timer(self) -> None:
@@ -125,8 +125,8 @@ class PendingCall:
 class Once(NamedTuple):
     """Request id of an at-most-once call: the caller's globally unique identity and a number.
 
-    ``again``: whether the request was sent before. ``incarnation``: the server's incarnation as the caller knew it at the
-    first attempt, else 0.
+    ``again``: whether this is a retry. ``incarnation``: the id of the server process as the caller knew it at the first
+    attempt (it changes on restart); 0 if unknown.
     """
 
     caller: str
@@ -242,7 +242,7 @@ class IncomingCall:
 
     @property
     def subject(self) -> str:
-        """The user or module as which the caller has authenticated."""
+        """The caller's authenticated identity: a user or a platform module."""
         return self.request.caller.credential.subject
 
     @property
@@ -262,8 +262,8 @@ class IncomingCall:
     def streams(self, flow: Flow) -> None:
         """Mark the reply's data as streaming to the caller: the deadline becomes an inactivity timeout.
 
-        A socket's timeout also counts from the last byte. A server that shares a disk with many others is slow, not dead,
-        and data that has arrived need not be read again.
+        This matches a socket timeout, which counts from the last byte received. A read from a busy but live server
+        therefore continues instead of timing out and starting over.
         """
         self.request.caller.streamed(self.request.number, flow)
 

@@ -1,4 +1,4 @@
-"""Kuafu's part of the scenario."""
+"""Scenario configuration for Kuafu, the RPC layer."""
 
 from __future__ import annotations
 

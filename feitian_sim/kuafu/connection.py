@@ -57,7 +57,7 @@ class Connection:
 
 
 class ConnectionEnd:
-    """End of a connection, and the messages that it sends."""
+    """One end of a connection between two proxies; it sends messages under flow control."""
 
     __slots__ = (
         "_kuafu",
@@ -117,7 +117,7 @@ class ConnectionEnd:
         return account
 
     def query(self, request: Request) -> None:
-        """Send a request or a note, now or when there is credit."""
+        """Send a request or one-way message, or queue it until flow-control credit is available."""
         size_bytes = request.size_bytes
         account = self.request_credits.get(request.address)
         if account is None or size_bytes > self._kuafu.bulk_above:
@@ -131,7 +131,7 @@ class ConnectionEnd:
                 self._sim.emit(WindowExhausted(self.machine.name, request.address))
 
     def answer(self, response: Response) -> None:
-        """Send the response to a request, now or when there is credit."""
+        """Send a response, or queue it until flow-control credit is available."""
         if response.size_bytes > self._kuafu.bulk_above:
             # A large answer needs no credit: the caller has requested it, so it cannot be flooded.
             response.credit_bytes = 0
@@ -183,7 +183,7 @@ class ConnectionEnd:
         )
 
     def _send_explicit(self, envelope: Envelope, lead_ns: int) -> None:
-        """Send under per-message fault injection: notes unordered, other envelopes with a sequence number."""
+        """Send under per-message fault injection: one-way messages unordered, others with a sequence number."""
         kuafu, size_bytes, take_ns = self._kuafu, envelope.size_bytes, self.far.take_ns
         here, there, args = self.machine, self.peer, (envelope,)
         if type(envelope) is Request and not envelope.number:
@@ -232,7 +232,7 @@ class ConnectionEnd:
         self._kuafu.arrive(request)
 
     def _arrived_in_order(self, envelope: Envelope) -> None:
-        """Deliver envelopes in the order of the stream."""
+        """Deliver envelopes in sequence-number order, buffering any that arrive early."""
         parked = self.parked = self.parked or {}
         parked[envelope.sequence] = envelope
         while self.taken + 1 in parked:
@@ -240,7 +240,7 @@ class ConnectionEnd:
             self.arrived(parked.pop(self.taken))
 
     def _copied(self, envelope: Envelope) -> None:
-        """Deliver a duplicate of a note, without using any credit."""
+        """Deliver a duplicate of a one-way message, without using flow-control credit."""
         assert isinstance(envelope, Request), envelope
         if self.connection.plain or not self._is_undelivered():
             self._kuafu.arrive(envelope)
@@ -291,6 +291,6 @@ class ConnectionEnd:
         return any(account.used or account.waiting for account in accounts)
 
     def check(self) -> None:
-        """Raise AssertionError when an account of credits does not balance."""
+        """Raise AssertionError if a flow-control account of this end does not balance."""
         for account in (*self.request_credits.values(), self.response_credits):
             account.check()

@@ -17,7 +17,7 @@ from feitian_sim.kuafu.fair_queue import FairQueue
 
 
 class Credits:
-    """Account of credits in bytes, with its queue of waiting messages."""
+    """Flow-control account: the bytes in use out of a window, and the messages waiting for credit."""
 
     __slots__ = ("held", "returned", "transit", "used", "waiting", "window")
 
@@ -54,7 +54,7 @@ class Credits:
         self.held += size_bytes
 
     def answered(self, size_bytes: int) -> None:
-        """Release the credits of a held request that has been answered."""
+        """Release the credits of a request that has been answered."""
         self.held -= size_bytes
         self.used -= size_bytes
         self.returned += size_bytes

@@ -40,7 +40,7 @@ _UNKNOWN = object()
 
 
 class Endpoint:
-    """A port of a machine, held by one process until it dies."""
+    """An RPC port on a machine, owned by one process until that process dies."""
 
     __slots__ = (
         "_admits",
@@ -181,7 +181,7 @@ class Endpoint:
         return pending
 
     def notify(self, address: str, message: object) -> None:
-        """Send ``message`` as a note: it arrives once or not at all, and the sender does not learn which."""
+        """Send a one-way message: it arrives once or not at all, and the sender does not learn which."""
         if self.owner.alive:
             kuafu = self._kuafu
             target = kuafu.proxies_by_address.get(address) or kuafu.proxy_at(address)
@@ -324,10 +324,10 @@ class Endpoint:
     # Serving
 
     def serve(self, message_class: type, handler: Handler, needs: Need, *, once: bool = False) -> None:
-        """Call ``handler(call)`` for each request of this class that the guard allows.
+        """Call ``handler(call)`` for each authorized request of this class.
 
-        ``once``: at most once. A request that arrives again with the same id gets the same answer, and is not executed
-        again.
+        ``once``: execute at most once. A request that arrives again with the same id gets the same answer, and is not
+        executed again.
         """
         assert message_class not in self._handlers, f"{message_class.__name__} is served twice at {self.address}"
         self._handlers[message_class] = handler
@@ -338,7 +338,7 @@ class Endpoint:
         self._need(message_class, needs)
 
     def subscribe(self, message_class: type, handler: NoteHandler, needs: Need) -> None:
-        """Call ``handler(sender_address, message)`` for each note of this class that the guard allows."""
+        """Call ``handler(sender_address, message)`` for each authorized one-way message of this class."""
         assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
         self._subscribers[message_class] = handler
         self._need(message_class, needs)
@@ -453,7 +453,7 @@ class Endpoint:
         self.answer(call, None, CallError("deadline", self.address))
 
     def _admit_more(self, backlog: FairQueue) -> None:
-        """Admit requests from the backlog while there is room. This is a loop: any number of them may have expired."""
+        """Handle backlogged requests while the inbox has room. Iterative, since many may expire in a row."""
         self._admits = True
         while backlog and (not self._held_bytes or self._held_bytes + backlog.next_size() <= self._kuafu.config.inbox):
             self._handle(backlog.pop())
@@ -484,5 +484,5 @@ class Endpoint:
 
     @property
     def held_bytes(self) -> int:
-        """Bytes of the requests that the process holds and has not answered."""
+        """Total bytes of the requests that the process has accepted and not yet answered."""
         return self._held_bytes

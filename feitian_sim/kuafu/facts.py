@@ -49,10 +49,10 @@ class MethodTotals(Fact):
 
 @fact("kuafu.release", canonical=False)
 class ReleaseTotals(Fact):
-    """Error totals of the processes that run one faulty release, over the whole run.
+    """Error totals of the processes that run one faulty software release, over the whole run.
 
     ``calls``: calls received. ``failed``: calls failed with an internal error. ``damaged``: corrupted answers sent.
-    ``unread``: calls and notes rejected because they came from older versions.
+    ``unread``: calls and one-way messages rejected because they came from older versions.
     """
 
     module: str
@@ -65,7 +65,7 @@ class ReleaseTotals(Fact):
 
 @fact("kuafu.envelope_made", canonical=False, detail=True)
 class EnvelopeMade(Fact):
-    """A request, note or answer was submitted to a connection end, to be sent when there is credit.
+    """A request, response or one-way message was submitted to a connection, to be sent when there is credit.
 
     ``account``: the flow-control account charged, whose window is ``window_bytes``. ``flow``: identifies the sender for
     fair queueing.
@@ -82,10 +82,10 @@ class EnvelopeMade(Fact):
 
 @fact("kuafu.envelope_left", canonical=False, detail=True)
 class EnvelopeLeft(Fact):
-    """An envelope was sent.
+    """A request, response or one-way message was sent on a connection.
 
-    ``used_bytes``: the credits that its account reports as used. ``stream``: the ordered stream to which it belongs;
-    empty if it is unordered.
+    ``used_bytes``: the credits in use according to its flow-control account. ``stream``: the ordered stream to which it
+    belongs; empty if it is unordered.
     """
 
     account: str
@@ -100,7 +100,7 @@ class EnvelopeLeft(Fact):
 
 @fact("kuafu.envelope_arrived", canonical=False, detail=True)
 class EnvelopeArrived(Fact):
-    """An envelope was received at the other end. An answer also frees the credits of its request, on another account."""
+    """A message reached the other end of its connection. A response also frees its request's credits."""
 
     account: str
     stream: str
@@ -127,7 +127,7 @@ class AccountTold(Fact):
 
 @fact("kuafu.request_came", canonical=False, detail=True)
 class RequestCame(Fact):
-    """A message of a served class has arrived at a process and is about to be authorized."""
+    """A message has reached a process that has a handler for it, and is about to be authorized."""
 
     machine: str
     subject: str
@@ -135,9 +135,9 @@ class RequestCame(Fact):
 
 @fact("kuafu.request_judged", canonical=False, detail=True)
 class RequestJudged(Fact):
-    """The guard has checked a message ``checks`` times, once for each permission that it needs.
+    """A message has gone through ``checks`` authorization checks, one per required permission.
 
-    ``needs``: a line for each permission, with its resource after a space. ``capability``: the text form of the presented
+    ``needs``: one line per permission, with its resource after a space. ``capability``: the text form of the presented
     capability, empty for none. ``rejected``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock
     of the machine.
     """
@@ -153,7 +153,7 @@ class RequestJudged(Fact):
 
 @fact("kuafu.request_admitted", canonical=False, detail=True)
 class RequestAdmitted(Fact):
-    """A message was passed to its handler or to the handler's queue; it needed ``checks`` checks."""
+    """A message passed its ``checks`` authorization checks and went to its handler or the handler's queue."""
 
     address: str
     machine: str
@@ -164,7 +164,7 @@ class RequestAdmitted(Fact):
 
 @fact("kuafu.window_exhausted", canonical=False, detail=True)
 class WindowExhausted(Fact):
-    """A request found no credit and waits."""
+    """A request is queued because the flow-control window is full."""
 
     machine: str
     address: str
@@ -172,7 +172,7 @@ class WindowExhausted(Fact):
 
 @fact("kuafu.answered_again", canonical=False, detail=True)
 class AnsweredAgain(Fact):
-    """A repeated request was answered from the reply table, or with the error that its outcome is unknown."""
+    """A duplicate request was not executed: it got the cached reply, or an unknown-outcome error."""
 
     server: str
     caller: str
@@ -226,14 +226,14 @@ class MessageServed(Fact):
 
 @fact("kuafu.message_came", canonical=False, detail=True)
 class MessageCame(Fact):
-    """A request or note of ``message_class`` has arrived and passed authorization."""
+    """A request or one-way message of ``message_class`` has arrived and passed authorization."""
 
     message_class: type
 
 
 @fact("kuafu.message_denied", canonical=False, detail=True)
 class MessageDenied(Fact):
-    """The guard has denied a request or a note."""
+    """A request or one-way message failed authentication or authorization."""
 
     reason: str
 

@@ -1,7 +1,7 @@
-"""Endpoints for processes that run a release which mishandles messages.
+"""Endpoints for processes that run a faulty software release, which mishandles messages.
 
-See :mod:`feitian_sim.hardware.release`. Other processes use normal endpoints and have no overhead. Failures are drawn
-from a separate random stream per server and message class, so eliding heartbeats does not affect other calls.
+See :mod:`feitian_sim.hardware.release`. Other processes use normal endpoints and have no overhead. Each server and
+message class has its own random stream for failures, so leaving heartbeats unsimulated does not affect other calls.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from feitian_sim.kuafu.endpoint import Endpoint
 
 @dataclass(slots=True)
 class ReleaseErrors:
-    """Error counters of the processes of a release, with the number of calls that they received."""
+    """Call and error counters for the processes that run one software release."""
 
     calls: int = 0
     failed: int = 0

@@ -45,7 +45,7 @@ class Need:
 
 
 class Credential(Protocol):
-    """Credential of a process: its subject, the key that proves it, and its capabilities."""
+    """Credential of a process: its identity (subject), the key that proves it, and its capabilities."""
 
     @property
     def subject(self) -> str:
@@ -63,7 +63,7 @@ class Holder(Protocol):
 
     @property
     def owner(self) -> Owner:
-        """The process."""
+        """The process that holds the credential."""
         ...
 
     @property
@@ -108,9 +108,9 @@ class Identities(Protocol):
         ...
 
     def user(self, name: str) -> Credential:
-        """The credential of a user of the cell."""
+        """Return the credential of the user ``name``."""
         ...
 
     def operator(self) -> Credential:
-        """The credential of the cell's operator."""
+        """Return the credential of the cluster operator."""
         ...

@@ -137,7 +137,7 @@ class EndsByItsDeadline(Invariant):
 
 
 class CreditsAreConserved(Invariant):
-    """KF3: bytes in flight stay within the window, and all credits are returned."""
+    """KF3: bytes in flight stay within the flow-control window, and all credits are returned."""
 
     id = "KF3"
     name = "kuafu.credits-conserved"
@@ -185,9 +185,9 @@ class CreditsAreConserved(Invariant):
 
 
 class NobodyStarves(Invariant):
-    """KF4: flows that wait for credit are served fairly, and no flow starves.
+    """KF4: senders (flows) that wait for flow-control credit are served fairly, and none starves.
 
-    While the first message of a flow waits, another flow may send the quanta of the rounds in between, plus one message.
+    While a flow's first message waits, another flow may send one quantum per elapsed round-robin round, plus one message.
     See Shreedhar and Varghese, "Efficient fair queueing using deficit round robin", SIGCOMM 1995.
     """
 
@@ -232,7 +232,7 @@ class NobodyStarves(Invariant):
                 self.violate(now_ns, f"{text} ({fact.account})")
 
     def settled(self, now_ns: int) -> bool:
-        """Always False: a stuck message is only detectable at the liveness bound."""
+        """Return False, so the run never ends early: a stuck message shows only at the liveness deadline."""
         return False
 
     @on("kuafu.account_told")
@@ -253,7 +253,7 @@ class NobodyStarves(Invariant):
 
 
 class _Waits:
-    """A waiting message, and what other flows have sent since it reached the head of its flow."""
+    """A message waiting for credit, and the bytes that other senders sent while it was first in its queue."""
 
     __slots__ = ("number", "passed", "quantum_bytes", "since_ns", "size_bytes", "sort")
 
@@ -340,7 +340,7 @@ class OneOutcome(Invariant):
             )
 
     def settled(self, now_ns: int) -> bool:
-        """Always False: a stuck message is only detectable at the liveness bound."""
+        """Return False, so the run never ends early: a stuck message shows only at the liveness deadline."""
         return False
 
     def at_end(self, now_ns: int) -> None:

@@ -17,12 +17,11 @@ _LENGTH_BYTES = 4
 
 
 class Message(Protocol):
-    """Any record. Its size is its ``wire_bytes`` attribute, or 256 bytes without one.
+    """Any record used as an RPC message. Its size is its ``wire_bytes`` attribute, or 256 bytes without one.
 
-    A request with a true ``is_answered_later`` is a long poll: its duration says nothing about the server's latency.
-
-    An answer with file data has ``with_flipped_bits(uniform)``, which returns a corrupted copy, as a faulty server sends
-    it; ``uniform`` chooses the position.
+    A request with a true ``is_answered_later`` is a long poll: its duration says nothing about the server's latency. A
+    reply with file data has ``with_flipped_bits(uniform)``, which returns the corrupted copy that a faulty server sends;
+    the random number ``uniform`` selects the position.
     """
 
 

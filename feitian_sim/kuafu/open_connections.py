@@ -9,11 +9,11 @@ from feitian_sim.kuafu.connection import Connection
 
 
 class OpenConnections:
-    """The connections that are open now. Those that were idle for longer than ``idle_ns`` count as closed.
+    """The currently open connections. Those idle for longer than ``idle_ns`` count as closed.
 
-    An idle connection stays idle, since a proxy opens a new one for its next message. So a connection is checked only
-    when it may have become idle: ``idle_ns`` after its last use as of the previous check. A connection is not checked
-    while it carries heartbeats.
+    An idle connection is never reused: a proxy opens a new one for its next message. So each connection is checked only
+    at the earliest time that it could be idle, ``idle_ns`` after its last known use. A connection is not checked while it
+    carries heartbeats.
     """
 
     def __init__(self, sim: Simulation, idle_ns: int) -> None:

@@ -105,7 +105,7 @@ class Proxy:
         return end
 
     def _open(self, peer: Proxy, idle: ConnectionEnd | None = None) -> ConnectionEnd:
-        """Open a connection. If given, ``idle`` is the end of an idle-closed connection whose session to resume."""
+        """Open a connection to ``peer``, resuming the session of the timed-out connection ``idle`` if given."""
         end = self._connect(peer, idle)
         if peer is not self:
             self._send_syn(end, 0)
@@ -130,7 +130,7 @@ class Proxy:
         return end
 
     def new_nonce(self, peer: Proxy) -> bytes:
-        """The challenge of a new session with ``peer``: 16 bytes, never used twice."""
+        """Return a unique 16-byte authentication challenge for a new session with ``peer``."""
         number = self._sessions[peer.index] = self._sessions.get(peer.index, 0) + 1
         return self._kuafu.sim.random_bytes("kuafu.nonce", f"{self.name}>{peer.name}", str(number))
 

@@ -17,7 +17,7 @@ from feitian_sim.kuafu.call import CallError, IncomingCall, Once
 
 
 class Entry:
-    """A call that runs or has ended. ``waiting``: repetitions of the call that arrived while it was running."""
+    """A running or finished call. ``waiting``: duplicate requests that arrived while it was running."""
 
     __slots__ = ("end", "waiting")
 

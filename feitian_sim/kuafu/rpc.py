@@ -125,7 +125,7 @@ class Kuafu:
         return endpoint
 
     def next_incarnation(self) -> int:
-        """A new incarnation number."""
+        """Return a new incarnation number, which distinguishes a process from earlier ones at its address."""
         self._incarnations += 1
         return self._incarnations
 
@@ -147,7 +147,7 @@ class Kuafu:
         return self._endpoints.get(address)
 
     def arrive(self, request: Request) -> None:
-        """Deliver a request or note to its endpoint. A request is refused if no process listens there."""
+        """Deliver a request or one-way message to its endpoint; a request fails if no process listens there."""
         endpoint = self._endpoints.get(request.address)
         if endpoint is not None:
             endpoint.receive(request)
@@ -169,7 +169,7 @@ class Kuafu:
         return method
 
     def errors_of(self, release: Release) -> ReleaseErrors:
-        """The error counters of a release."""
+        """Return the error counters of a software release."""
         return self._errors.setdefault(release, ReleaseErrors())
 
     # Authentication
@@ -277,7 +277,7 @@ class Kuafu:
             self.carry(end.machine, end.peer, RESET_BYTES, 0, 0, 0, report, ())
 
     def _fail_calls(self, near: Proxy, far: Proxy, reason: ErrorKind, until_ns: int | None = None) -> None:
-        """End the calls from one proxy's processes to another's. ``until_ns``: only calls made until then."""
+        """Fail pending calls from proxy ``near`` to proxy ``far``; with ``until_ns``, only those made by then."""
         for pending in self._calls(near, far):
             if until_ns is None or pending.since_ns <= until_ns:
                 pending.caller.ended(pending.number, CallError(reason, pending.address))
@@ -320,7 +320,7 @@ class Kuafu:
         return len(ends)
 
     def unknown_at(self, end: ConnectionEnd) -> None:
-        """Stop counting the connection as open if ``end``, which has lost its state, is the end that opened it."""
+        """Handle ``end`` losing its state: if it opened the connection, stop counting the connection as open."""
         if end is end.connection.ends[0]:
             self.open_connections.remove(end.connection)
 
@@ -360,7 +360,7 @@ class Kuafu:
             self.sim.emit(Connections(len(self.open_connections), self.open_connections.maximum))
 
     def check(self) -> None:
-        """Raise AssertionError when the credits of any connection do not balance."""
+        """Raise AssertionError if the flow-control credits of any connection do not balance."""
         for proxy in self.proxies:
             for end in proxy.ends.values():
                 end.check()

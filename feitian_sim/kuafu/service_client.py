@@ -34,11 +34,11 @@ UNKNOWN: tuple[ErrorKind, ...] = ("reset",)
 
 
 class NameResolver(Protocol):
-    """Resolves the service names of a cell to server addresses."""
+    """Resolves the service names of a cell (cluster) to server addresses."""
 
     @property
     def cell(self) -> str:
-        """The cell whose service names are resolved."""
+        """The name of the cell (cluster) whose services are resolved."""
         ...
 
     def follow(self, service: str, reported: Callable[[tuple[str, ...]], object]) -> None:
@@ -47,7 +47,7 @@ class NameResolver(Protocol):
 
 
 class ServiceAddresses:
-    """The known servers of a service, and the calls that wait until they are known."""
+    """The resolved server addresses of a service, and the calls waiting for the first resolution."""
 
     __slots__ = ("addresses", "known", "waiting")
 
@@ -100,7 +100,7 @@ class ServiceCall:
 
 
 class ServiceCaller:
-    """Calls services for one process."""
+    """RPC client of one process, with name resolution, load balancing and retries."""
 
     def __init__(
         self,

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 class TracedConnectionEnd(ConnectionEnd):
-    """A connection end that emits a fact for each envelope."""
+    """A connection end that emits a fact for each message that is queued, sent or delivered."""
 
     __slots__ = ("_unordered",)
 
@@ -142,7 +142,7 @@ class TracedConnectionEnd(ConnectionEnd):
 
 
 class TracedEndpoint(Endpoint):
-    """An endpoint that emits facts about the guard's checks."""
+    """An endpoint that emits facts about authorization checks."""
 
     __slots__ = ("_rejected",)
 

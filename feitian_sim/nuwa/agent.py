@@ -23,7 +23,7 @@ ClientMaker = Callable[[Owner, Machine, str], NuwaClient]
 class Agent:
     """The Nuwa agent of one machine, kept across restarts. Local processes use its ``resolver``.
 
-    An agent that boots before the cell starts is given a session that already exists at time 0.
+    An agent that boots before the Nuwa servers start is given a session that already exists at time 0.
     """
 
     def __init__(self, machine: Machine, client_of: ClientMaker, cell_runs: Callable[[], bool]) -> None:

@@ -145,7 +145,7 @@ class NuwaClient:
 
     @property
     def subject(self) -> str:
-        """The subject as which it authenticates."""
+        """The client's authenticated identity: a user or a platform module."""
         return self._endpoint.credential.subject
 
     @property
@@ -286,7 +286,7 @@ class NuwaClient:
             self._end_session("out of touch")
 
     def stop_pinging(self) -> None:
-        """Stop sending pings, because they are elided from now on."""
+        """Cancel the ping and expiry timers, because pings are no longer simulated."""
         for timer in (self._ping, self._expiry_timer):
             if timer is not None:
                 timer.cancel()
@@ -320,7 +320,7 @@ class NuwaClient:
         self._owner.call_later(pause_ns, self._attach)
 
     def _next_server(self) -> int:
-        """The number of the server to try after the present one."""
+        """Return the id of the next server to try."""
         last = self.servers[-1][0]
         if self.server >= last:
             # All known servers may have been replaced while the client was disconnected.
@@ -411,8 +411,8 @@ class NuwaClient:
     ) -> None:
         """Read a value (``get``), a :class:`Stat` (``stat``), a directory's names, or its files with their values.
 
-        ``fresh``: read the newest state. ``watch(notice)`` is called once when the result changes; with
-        ``what="below"`` at each change.
+        ``fresh``: make the read linearizable. ``watch(notice)`` is called once when the result changes, or on every
+        change if ``what="below"``.
         """
         watched: Watch | None = None
         if watch is not None:

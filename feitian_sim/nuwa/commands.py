@@ -106,7 +106,7 @@ Change = Create | Put | Delete | Multi
 
 @record
 class Command:
-    """The ``sequence``-th change of a session, made at the leader's time ``at_ns``.
+    """Change number ``sequence`` of a client session, timestamped ``at_ns`` by the leader.
 
     ``answered``: the client has received the answers up to this number, so servers need not keep them.
     """

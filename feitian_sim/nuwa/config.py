@@ -1,4 +1,4 @@
-"""Nuwa's part of the scenario: servers, sessions, limits, and what requests cost."""
+"""Scenario configuration for Nuwa: servers, sessions, limits and request costs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from feitian_sim.replog import ReplogConfig
 
 
 class MemberOrder(StrictModel):
-    """An operator's command to change the membership of Nuwa while it serves."""
+    """An operator's command to add, remove or replace a Nuwa server while the service is running."""
 
     kind: Literal["add", "remove", "replace"] = Field(
         description="Whether a server joins, leaves, or leaves after another has joined."
@@ -107,7 +107,7 @@ class NuwaConfig(StrictModel):
 
     @property
     def changes_members(self) -> bool:
-        """Whether an operator may change the servers."""
+        """Whether server membership can change during the run."""
         return bool(self.commands) or self.replace_lost_every is not None
 
     def fewest(self, servers: int) -> int:

@@ -75,7 +75,7 @@ class Registration:
 
 @dataclass
 class Followed:
-    """A service that processes of the machine use."""
+    """A watched service: its known addresses and the local listeners to notify of changes."""
 
     addresses: tuple[str, ...] = ()
     known: bool = False
@@ -108,7 +108,7 @@ class Resolver:
         return {service: entry.addresses for service, entry in self._services.items()}
 
     def use(self, client: NuwaClient) -> None:
-        """Switch to the open session of ``client`` and reread all followed services."""
+        """Switch to the open session of ``client`` and reread the addresses of all watched services."""
         self._client = client
         for service in self._services:
             self.check(service)

@@ -68,7 +68,7 @@ class Candidate:
         self._client.create(self._directory + _PREFIX, b"", stands, ephemeral=True, sequential=True)
 
     def campaign_since_before(self, path: str, before: str) -> None:
-        """Start the run as an existing candidate that watches its predecessor's file ``before``, or leads if empty."""
+        """Start the run as an existing candidate: watch the predecessor file ``before``; if empty, be leader."""
         self._path = path
         self._wants = True
         if before:
@@ -78,7 +78,7 @@ class Candidate:
 
     @property
     def path(self) -> str:
-        """Path of its file; empty if it has none."""
+        """Path of this candidate's ephemeral file; empty if it has none."""
         return self._path
 
     def resign(self) -> None:
@@ -173,5 +173,5 @@ class Candidate:
 
 
 def token_of(created_zxid: int, path: str) -> int:
-    """The fencing token of a candidate's file. It grows with the slot, and within one slot with the file's number."""
+    """Return a candidate's fencing token, ordered by its file's creation log slot, then sequence number."""
     return (created_zxid << _SEQUENCE_BITS) + int(path.rpartition("-")[2])

@@ -1,4 +1,4 @@
-"""Facts about Nuwa. A session is identified by its number, the slot in which it was opened."""
+"""Facts about Nuwa. A session's id is the log slot of the command that opened it."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class ChangeBegun(Fact):
 class Operation(Fact):
     """A client's operation has ended.
 
-    ``op`` is create, put, delete, multi, get, stat, names or values. Fresh reads have the prefix ``fresh``.
+    ``op`` is create, put, delete, multi, get, stat, names or values. Linearizable reads have the prefix ``fresh``.
     """
 
     owner: str
@@ -77,7 +77,7 @@ class WatchFired(Fact):
 
 @fact("nuwa.elected")
 class Elected(Fact):
-    """A candidate leads in the election at ``path``; ``token`` is larger than that of any leader before."""
+    """A candidate won the election at ``path``; its fencing ``token`` exceeds those of earlier leaders."""
 
     path: str
     owner: str
@@ -146,7 +146,7 @@ class CommandApplied(Fact):
 
 @fact("nuwa.state", canonical=False, detail=True)
 class StateTold(Fact):
-    """Checksum of the tree that a server holds at a slot; ``reason``: recovered, restored or end."""
+    """Checksum of a server's file tree at a log slot; ``reason``: recovered, restored or end."""
 
     server: int
     slot: int
@@ -179,7 +179,7 @@ class NoticeTold(Fact):
 
 @fact("nuwa.founded", canonical=False, detail=True)
 class NodeFounded(Fact):
-    """A node that has existed since before time 0."""
+    """A file or directory that already exists at time 0."""
 
     path: str
     value: str
@@ -197,7 +197,7 @@ class SessionFounded(Fact):
 
 @fact("nuwa.contact", canonical=False, detail=True)
 class ContactMade(Fact):
-    """The leader has confirmed to a client, through its server, that its session was alive after ``sent_ns``."""
+    """A client has received the leader's confirmation that its session was alive after ``sent_ns``."""
 
     session: int
     sent_ns: int

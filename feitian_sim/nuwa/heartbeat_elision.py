@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class HeartbeatElision:
-    """Heartbeat elision for all clients of one cell."""
+    """Skips simulating the pings of healthy clients, for all clients of one Nuwa cluster."""
 
     def __init__(self, sim: Simulation, network: Network, servers: list[NuwaServer], *, elide: bool) -> None:
         self._sim = sim
@@ -43,7 +43,7 @@ class HeartbeatElision:
         self.abandoned: dict[int, int] = {}
 
     def ping_answered(self, client: NuwaClient) -> None:
-        """Start eliding a client's pings after a successful ping, if no later ping can be missed."""
+        """Stop simulating a client's pings after a successful one, if no later ping can be missed."""
         leader = self._leader()
         if not self._elide or leader is None or client in self._elided or not self._can_elide(client, leader):
             return
@@ -58,14 +58,14 @@ class HeartbeatElision:
         client.stop_pinging()
 
     def last_elided_ns(self, client: NuwaClient) -> int | None:
-        """Time of the last elided ping; None if pings are sent, or none was due yet."""
+        """Time of the last elided (not simulated) ping; None if pings are being sent or none was due yet."""
         entry = self._elided.get(client)
         if entry is None or self._sim.now < entry[1]:
             return None
         return self._sim.now - (self._sim.now - entry[1]) % client.ping_ns
 
     def is_elided(self, client: NuwaClient) -> bool:
-        """Whether the client's pings are elided."""
+        """Whether the client's pings are currently elided (not simulated)."""
         return client in self._elided
 
     def review(self, machine: Machine | None = None) -> None:
@@ -96,7 +96,7 @@ class HeartbeatElision:
                 self.end(client)
 
     def end(self, client: NuwaClient) -> None:
-        """Stop eliding a client's pings and resume sending them."""
+        """Resume simulating a client's pings."""
         entry = self._elided.get(client)
         if entry is None:
             return
@@ -114,7 +114,7 @@ class HeartbeatElision:
         client.resume_pings(last_ns, entry[1])
 
     def client_gone(self, client: NuwaClient) -> None:
-        """Stop elision for a client that died or ended its session, and record the session as abandoned."""
+        """Stop ping elision for a client that died or ended its session, and mark the session as abandoned."""
         self.end(client)
         if client.session:
             self._sim.starts(f"session {client.session}", f"{client.name} is gone")

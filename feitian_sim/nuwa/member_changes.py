@@ -46,7 +46,7 @@ class MemberChanges:
         self._given_up: set[str] = set()
 
     def start(self) -> None:
-        """Schedule the scenario's commands."""
+        """Schedule the scenario's membership changes and, if configured, the periodic check for lost disks."""
         for order in self._config.commands:
             self._endpoint.owner.call_later(order.at, self._order, order.leaving, order.joining)
         if self._config.replace_lost_every is not None:
@@ -105,7 +105,7 @@ class MemberChanges:
             self._advance()
 
     def _spare(self) -> Machine | None:
-        """A working machine that never had a server, in a rack without one if possible."""
+        """Return a working machine that never ran a Nuwa server, preferring racks without one; None if none."""
         racks = {server.machine.rack_name for server in self._cell.servers if server.machine.name not in self._given_up}
         free = [
             machine

@@ -26,7 +26,7 @@ class Open:
 
 @record
 class Attach:
-    """Client to server: move a session to this server, with its watches and the last slot seen for each."""
+    """Client to server: move a session here, with its watches and the last log slot seen for each."""
 
     session: int
     seen_zxid: int
@@ -56,7 +56,7 @@ class Close:
 
 @record
 class Write:
-    """Client to server: the session's ``sequence``-th change. The client has received the answers up to ``answered``."""
+    """Client to server: apply change number ``sequence``; replies up to ``answered`` have been received."""
 
     session: int
     sequence: int
@@ -96,8 +96,8 @@ class Reply:
     """Server to client: the answer to a request.
 
     ``events``: the number of watch notifications sent earlier, which the client must receive first. ``servers``: the
-    cell's current servers, included in answers to pings and new connections if the membership differs from the initial
-    one.
+    current Nuwa servers; sent only in answers to pings and new connections, and only if the membership has changed since
+    the start.
     """
 
     answer: Answer
@@ -112,7 +112,7 @@ class Reply:
 
 @record
 class Fired:
-    """Server to client: a watch has fired. This is notification ``order`` on the client's connection ``attach``."""
+    """Server to client: a watch fired. ``order``: its sequence number on client connection ``attach``."""
 
     session: int
     attach: int
@@ -145,7 +145,7 @@ class FreshRead:
 
 @record
 class Touch:
-    """Server to leader: the session's client is alive. The leader answers, since the client relies on it."""
+    """Server to leader: relay a client heartbeat. The client's lease is renewed only if the leader replies."""
 
     session: int
 

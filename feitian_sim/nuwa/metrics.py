@@ -81,7 +81,7 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
 
 
 def _still_requests(tables: Tables, columns: Mapping[str, Column]) -> bool:
-    """Return whether any workload behind these operations still had operations left to start."""
+    """Whether any workload that issued the operations in ``columns`` still had operations to start."""
     complete = tables.column("run.load_complete", "load").astype(str)
     loads = np.setdiff1d(tables.column("nuwa.account", "load").astype(str), complete)
     owners = columns["owner"].astype(str)

@@ -1,7 +1,7 @@
-"""The operator of Nuwa: adds, removes or replaces a server while the cell serves.
+"""The Nuwa operator: adds, removes or replaces a server while the service is running.
 
-It repeats its command until the leader answers that the old server has left; each time the leader advances one step. A
-successor of the operator may send the same command again.
+It repeats its command until the leader answers that the old server has left; each repetition advances the change by one
+step. If the operator is replaced, its successor may send the same command again.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ class NuwaOperator:
         self._learn = learn
 
     def replace(self, leaving: str, joining: str, done: Callable[[str], object]) -> Callable[[], None]:
-        """Replace the server at one address by a new, running server at another; either may be empty.
+        """Replace the server at address ``leaving`` with the running server at ``joining``; either may be empty.
 
-        ``done("")`` is called when the old server may be stopped; with an error text if the operator has no permission.
-        Call the result to cancel the command.
+        Calls ``done("")`` when the old server may be stopped, or ``done(error)`` if permission is denied. Returns a
+        function that cancels the command.
         """
         sim, order, start_ns = self._endpoint.sim, ReplaceServer(leaving, joining), self._endpoint.sim.now
         number = sim.unfinished.start(start_ns, ServerReplaced.kind, "ordered")

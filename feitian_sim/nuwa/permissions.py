@@ -1,4 +1,4 @@
-"""The permission that each message of Nuwa needs. Any user of the cell may read and modify others' files (N4)."""
+"""The permission that each Nuwa message needs. Any user may read and modify other users' files (N4)."""
 
 from __future__ import annotations
 

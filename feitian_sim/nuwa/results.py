@@ -44,7 +44,7 @@ class Stat:
 
 @record
 class Answer:
-    """Result of an operation. ``error`` is empty if it succeeded; ``zxid``: slot of the state that it is based on."""
+    """Result of an operation. ``error``: empty on success. ``zxid``: log slot of the state it reflects."""
 
     zxid: int
     value: Any = None

@@ -122,7 +122,7 @@ class NuwaServer:
 
     @property
     def fails_calls(self) -> bool:
-        """Whether the server runs a faulty release that fails some calls."""
+        """Whether the server runs a faulty software release that fails some calls."""
         return self._endpoint.release.fails > 0
 
     @property
@@ -131,11 +131,11 @@ class NuwaServer:
         return self.alive and self.log is not None and self.log.is_leader
 
     def is_up_to_date(self) -> bool:
-        """Whether it has read its log and follows a leader, or leads."""
+        """Whether the server has replayed its log and either follows a leader or is the leader."""
         return self.log is not None and self.log.is_up_to_date
 
     def held_bytes(self) -> int:
-        """Memory that its state takes: all values and paths."""
+        """Return the memory used by the server's state: the bytes of all values and paths."""
         return self.state.tree.size_bytes
 
     def count_sessions(self) -> int:
@@ -212,13 +212,13 @@ class NuwaServer:
 
     @property
     def servers(self) -> Servers:
-        """The cell's servers, as far as this one knows."""
+        """The current Nuwa members as (id, address), according to this server."""
         members = self.log.replica.members if self.log is not None else ()
         return tuple([(number, self._group.addresses[number]) for number in members])
 
     @property
     def _has_left(self) -> bool:
-        """Whether it is no longer, or not yet, a member of the cell."""
+        """Whether this server is outside the Nuwa membership: removed, or not yet added."""
         return self.log is not None and self.log.ready and self.number not in self.log.replica.members
 
     def _members_changed(self) -> None:
@@ -250,7 +250,7 @@ class NuwaServer:
     # Replicated state
 
     def apply(self, index: int, command: Any) -> Answer:
-        """Apply a chosen command, fire watches, and answer the reads that waited for this state."""
+        """Apply a committed command, fire watches, and answer the reads that waited for this state."""
         answer = self.state.apply(index, command)
         if self._is_traced:
             self._sim.emit(applied(self.number, index, command, answer))
@@ -335,7 +335,7 @@ class NuwaServer:
         self.on_turn()
 
     def arm_expiry(self) -> None:
-        """Reschedule the expiry timer, after elision has started or ended for a client, or the clock changed."""
+        """Reschedule the session expiry timer, after the clock or the set of simulated pings has changed."""
         if self.expiry is None:
             return
         assert self._owner is not None
@@ -356,7 +356,7 @@ class NuwaServer:
         self.arm_expiry()
 
     def _confirm(self, session: int, done: Callable[[Answer], object]) -> None:
-        """Handle a client's heartbeat at the leader, which confirms the session only while it certainly leads."""
+        """Handle a client's heartbeat at the leader: verify its own leadership, then renew the session."""
         if self.log is None or self.expiry is None:
             done(failed(self.state.zxid, "no-leader"))
             return
@@ -373,7 +373,7 @@ class NuwaServer:
     # Sessions
 
     def _by_its_subject(self, handler: Callable[[IncomingCall], object]) -> Callable[[IncomingCall], None]:
-        """Restrict a session to the subject that opened it: the session's number is not secret."""
+        """Wrap ``handler`` so that only the identity that opened a session may use it; ids are not secret."""
 
         def handle(call: IncomingCall) -> None:
             session = self.state.sessions.get(call.message.session)

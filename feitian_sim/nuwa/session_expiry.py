@@ -1,12 +1,11 @@
-"""Session expiry: finds the sessions whose clients have sent no heartbeat within their timeout. Pure.
+"""Session expiry: pure logic that finds the sessions whose clients sent no heartbeat within their timeout.
 
 Only the leader decides, by its own clock. A new leader gives every session its full timeout again, since it does not know
-the last heartbeats that its predecessor received (Burrows, OSDI 2006, sec. 2.8). Sessions whose pings are elided count as
-alive (:mod:`.heartbeat_elision`).
+the last heartbeats that its predecessor received (Burrows, OSDI 2006, sec. 2.8). Sessions whose pings are not simulated
+count as alive (:mod:`.heartbeat_elision`).
 
-The sessions that may expire are in a heap by their expiry time as of their insertion. Since that time only grows, the
-first entry whose time is still current is the next session to expire, and sessions without heartbeats or changes cost
-nothing.
+Sessions that may expire are kept in a heap by expiry time. Expiry times only grow, so entries are refreshed lazily when
+they reach the top. An idle session therefore costs nothing.
 """
 
 from __future__ import annotations

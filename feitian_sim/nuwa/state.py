@@ -24,7 +24,7 @@ _FORGOTTEN = "this was answered, and the answer was received"
 
 @dataclass(slots=True)
 class Session:
-    """One session."""
+    """Replicated state of one client session: its ephemeral files and cached answers."""
 
     number: int
     owner: str
@@ -54,7 +54,7 @@ class Session:
         return self.answers.get(sequence)
 
     def remember(self, sequence: int, answered: int, answer: Answer) -> None:
-        """Keep an answer, and drop those that the client has confirmed."""
+        """Cache a command's answer, and drop the answers that the client has acknowledged."""
         self.answers[sequence] = answer
         if answered > self.answered:
             for old in range(self.answered + 1, answered + 1):
@@ -63,7 +63,7 @@ class Session:
 
 
 class NuwaState:
-    """Tree and sessions as of slot ``zxid``."""
+    """Nuwa's replicated state: the file tree and the sessions as of log slot ``zxid``."""
 
     def __init__(self, value_limit: int) -> None:
         self._limit = value_limit
@@ -93,12 +93,12 @@ class NuwaState:
     # Sessions
 
     def open_as(self, number: int, command: OpenSession) -> None:
-        """Open a session with a chosen number: sessions from before time 0 have negative numbers."""
+        """Open a session with the given id. Sessions that already exist at time 0 have negative ids."""
         self._opened[command.nonce] = number
         self.sessions[number] = self._session(number, command)
 
     def forget_answers(self) -> None:
-        """Drop the answers to commands from before time 0."""
+        """Drop the cached answers to the commands that built the initial state."""
         for session in self.sessions.values():
             session.answers.clear()
 
@@ -179,7 +179,7 @@ class NuwaState:
         return (self.zxid, nodes, sessions, dict(self._opened), self.tree.size_bytes), size_bytes
 
     def restore(self, image: Any) -> None:
-        """Replace the state by an image."""
+        """Replace the state with a snapshot made by :meth:`image`."""
         self.zxid, nodes, sessions, opened, size_bytes = image
         self.tree = Tree(self._limit)
         self.tree.nodes = {path: node.copy() for path, node in nodes.items()}

@@ -27,7 +27,7 @@ class Watch(NamedTuple):
 
 
 class WatchProgress:
-    """Tracks the notifications received from a watch: all up to slot ``since_zxid``, and part of a later slot.
+    """Tracks the notifications received from a watch: all up to log slot ``since_zxid``, and some of a later slot.
 
     One log slot can change several paths (a ``multi``, the end of a session). A client that switches servers in the
     middle of a slot therefore requests the whole slot again, and skips the changes that it already knows.

@@ -1,7 +1,7 @@
-"""A Nuwa cell on a data centre: its servers on machines of different racks, and clients.
+"""Builds a Nuwa cell (one Nuwa cluster) in a data centre: servers in different racks, and their clients.
 
-At time 0 the cell is already running: server 0 leads, and the prepared sessions, files and watches are known to every
-server, without a message. On bare machines it starts with its installation, which provides only the files.
+At time 0 the cell is already running: server 0 leads, and every server has the preloaded sessions, files and watches. If
+the machines start with no software, the cell starts once it is installed, and only the files are preloaded.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _FIRST_CLIENT_PORT = 30_000
 
 
 class NuwaCell:
-    """One Nuwa, with a server on each of ``machines``."""
+    """One Nuwa cluster, with a server on each of ``machines``."""
 
     def __init__(
         self,
@@ -143,7 +143,7 @@ class NuwaCell:
 
     @property
     def agents(self) -> Sequence[Agent]:
-        """The agents that have been started."""
+        """The per-machine Nuwa agents that have been started."""
         return tuple(self._agents.values())
 
     def _emit_abandoned(self) -> None:
@@ -182,9 +182,9 @@ class NuwaCell:
         return number
 
     def since_before(self, client: NuwaClient) -> None:
-        """Give a client a session that already exists at time 0; the client connects when the cell starts.
+        """Give a client a session that already exists at time 0; the client connects when Nuwa starts.
 
-        On bare machines (nothing installed yet) the client instead opens a session as soon as the cell is available.
+        If Nuwa is not installed at time 0, the client instead opens a session as soon as Nuwa is available.
         """
         if self.started:
             client.open(noop)

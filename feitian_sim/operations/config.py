@@ -1,4 +1,4 @@
-"""Configuration of operations: one model per kind, tagged by ``kind``. The ids are fixed by the design."""
+"""Configuration of planned operations: one model per ``kind``. The kind names are fixed by the design."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def _all_by_default(target: Target) -> Target:
 
 
 class Operation(StrictModel):
-    """Base class of operations: when, and on which machines."""
+    """Base class of planned operations, such as a drain: the start time and the target machines."""
 
     unit: ClassVar[Unit] = "machine"
 

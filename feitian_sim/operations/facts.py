@@ -1,4 +1,4 @@
-"""Facts of operations."""
+"""Facts about planned operations: machine additions, drains and decommissions."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Ordered(Fact):
 
 @fact("workloads.vacating_began", canonical=False, detail=True)
 class VacatingBegan(Fact):
-    """An operator has asked to drain the tenants' work from the ``role`` process on ``machine``."""
+    """An operator has requested a drain of tenant work from the ``role`` process on ``machine``."""
 
     role: str
     machine: str

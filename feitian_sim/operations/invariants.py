@@ -131,7 +131,7 @@ class OperationsEnd(EventualInvariant):
     # Evaluation
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Yield the unfinished operations on machines of the healthy core."""
+        """Yield the unfinished additions, drains and decommissions of machines that stay healthy."""
         for machine, operation in self._operations.items() if self.core.can_lead(*_OPERATORS) else ():
             if not self._is_within_core(machine, operation):
                 continue
@@ -144,7 +144,7 @@ class OperationsEnd(EventualInvariant):
                 yield Open((machine, operation.action, operation.steps, missing), text, grace_ns)
 
     def _is_within_core(self, machine: str, operation: _Operation) -> bool:
-        """Return whether the healthy core includes the machine and any package source or Nuwa servers it needs."""
+        """Whether the machine, and any package source or Nuwa servers that its operation needs, are healthy."""
         core, nuwa = self.core, self.core.roles.get("nuwa.server")
         is_replaced = nuwa is not None and "dayu.node" in core.roles and machine in nuwa.installed.split()
         servers = nuwa.placed.split() if nuwa is not None and is_replaced else []

@@ -25,7 +25,7 @@ _ACTIONS: Mapping[str, str] = {
 
 @dataclass(frozen=True, slots=True)
 class Order:
-    """One operation, with the machines that it selected."""
+    """One planned operation, with its time and the machines that it selected."""
 
     id: str
     at_ns: int
@@ -34,7 +34,7 @@ class Order:
 
 
 def orders(operations: Sequence[Operation], where: Places, stream_of: Mapping[int, Stream]) -> list[Order]:
-    """All commands, by time and then in scenario order; ``stream_of`` has each operation's random stream."""
+    """Select each operation's machines, using its stream in ``stream_of``; return commands sorted by time."""
     found = []
     for position, operation in enumerate(operations):
         kind = str(getattr(operation, "kind", ""))
@@ -45,7 +45,7 @@ def orders(operations: Sequence[Operation], where: Places, stream_of: Mapping[in
 
 
 def absent_at_start(found: Sequence[Order]) -> tuple[str, ...]:
-    """Machines whose first operation adds them."""
+    """Return the machines that are absent at the start because their first operation is ``machine-add``."""
     first: dict[str, str] = {}
     for order in found:
         for machine in order.machines:
@@ -96,7 +96,7 @@ def check_operation(
 def racks_left(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
-    """Numbers of machines and racks that accept replicas when all drains have started, in any order."""
+    """Count the machines and racks that still accept replicas once all drains have started."""
     return _without(
         [operation for operation in operations if getattr(operation, "kind", "") != "machine-add"], cluster, roles
     )

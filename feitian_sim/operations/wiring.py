@@ -16,7 +16,7 @@ from feitian_sim.pangu.master.membership import Action
 
 
 class Operator(Protocol):
-    """Receiver of the commands: the operator of Pangu, or Dayu if it is present."""
+    """Executes add, drain and decommission commands: Dayu if it is present, otherwise Pangu's operator."""
 
     def order(self, machines: Sequence[Machine], action: Action) -> None:
         """Request that machines be added, drained or decommissioned."""
@@ -25,7 +25,7 @@ class Operator(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Installed:
-    """The operator's commands of one run."""
+    """The planned operations of one run, and the machines that are absent at its start."""
 
     orders: tuple[Order, ...]
     #: Machines that are switched off until they are added.

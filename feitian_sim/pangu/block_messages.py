@@ -22,8 +22,8 @@ _BYTES_PER_ENTRY = 16
 class CreateBlocks:
     """Client to master: create a random access file and open it. Answered by :class:`BlocksOpened`.
 
-    ``holder``: the client's name, ``~`` and a number. It uniquely identifies this open file, so that a retry is
-    recognised, and a client that has restarted fences the handles that it had before.
+    ``holder``: a unique id of this file handle, made of the client's name, ``~`` and a number. The master uses it to
+    recognise retries and to fence the old handles of a restarted client.
     """
 
     path: str
@@ -99,8 +99,8 @@ class BlocksOpened:
 class OpenReplica:
     """Master to a replica of a random access file: adopt ``version`` and serve the clients that present it.
 
-    Only replicas of version ``floor`` or later may adopt it. ``make``: "empty" creates a new replica; "copy" creates one
-    that accepts writes while it waits for a command to copy the older blocks. Answered by
+    Only replicas of version ``floor`` or later may adopt it. With ``make="empty"`` a new replica is created. With
+    ``make="copy"`` the new replica accepts writes, and gets the older blocks by a later copy command. Answered by
     :class:`feitian_sim.pangu.messages.VersionTaken` or Failed.
     """
 
@@ -132,7 +132,7 @@ class WriteBlocks:
 
 @record
 class PreloadBlocks:
-    """Client to replica: mark blocks as written before the run began. Answered by :class:`BlocksTaken`."""
+    """Client to replica: mark blocks as written before time 0. Answered by :class:`BlocksTaken`."""
 
     chunk: int
     version: int
@@ -218,9 +218,9 @@ class CompareBlocks:
 
 @record
 class BlockNumbers:
-    """Replica to client: the index and write number of each block written after ``settled``, or of all blocks.
+    """Replica to client: the index and write sequence number of all blocks, or of those that may differ.
 
-    ``highest``: the highest write number among all blocks of the replica.
+    Blocks may differ if written after ``settled``, the last write durable on all replicas. ``highest``: the newest write.
     """
 
     numbers: tuple[tuple[int, int], ...]

@@ -18,7 +18,7 @@ from feitian_sim.pangu.content import Extent, checksum
 
 @record
 class Block:
-    """The content of one block; the extent's sequence is the number of the write."""
+    """The content of one block; ``extent.sequence`` is the sequence number of the write that produced it."""
 
     extent: Extent
     #: Checksum of the extent, computed by the client that wrote it.
@@ -41,7 +41,7 @@ Placed = tuple[tuple[int, Block], ...]
 
 @record
 class Preloaded:
-    """The preloaded blocks of a chunk: ``count`` blocks of ``block_bytes`` each, starting at index ``first``."""
+    """Blocks of a chunk written before time 0: ``count`` blocks of ``block_bytes``, from index ``first``."""
 
     first: int
     count: int

@@ -16,7 +16,7 @@ from feitian_sim.pangu.content import Extent, rotten
 
 @record
 class OpenWrite:
-    """Client to primary: open a write session at the end of this chunk. Answered when it is the client's turn."""
+    """Client to primary: open a write session at the chunk's end. Answered once earlier writers finish."""
 
     chunk: int
     version: int

@@ -297,7 +297,7 @@ class BlockFileConfig(StrictModel):
 
 
 class SurveyConfig(StrictModel):
-    """Survey: static analysis of the dataset's initial layout."""
+    """Settings for the survey, a static analysis of the dataset's initial placement."""
 
     bursts: tuple[Ratio | int, ...] = Field(
         default=(written("1%"), 3, 4, 5, 10, 20, 50),
@@ -319,7 +319,7 @@ class SurveyConfig(StrictModel):
     )
 
     def failures(self, servers: int) -> tuple[int, ...]:
-        """Return the distinct burst sizes as server counts, omitting those larger than the cluster."""
+        """Return the distinct numbers of simultaneous server failures to analyse, up to the cluster size."""
         counts = [burst if isinstance(burst, int) else max(1, round(burst * servers)) for burst in self.bursts]
         return tuple(dict.fromkeys(count for count in counts if count <= servers))
 
@@ -327,8 +327,8 @@ class SurveyConfig(StrictModel):
 def _master_log() -> ReplogConfig:
     """Return the default configuration of the masters' log, whose leader is elected through Nuwa.
 
-    Standby masters need not learn at once that a record is committed: the next record usually tells them, and a new
-    leader finds out by itself. An HDFS standby reads the journal once a minute (dfs.ha.tail-edits.period).
+    Standby masters need not learn at once that a record is committed: the next record usually carries that information,
+    and a new leader finds out by itself. An HDFS standby reads the journal once a minute (dfs.ha.tail-edits.period).
     """
     return ReplogConfig(self_elect=False, announce_after=written("1s"))
 

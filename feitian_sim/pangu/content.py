@@ -1,12 +1,12 @@
-"""The content of replicas: extents that represent the bytes, under a real CRC-32C.
+"""The content of replicas: extents (write descriptors) replace the actual bytes, and have a real CRC-32C.
 
 An extent names a write (writer, sequence number) and a part of it (offset, length): two replicas hold the same bytes
 exactly when they hold the same extents. The checksum is computed over their canonical encoding and stored beside them.
 Disk faults alter the encoding and leave the stored checksum unchanged, so corruption is found only by reading or
 scrubbing.
 
-A write may carry a small value beside its length: a record of a log, a block of a table. The value represents the
-payload, is covered by the checksum and is corrupted with the bytes. So a reader decodes what its replica holds.
+A write may also carry a small value that represents its payload, such as a log record or a table block. The value is
+covered by the checksum and is corrupted with the bytes, so a reader decodes what its replica actually holds.
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ def overwritten(extents: Sequence[Extent], hit: int, stray: Extent) -> tuple[Ext
 
 
 def rotten(extents: Sequence[Extent], uniform: float) -> tuple[Extent, ...]:
-    """Return the extents with bits flipped in the one chosen by ``uniform``. Empty input stays empty."""
+    """Return the extents with bits flipped in one, chosen by the random number ``uniform``; () if empty."""
     if not extents:
         return ()
     hit = int(uniform * len(extents))

@@ -1,4 +1,4 @@
-"""The preloaded dataset: files are drawn, cut into chunks and placed in one vectorised step before a run."""
+"""The preloaded dataset: random files are generated, split into chunks and placed before a run."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ EMPTY = Dataset(np.zeros(0, dtype=np.int64), np.zeros(0, dtype=np.int64), np.zer
 
 
 def draw(sim: Simulation, config: DatasetConfig | None, chunk_size_bytes: int) -> Dataset:
-    """Draw the scenario's dataset; the last file is truncated so that the sizes sum to the configured total."""
+    """Generate the dataset's random file sizes; the last is shortened to match the configured total."""
     if config is None:
         return EMPTY
     return cut(_file_sizes(sim.stream("pangu.dataset"), config), chunk_size_bytes)
@@ -57,9 +57,9 @@ def cut(sizes: Ints, chunk_size_bytes: int) -> Dataset:
 def laid_out(
     sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig, service_files: Ints | None = None
 ) -> tuple[Dataset, Servers | None]:
-    """Draw and place the dataset; return it and each group's servers, int32[groups, width], or None if empty.
+    """Generate and place the dataset; return it with its servers, int32[rows, width], or None if it is empty.
 
-    A group is the replicas of a chunk or, with erasure coding, a stripe of consecutive chunks (:func:`piece_lengths`).
+    Each row lists the servers of one chunk's replicas or, with erasure coding, of one stripe (:func:`piece_lengths`).
     Raises :class:`ScenarioError` if the dataset cannot be placed. ``service_files``: sizes in bytes of the preloaded
     files of services, which follow those of ``pangu.dataset``.
     """
@@ -79,7 +79,7 @@ def laid_out(
 
 
 def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme: Redundancy) -> None:
-    """Prepare the policy for groups of this scheme. Raises :class:`ScenarioError` if it rejects them."""
+    """Prepare the placement policy for a redundancy scheme. Raises :class:`ScenarioError` if unsupported."""
     if scheme.is_code and (rejection := policy.rejection_reason(scheme.width)):
         raise ScenarioError(f"stripes of {scheme.name} cannot be placed: {rejection}")
     policy.prepare(view, scheme.width, sim.stream("pangu.placement", "", "policy"))
@@ -105,7 +105,7 @@ def by_server(placed: Servers, server_count: int) -> deque[Column]:
 
 
 def group_lengths(lengths: Column, scheme: Redundancy) -> Ints:
-    """Return the size in bytes of each group's longest chunk, which is also the size of its parities."""
+    """Return each stripe's longest chunk size in bytes (its parity size); with replication, each chunk's."""
     if not scheme.is_code or not len(lengths):
         return lengths.astype(np.int64)
     return np.maximum.reduceat(lengths, np.arange(0, len(lengths), scheme.data_count)).astype(np.int64)
@@ -127,7 +127,7 @@ def by_chunk(stripes: Servers, chunks: int, code: Redundancy) -> Servers:
 
 
 def piece_lengths(lengths: Column, code: Redundancy) -> Column:
-    """Bytes of each piece of the dataset's stripes, [stripes, width]; 0 for the last stripe's padding."""
+    """Return the size in bytes of each stripe fragment, [stripes, width]; 0 pads the last stripe."""
     data = np.pad(lengths, (0, -len(lengths) % code.data_count)).reshape(-1, code.data_count)
     return np.hstack([data, np.repeat(data.max(axis=1, keepdims=True), code.width - code.data_count, axis=1)])
 

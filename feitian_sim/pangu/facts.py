@@ -60,7 +60,7 @@ class ReplicasLost(Fact):
 class Repair(Fact):
     """Missing replicas were restored, possibly several in one batch.
 
-    ``copies_left`` is the number of copies before the repair. For a piece of a stripe, it is the smallest number of
+    ``copies_left`` is the number of copies before the repair. For an erasure-coded fragment, it is the smallest number of
     further losses that would have destroyed data, and ``source`` is one of the servers that were read
     (``pangu.piece_rebuilt``).
     """
@@ -85,7 +85,7 @@ class RepairLimited(Fact):
 
 @fact("pangu.repair_failed")
 class RepairFailed(Fact):
-    """A clone did not succeed; it is tried again elsewhere."""
+    """Copying a replica for repair failed; the copy is retried elsewhere."""
 
     chunk: int
     source: str
@@ -201,7 +201,7 @@ class BurstSurveyed(Fact):
 class Redundancy(Fact):
     """Sampled: number of chunks with ``missing`` replicas missing, by ground truth.
 
-    A stripe counts as one chunk, and its pieces as replicas.
+    An erasure-coded stripe counts as one chunk, and its fragments as replicas.
     """
 
     missing: int
@@ -213,7 +213,7 @@ class ShortChunks(Fact):
     """Number of under-replicated chunks on a server's disks; sampled, and also emitted on change.
 
     Emitted for the servers listed in ``cluster.sample_machines``, even while they are down. The missing replica may be on
-    any server. A piece of a stripe counts while the stripe is missing a piece.
+    any server. An erasure-coded fragment counts while its stripe is incomplete.
     """
 
     server: str
@@ -222,7 +222,7 @@ class ShortChunks(Fact):
 
 @fact("pangu.at_risk", canonical=False)
 class AtRisk(Fact):
-    """Whether any sealed chunk is missing a replica, or any stripe a piece, from ``since_ns`` on; by ground truth.
+    """Whether any sealed chunk or stripe is below full redundancy from ``since_ns`` on, by ground truth.
 
     A replica is missing if it is destroyed or corrupt, or if its chunk server is down, paused or cut off from the
     masters. The fact may be emitted before or after ``since_ns``. A run starts with full redundancy.
@@ -242,7 +242,7 @@ class Unserved(Fact):
 
 @fact("pangu.repair_queue", canonical=False)
 class RepairQueue(Fact):
-    """Sampled: chunks that wait for repair, and clones in progress."""
+    """Sampled: the number of chunks waiting for repair, and of repair copies in progress."""
 
     queued: int
     running: int
@@ -345,7 +345,7 @@ class Survival(Fact):
 
     A chunk is lost if no working disk has a good replica. Disks of machines that are down count as working, because their
     data may come back. ``under_replicated``: chunks of files that are missing a replica on the machines that are up, or
-    whose stripe is missing a piece; lost chunks are included.
+    whose stripe is missing a fragment; lost chunks are included.
     """
 
     chunks: int

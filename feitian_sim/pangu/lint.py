@@ -13,7 +13,7 @@ from feitian_sim.runtime.size_lint import SizeLimit, message_limit
 
 
 def has_size_limits(draft: LintContext, *sections: str) -> bool:
-    """Whether sizes can be checked: the sections have no errors, and the model of Pangu sends messages."""
+    """Whether size limits can be checked: the config sections are valid and Pangu's model is not ``batched``."""
     pangu = draft.config(PanguConfig)
     is_batched = pangu is not None and pangu.model == "batched"
     return not is_batched and draft.is_valid(*((name,) for name in ("kuafu", "pangu", *sections)))

@@ -27,7 +27,7 @@ _HEADER_BYTES = 256
 class CreateFile:
     """Client to master: create an empty file, and the directories above it. Answered by :class:`Done`.
 
-    ``token`` names the attempt, so that a retry of one that had succeeded is no error.
+    ``token`` is an idempotency token, so that retrying a request that has succeeded is not an error.
     """
 
     path: str
@@ -36,9 +36,9 @@ class CreateFile:
 
 @record
 class BeginFile:
-    """Client to master: create a file and add its first chunk, not on ``exclude``. Answered by :class:`Leased`.
+    """Client to master: create a file and its first chunk, avoiding ``exclude``. Answered by :class:`Leased`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`; ``writer`` is as in :class:`AddChunk`.
+    ``token`` is an idempotency token; ``writer`` is the client's machine, as in :class:`AddChunk`.
     """
 
     path: str
@@ -51,7 +51,7 @@ class BeginFile:
 class MakeDirectory:
     """Client to master: make a directory (``/a/b/``) and those above it. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -62,7 +62,7 @@ class MakeDirectory:
 class DeleteFile:
     """Client to master: remove a file, or an empty directory. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -71,9 +71,9 @@ class DeleteFile:
 
 @record
 class RenameFile:
-    """Client to master: rename a file; the new path must be free. Answered by :class:`Done`.
+    """Client to master: rename a file; the new path must not exist. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -83,9 +83,9 @@ class RenameFile:
 
 @record
 class TruncateFile:
-    """Client to master: keep the first ``left_bytes`` of a file. Answered by :class:`Done`.
+    """Client to master: truncate a file to its first ``left_bytes`` bytes. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -98,7 +98,7 @@ class TruncateFile:
 class SnapshotFile:
     """Client to master: snapshot a file to ``new_path``, which must not exist. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -110,7 +110,7 @@ class SnapshotFile:
 class UndeleteFile:
     """Client to master: restore the most recently deleted file of this path. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -121,7 +121,7 @@ class UndeleteFile:
 class OpenFile:
     """Client to master: from now on only ``client`` may write to the file. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -133,7 +133,7 @@ class OpenFile:
 class CloseFile:
     """Client to master: release the write lease of ``client`` on the file. Answered by :class:`Done`.
 
-    ``token`` names the attempt, as in :class:`CreateFile`.
+    ``token`` is an idempotency token, as in :class:`CreateFile`.
     """
 
     path: str
@@ -154,7 +154,7 @@ class CreateLog:
 
 @record
 class RecoverLog:
-    """Client to master: seal a log's open chunk and make ``client`` the log's only writer.
+    """Client to master: seal a log's last chunk and make ``client`` the log's only writer.
 
     Answered by :class:`Done`. ``client`` is as in :class:`CreateLog`.
     """
@@ -385,7 +385,7 @@ class HoldingsRead:
 
 @record
 class Heartbeat:
-    """Chunk server to master: a heartbeat, with the use of its working disks. Answered by :class:`HeartbeatSeen`."""
+    """Chunk server to master: a heartbeat with its disk usage. Answered by :class:`HeartbeatSeen`."""
 
     server: int
     used_bytes: int
@@ -433,7 +433,7 @@ class HeatReport:
 
 @record
 class ChangeMembership:
-    """Operator to master: add these servers to the cell, drain them, or decommission them.
+    """Operator to master: add these servers to the cluster, drain them, or decommission them.
 
     The command is applied to all servers at once, so that no data is moved between them. ``token`` identifies the
     command, so that a retry of an applied command is not rejected. ``again`` means that another caller may already have

@@ -40,7 +40,7 @@ _LOSSES = ("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found")
 
 
 def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False) -> Callable[[Tables], Measured]:
-    """Wrap ``compute`` to see only user loads' operations or, with ``services``, only set-up and services'."""
+    """Restrict metric ``compute`` to workload operations or, with ``services``, to setup and service ones."""
 
     def measured(tables: Tables) -> Measured:
         def read(kind: str) -> Mapping[str, Column]:
@@ -140,7 +140,7 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
 
 
 def time_at_risk_s(tables: Tables) -> float:
-    """Return the seconds during which any chunk lacked a replica; a lower bound if that lasts to the end."""
+    """Return the seconds during which any chunk was under-replicated; a lower bound if one still is."""
     spans_s = np.diff(tables.column(_AT_RISK, "since_s"), append=tables.duration_s)
     total_s = float(np.sum(spans_s * tables.column(_AT_RISK, "at_risk")))
     return AtLeast(total_s) if tables.last(_AT_RISK, "at_risk") else total_s
@@ -215,7 +215,7 @@ def repair_bytes_per_s(tables: Tables) -> Measured:
 
 
 def replicas_missing(tables: Tables) -> Measured:
-    """Missing replicas at the end, counted on the disks."""
+    """Return the number of replicas missing from the disks at the end of the run."""
     columns = tables.columns("pangu.redundancy")
     if not columns:
         return None
@@ -238,7 +238,7 @@ def chunks_lost(tables: Tables) -> Measured:
 
 
 def replicas_unaccounted(tables: Tables) -> Measured:
-    """The largest gap between the master's running balance of missing replicas and a count of them."""
+    """Return the largest gap between the master's running total of missing replicas and a full recount."""
     gaps = tables.column("pangu.shortage", "expected") - tables.column("pangu.shortage", "replicas")
     return float(np.max(np.abs(gaps))) if len(gaps) else None
 

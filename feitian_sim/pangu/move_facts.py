@@ -46,7 +46,7 @@ class DiskMoved(Fact):
 
 @fact("pangu.joined")
 class ServerJoined(Fact):
-    """A server that was added to the cell has registered."""
+    """A chunk server that was added to the cluster has registered with the master."""
 
     server: str
     capacity_bytes: int

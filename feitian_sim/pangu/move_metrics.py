@@ -1,4 +1,4 @@
-"""Metrics of moved replicas (balance, growth, drains) and of temporary copies of hot chunks."""
+"""Metrics of replica moves (rebalancing, growth, drains) and of temporary copies of hot chunks."""
 
 from __future__ import annotations
 

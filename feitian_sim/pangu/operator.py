@@ -1,4 +1,4 @@
-"""The operator of a cell: requests adding or draining servers, and switches machines on and off.
+"""The operator of a Pangu cluster: requests adding or draining servers, and switches machines on and off.
 
 It is a client of the master with a permission of its own. It sends its commands one at a time, so that they stay in
 order, and retries each until it is answered, whichever master is active by then. A machine is switched on when the master
@@ -30,7 +30,7 @@ _AWAIT_NS = HOUR
 
 
 class Operator:
-    """Operator of a cell."""
+    """Simulated administrator that adds, drains and decommissions the chunk servers of a Pangu cluster."""
 
     def __init__(
         self,

@@ -1,7 +1,7 @@
 """Permissions of Pangu: the permission that each message needs on a path, the chunks or the servers.
 
 Each path is a separate resource, so a capability can cover a directory. A chunk number does not identify its file, so a
-client that may write files of the cell may write the cell's chunks. Only platform modules may send the messages exchanged
+client that may write the cluster's files may write all its chunks. Only platform modules may send the messages exchanged
 among servers and masters.
 """
 

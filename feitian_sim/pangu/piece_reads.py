@@ -1,4 +1,4 @@
-"""Reads of several pieces of a stripe at once, for clients and chunk servers that decode or encode."""
+"""Parallel reads of erasure-coded fragments, for clients and chunk servers that decode or encode."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from feitian_sim.pangu.stripe_messages import StripePlace
 
 
 class PieceReads:
-    """Parallel reads of several pieces of a stripe; calls ``on_done(self)`` when all have succeeded or failed."""
+    """Reads several fragments of a stripe in parallel; calls ``on_done(self)`` when all reads have ended."""
 
     def __init__(
         self,

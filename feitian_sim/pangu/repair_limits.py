@@ -65,7 +65,7 @@ _SLOW_BYTES_PER_S = 25e6
 def copy_limits(
     dispatch_ns: float, transfer_ns: float, alone_ns: float, size_bytes: float, slowest: int, busiest: int
 ) -> tuple[int, int]:
-    """Return a copy's bottleneck limit in two cases: when no chunk waits for a slot, and when some do.
+    """Return a repair copy's bottleneck in two cases: when no other repair is queued, and when some are.
 
     The copy reads ``size_bytes`` in ``transfer_ns``. Without other transfers it would take ``alone_ns``, because of the
     limit ``slowest``. ``busiest`` is the limit at which it competes with the most other transfers. This function is also

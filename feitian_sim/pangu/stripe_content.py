@@ -33,7 +33,7 @@ def sealed_part(extents: Sequence[Extent], length_bytes: int) -> Extents:
 
 
 def parity_of(code: Redundancy, stripe: StripePlace, parity: int, data: Mapping[int, Extents]) -> Extents:
-    """The content of a parity, from the content of the pieces that it covers."""
+    """Compute the content of a parity chunk from the data chunks that it covers."""
     covered = {piece: data[piece] for piece in _covered(code, stripe, parity)}
     chunk, length_bytes = stripe.chunks[parity], stripe.lengths[parity]
     if all(extents == _by_rule(stripe, piece) for piece, extents in covered.items()):
@@ -46,7 +46,7 @@ def parity_of(code: Redundancy, stripe: StripePlace, parity: int, data: Mapping[
 
 
 def decoded(code: Redundancy, stripe: StripePlace, piece: int, read: Mapping[int, Sequence[Extent]]) -> Extents:
-    """Decode ``piece`` from the contents of the pieces in ``read``; return garbage if decoding would fail."""
+    """Decode fragment ``piece`` from the fragments in ``read``; return garbage if decoding would fail."""
     garbage = (Extent(_GARBAGE, stripe.chunks[piece], 0, stripe.lengths[piece]),)
     unread = mask_of(index for index, chunk in enumerate(stripe.chunks) if chunk != NONE and index not in read)
     if code.reads(piece, unread) is None:
@@ -62,7 +62,7 @@ def decoded(code: Redundancy, stripe: StripePlace, piece: int, read: Mapping[int
 
 
 def _inputs(code: Redundancy, stripe: StripePlace, parity: int, extents: Sequence[Extent]) -> dict[int, Extents] | None:
-    """The content from which a parity was computed; None if these extents are not that parity."""
+    """Return the data from which a parity chunk was computed; None if ``extents`` are not that parity chunk."""
     covered = _covered(code, stripe, parity)
     if len(extents) != 1 or extents[0].sequence != stripe.chunks[parity]:
         return None

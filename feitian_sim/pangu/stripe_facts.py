@@ -22,7 +22,7 @@ class StripeCoded(Fact):
 
 @fact("pangu.coding_failed")
 class CodingFailed(Fact):
-    """An attempt to code chunks was given up; they keep their replicas. ``chunk`` is the first of them."""
+    """An attempt to erasure-code chunks was abandoned; they stay replicated. ``chunk`` is the first of them."""
 
     chunk: int
     encoder: str
@@ -31,7 +31,7 @@ class CodingFailed(Fact):
 
 @fact("pangu.piece_rebuilt")
 class PieceRebuilt(Fact):
-    """A repair (``pangu.repair``) has decoded a piece of ``size_bytes`` from ``reads`` others."""
+    """A repair (``pangu.repair``) rebuilt an erasure-coded fragment by reading ``reads`` other fragments."""
 
     chunk: int
     stripe: int
@@ -43,7 +43,7 @@ class PieceRebuilt(Fact):
 
 @fact("pangu.degraded_read")
 class DegradedRead(Fact):
-    """A client has decoded a part of a chunk from ``reads`` other pieces. ``start_ns``: when it first tried the chunk."""
+    """A client decoded part of a chunk from ``reads`` other fragments. ``start_ns``: its first read attempt."""
 
     client: str
     chunk: int
@@ -55,9 +55,9 @@ class DegradedRead(Fact):
 
 @fact("pangu.exposure", canonical=False)
 class Exposure(Fact):
-    """The number of degraded groups (stripes and replicated chunks) from ``since_ns`` on.
+    """The number of degraded stripes and replicated chunks from ``since_ns`` on.
 
-    Degraded means at risk as in ``pangu.at_risk``. ``critical`` counts the degraded groups that one more loss can
+    Degraded means below full redundancy, as in ``pangu.at_risk``. ``critical`` counts those that one more loss can
     destroy, or that cannot be read in full.
     """
 
@@ -77,9 +77,9 @@ class Space(Fact):
 
 @fact("pangu.piece_dropped", canonical=False, detail=True)
 class PieceDropped(Fact):
-    """A server dropped a good copy of a stripe piece on the master's command.
+    """A server dropped a good copy of an erasure-coded fragment on the master's command.
 
-    If that was the piece's last copy (``is_last``), ``missing`` is the number of pieces that the stripe now lacks.
+    If that was its last copy (``is_last``), ``missing`` is the number of fragments that the stripe is now missing.
     """
 
     server: str
@@ -92,9 +92,9 @@ class PieceDropped(Fact):
 class StripeTold(Fact):
     """Emitted at the end of a run: the state of a stripe on the disks of the machines that are up.
 
-    Lists of chunks are separated by spaces. ``missing``: pieces without a good copy. ``mislisted``: pieces that are not
-    where the master lists them. ``wrong``: pieces that match their checksum, but differ from what the other pieces decode
-    to. ``servers``: the servers that the master lists for the pieces.
+    Lists of chunks are separated by spaces. ``missing``: fragments without a good copy. ``mislisted``: fragments that are
+    not where the master lists them. ``wrong``: fragments that match their checksum, but differ from what the others
+    decode to. ``servers``: the servers that the master lists for the fragments.
     """
 
     stripe: int

@@ -1,4 +1,4 @@
-"""Messages about stripes: where their pieces are, and the commands to code chunks and to rebuild a piece."""
+"""Erasure-coding messages: stripe locations, and commands to encode a stripe or rebuild a fragment."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _BYTES_PER_PIECE = 32
 
 @record
 class StripePlace:
-    """The location of a stripe: the chunk, version, length and server of each piece.
+    """The location of an erasure-coded stripe: the chunk, version, length and server of each fragment.
 
     A padding chunk of a short stripe counts as zeros. It is never missing, and reading it costs nothing.
     """
@@ -28,22 +28,22 @@ class StripePlace:
 
     @property
     def missing(self) -> int:
-        """The mask of the pieces without a server."""
+        """A bit mask of the stripe's fragments that have no known server."""
         return mask_of(piece for piece, chunk in enumerate(self.chunks) if chunk != NONE and self.servers[piece] == NONE)
 
     @property
     def wire_bytes(self) -> int:
-        """Size in a message, in bytes: one entry per piece."""
+        """Size in a message, in bytes: one entry per fragment of the stripe."""
         return _BYTES_PER_PIECE * len(self.chunks)
 
     def on(self, servers: Collection[int]) -> int:
-        """The mask of the pieces on these servers."""
+        """Return a bit mask of the stripe's fragments that are stored on these servers."""
         if not servers:
             return 0
         return mask_of(piece for piece, server in enumerate(self.servers) if server in servers)
 
     def reads(self, code: Redundancy, piece: int, missing: int, order: Sequence[int] = ()) -> tuple[int, ...] | None:
-        """As :meth:`.Redundancy.reads`, without the padding chunks of a short stripe; ``order`` may be partial."""
+        """Return the fragments to read to rebuild ``piece``, as :meth:`.Redundancy.reads` does, minus padding."""
         if not order and NONE not in self.chunks:
             return code.reads(piece, missing)
         zeros = [index for index, chunk in enumerate(self.chunks) if chunk == NONE]
@@ -53,7 +53,7 @@ class StripePlace:
 
 @record
 class RebuildPiece:
-    """Master to a chunk server: read the pieces ``reads`` of a stripe, and decode and store its piece ``chunk``.
+    """Master to a chunk server: rebuild and store fragment ``chunk`` from the stripe's fragments ``reads``.
 
     Answered by :class:`.messages.Cloned` or CloneFailed.
     """
@@ -73,7 +73,7 @@ class RebuildPiece:
 
 @record
 class EncodeStripe:
-    """Master to a chunk server: compute the parities of ``stripe`` and store each piece on its target.
+    """Master to a chunk server: compute the parity chunks of ``stripe`` and store each fragment on its target.
 
     The server reads the data chunks first; a chunk whose source is also its target is not copied. Answered by
     :class:`StripeEncoded` or CloneFailed.
@@ -91,12 +91,12 @@ class EncodeStripe:
 
 @record
 class StripeEncoded:
-    """Chunk server to master: every piece of the stripe is synced on its target."""
+    """Chunk server to master: every fragment of the stripe is durable on its target server."""
 
 
 @record
 class StorePiece:
-    """Encoder to a target: take these bytes and sync them. Answered by :class:`.messages.Cloned` or CloneFailed."""
+    """Encoding server to a target: store this fragment durably. Answered by ``Cloned`` or ``CloneFailed``."""
 
     chunk: int
     version: int

@@ -1,4 +1,4 @@
-"""Metrics by which schemes of redundancy are compared; measured where ``pangu.redundancy`` is set."""
+"""Metrics for comparing replication and erasure codes; measured when ``pangu.redundancy`` is set."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _CODED, _EXPOSURE, _SPACE = "pangu.stripe_coded", "pangu.exposure", "pangu.space
 
 
 def repair_read_bytes(tables: Tables) -> float:
-    """Bytes that the repairs which succeeded have read."""
+    """Return the total bytes read by successful repairs."""
     cloned = tables.total(_REPAIR, "size_bytes") - tables.total(_REBUILT, "size_bytes")
     return repair_total(cloned + tables.total(_REBUILT, "read_bytes"), tables)
 

@@ -35,7 +35,7 @@ class LeaseTaken(Fact):
 
 @fact("pangu.turn_given", canonical=False, detail=True)
 class TurnGiven(Fact):
-    """A primary has started a write session."""
+    """A chunk's primary replica has started a write session."""
 
     server: str
     chunk: int
@@ -124,7 +124,7 @@ class ReplicaDropped(Fact):
 
 @fact("pangu.drop_ordered", canonical=False, detail=True)
 class DropOrdered(Fact):
-    """The master of ``epoch`` has ordered ``server`` to drop its replica of a sealed chunk.
+    """The master of ``epoch`` has commanded ``server`` to drop its replica of a sealed chunk.
 
     ``version`` and ``length_bytes`` describe the chunk. ``wanted``: the number of copies that the chunk should have.
     ``listed``: the servers that the master lists for it afterwards, except those declared dead. ``is_new``: the master
@@ -374,7 +374,7 @@ def values_of(values: Iterable[bytes]) -> str:
 class BlocksSent(Fact):
     """A client is about to write these values into a random access file, from block ``first`` on.
 
-    ``holder`` is the client, with a number that distinguishes its opens. ``number`` counts the writes since that open.
+    ``holder`` is the client name plus a file handle number. ``number`` counts the writes made through that handle.
     """
 
     holder: str
@@ -424,7 +424,7 @@ class BlocksOpened(Fact):
 
 @fact("pangu.drain_status", canonical=False, detail=True)
 class DrainStatus(Fact):
-    """Status for checkers: the most servers that a chunk or stripe uses, and how long drained machines stay on."""
+    """For checkers: the most servers per chunk or stripe, and the delay before a drained machine powers off."""
 
     width: int
     linger_ns: int

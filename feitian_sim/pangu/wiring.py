@@ -1,7 +1,7 @@
-"""Assembles a Pangu cell in a data centre: masters, a chunk server per machine with disks, and clients.
+"""Assembles a Pangu cluster (cell): masters, a chunk server per machine with disks, and clients.
 
-At time 0 the cell acts as if it had been running for a while: the dataset is placed, its replicas are registered, and all
-processes know each other, without any messages being simulated.
+At time 0 the cluster acts as if it had been running for a while: the dataset is placed, its replicas are registered, and
+all processes know each other, without any messages being simulated.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ _FIRST_INNER_PORT = 2_000_000
 
 
 class PanguCell:
-    """Cell of Pangu. Raises :class:`ScenarioError` when the dataset cannot be placed.
+    """A running Pangu cluster. Raises :class:`ScenarioError` when the dataset cannot be placed.
 
     ``service_files``: sizes in bytes of files that are preloaded for services (:meth:`service_file`).
     """
@@ -216,7 +216,7 @@ class PanguCell:
         self._active_master.catch_up()
 
     def _fill(self, placed: Servers, chunk_lengths: Column, group_ranks: Servers | None) -> None:
-        """Put the replicas on the disks of their servers, in one step. ``group_ranks`` has the shape of ``placed``."""
+        """Store the preloaded replicas on their servers' disks. ``group_ranks`` has the shape of ``placed``."""
         held = datasets.by_server(placed, len(self.local_replicas))
         try:
             for server, replicas in enumerate(self.local_replicas.values()):
@@ -275,7 +275,7 @@ class PanguCell:
 
     @cached_property
     def operator(self) -> Operator:
-        """The operator's process on the first client machine; started on first use, since most cells need none."""
+        """The operator process on the first client machine; started on first use, since most runs need none."""
         machine = self._datacenter.client_machines[0]
         owner = self._sim.owner("pangu.operator")
         return self.operator_at(self._kuafu.endpoint(owner, machine, OPERATOR_PORT, self._identities.operator()))
@@ -286,7 +286,7 @@ class PanguCell:
         return Operator(self._sim, endpoint, finder, self._datacenter.machines, self._config)
 
     def client(self, machine: Machine, name: str, load: str = "", traffic_class: TrafficClass = "normal") -> PanguClient:
-        """Start a client on ``machine``, using ``load`` for operations and ``traffic_class`` for transfers."""
+        """Start a client on ``machine``; ``load`` labels its operations and ``traffic_class`` its transfers."""
         port = _FIRST_CLIENT_PORT + self._clients
         self._clients += 1
         return self._client(self._sim.owner(f"pangu.client.{name}"), machine, port, name, load, traffic_class)
@@ -319,7 +319,7 @@ class PanguCell:
         return self._config.chunk_size
 
     def master_machines(self) -> list[Machine]:
-        """Return the machines that run the cell's masters."""
+        """Return the machines that run this Pangu cluster's masters."""
         return [server.machine for server in self.masters.servers]
 
     def dataset_paths(self) -> int:
@@ -368,7 +368,7 @@ class ActiveMaster:
             self._masters.run(core.elide(index, elided, self._sim.now))
 
     def record_contact(self, server: str, at_ns: int) -> None:
-        """Tell the active master that the last unsimulated heartbeat of ``server`` arrived at ``at_ns``."""
+        """Notify the active master that the last unsimulated heartbeat of ``server`` arrived at ``at_ns``."""
         core = self._masters.core
         if core is not None:
             core.record_contact(self._index[server], at_ns)

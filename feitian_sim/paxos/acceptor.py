@@ -95,14 +95,14 @@ class Acceptor:
         self._write(Base(0, members, NO_BALLOT, 0, (), voter=False))
 
     def rebase(self, snapshot: Snapshot) -> None:
-        """Restart the journal with the entries after a durable snapshot, which holds everything up to its index."""
+        """Restart the journal after a durable snapshot, keeping only the entries beyond the snapshot's index."""
         log = self.log
         log.cut(snapshot.index)
         after = log.accepted_from(snapshot.index + 1)
         self._write(Base(snapshot.index, snapshot.members, self.promised, log.chosen, after, self.voter))
 
     def replay(self, records: Iterable[Record], snapshot: Snapshot | None) -> tuple[int, ...]:
-        """Recover from the records on the disk. Returns the members at the log's base; () if they are unknown."""
+        """Recover from the journal. Return the membership at the last compacted slot, or () if it is unknown."""
         members: tuple[int, ...] = ()
         kept = list(records)
         for record in kept:

@@ -34,7 +34,7 @@ class Campaign:
 
     @classmethod
     def won(cls, context: ReplicaContext, ballot: Ballot) -> Campaign:
-        """Return an already won campaign for a group's first leader, whose ballot all members start out promising."""
+        """Return a campaign that is already won, for the initial leader that a Paxos group starts with."""
         campaign = cls(context)
         campaign.ballot = ballot
         campaign.preparing = True
@@ -94,7 +94,7 @@ class Campaign:
 
     @property
     def is_won(self) -> bool:
-        """Whether a quorum has promised."""
+        """Whether a quorum has promised this campaign's ballot."""
         return self.preparing and self._context.has_quorum(self.promised)
 
     def _take(self, entries: tuple[tuple[int, Entry], ...]) -> None:

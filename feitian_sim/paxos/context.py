@@ -11,7 +11,7 @@ from feitian_sim.paxos.records import Record
 
 
 class ReplicaContext:
-    """Shared state of one incarnation of a replica. ``out``: the effects of the present input."""
+    """State shared by the parts of a running replica. ``out`` collects the effects of the current input."""
 
     __slots__ = (
         "_members",
@@ -66,12 +66,12 @@ class ReplicaContext:
         return (voters & self.member_bits).bit_count() >= self._quorum
 
     def write(self, record: Record) -> None:
-        """Write a record."""
+        """Emit an effect that appends ``record`` to the journal."""
         self.written += 1
         self.out.append(Write(record))
 
     def send(self, to: int, message: Message) -> None:
-        """Send a message that depends on no record."""
+        """Send a message at once, without waiting for any journal record to become durable."""
         self.out.append(Send(to, message, 0))
 
     def send_durable(self, to: int, message: Message) -> None:

@@ -21,7 +21,7 @@ class Write(NamedTuple):
 
 
 class Send(NamedTuple):
-    """Send ``message`` to a member once the first ``after`` records of this incarnation are durable."""
+    """Send ``message`` once the first ``after`` journal records written by this process are durable."""
 
     to: int
     message: Message
@@ -31,9 +31,9 @@ class Send(NamedTuple):
 class Apply(NamedTuple):
     """Apply the value of ``slot``, the next chosen slot in the log.
 
-    ``ticket`` identifies the proposal if this member made it, and is None otherwise. No-ops and membership changes, which
-    the state machine does not see, are included so that their tickets complete. ``ballot`` is the ballot under which this
-    member accepted the value.
+    ``ticket`` identifies the proposal if this member made it, and is None otherwise. No-ops and membership changes are
+    included so that their proposers get a result, but the state machine does not see them. ``ballot`` is the ballot under
+    which this member accepted the value.
     """
 
     slot: int
@@ -43,14 +43,14 @@ class Apply(NamedTuple):
 
 
 class Lost(NamedTuple):
-    """This member cannot determine the outcome of the proposal or read with this ticket."""
+    """Effect: this member cannot determine the outcome of the proposal or read identified by ``ticket``."""
 
     ticket: Any
     reason: str
 
 
 class Ready(NamedTuple):
-    """The read with this ticket may be answered from the current state machine."""
+    """Effect: the read identified by ``ticket`` may now be answered from the local state machine."""
 
     ticket: Any
 
@@ -82,9 +82,9 @@ class Restore(NamedTuple):
 
 
 class Cut(NamedTuple):
-    """Log compaction: drop this incarnation's records before number ``record`` once that record is durable.
+    """Log compaction: once journal record number ``record`` is durable, drop all earlier records.
 
-    Records are counted from 1.
+    Records are numbered from 1 at each start of the process.
     """
 
     record: int

@@ -7,7 +7,7 @@ from feitian_sim.paxos.lease import FollowerLease
 
 
 class ElectionTimer:
-    """One member's election timer. The timeout is redrawn for each election, so it differs between members."""
+    """One member's election timer. Each election uses a new random timeout, so timeouts differ by member."""
 
     __slots__ = ("_config", "due_ns", "follower_lease", "timeout_ns")
 

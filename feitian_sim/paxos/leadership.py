@@ -2,9 +2,9 @@
 
 The leader first re-proposes the values reported in the promises that it received, with no-ops in the holes, and then
 proposes a no-op of its own. When that no-op is chosen, the leader has applied everything chosen before, and starts to
-serve. Proposals wait in a queue and are sent in batches (one message to each member, one record, one sync: group commit),
-with a bounded window of rounds in flight. A membership change is sent in a batch of its own. Nothing more is proposed
-until the change is chosen and a quorum of the new members has promised the ballot.
+serve. Proposals are queued and sent in batches (group commit: one message per member, one record and one sync). A batch
+in flight is called a round, and a window limits their number. A membership change is sent in a batch of its own. Nothing
+more is proposed until the change is chosen and a quorum of the new members has promised the ballot.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class Leadership:
 
     @classmethod
     def established_at_start(cls, context: ReplicaContext, campaign: Campaign, now_ns: int) -> Leadership:
-        """Return the established leadership of a group's first leader; all members hold its no-op in slot 1."""
+        """Return the state of a Paxos group's initial leader, whose no-op all members already store in slot 1."""
         leadership = cls(context, campaign, now_ns)
         leadership.established = True
         leadership.own_noop = 1
@@ -109,7 +109,7 @@ class Leadership:
         return ""
 
     def advance(self, now_ns: int) -> None:
-        """Send as many rounds as the window allows."""
+        """Send pending proposals in batches, up to the limit on batches in flight."""
         while len(self._rounds) < self._context.config.window and not self._barrier and self._campaign.is_won:
             batch = self._next_batch()
             if not batch:
@@ -177,7 +177,7 @@ class Leadership:
         self._rounds.accepted(member, first, last)
 
     def own_durable(self) -> None:
-        """Count the leader's own vote for the rounds whose records have become durable."""
+        """Count the leader's own vote for each batch whose journal record has become durable."""
         self._rounds.own_durable()
 
     def answered(self, member: int, chosen: int) -> None:
@@ -194,7 +194,7 @@ class Leadership:
             self.advance(now_ns)
 
     def take_chosen(self) -> Round | None:
-        """Remove and return the next round that a quorum has accepted."""
+        """Remove and return the oldest batch in flight if a quorum has accepted it, else None."""
         return self._rounds.take_chosen()
 
     def establish(self) -> None:
@@ -204,9 +204,9 @@ class Leadership:
         self._context.out.append(Elected(self.ballot))
 
     def round_was_chosen(self, round_: Round, members_before: tuple[int, ...], now_ns: int) -> None:
-        """Complete the pending membership change if the applied ``round_`` contained it.
+        """Complete the pending membership change if the applied batch ``round_`` contained it.
 
-        ``members_before`` are the members that chose the round.
+        ``members_before`` is the membership before the batch was applied.
         """
         if round_.first != self._barrier:
             return
@@ -231,7 +231,7 @@ class Leadership:
                 self._context.send(member, message)
 
     def beat(self, now_ns: int) -> None:
-        """Send a heartbeat to all members, and repeat unanswered rounds."""
+        """Send a heartbeat to the other members, and resend batches whose acknowledgement is overdue."""
         context = self._context
         self.announce_due_ns = None
         self._last_sent_ns = now_ns
@@ -248,7 +248,7 @@ class Leadership:
                 self._send(round_, missing, now_ns)
 
     def announce_chosen(self, now_ns: int) -> None:
-        """Notify the others soon of the chosen slots, unless a round in progress will do so."""
+        """Notify the followers soon of newly chosen slots, unless a batch is still in flight."""
         after_ns = self._context.config.announce_after
         if self._rounds:
             self.announce_due_ns = None
@@ -267,7 +267,7 @@ class Leadership:
             self.release_reads(now_ns)
 
     def release_reads(self, now_ns: int) -> None:
-        """Answer the reads whose round a quorum has answered, and start a round for later ones."""
+        """Answer the reads confirmed by a quorum, and send new heartbeats if later reads need them."""
         if self.established and self.reads.release(now_ns):
             self.beat(now_ns)
 

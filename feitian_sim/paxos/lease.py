@@ -33,7 +33,7 @@ class LeaderLease:
             self._sent_ns[member] = sent_ns
 
     def quorum_sent_ns(self, members: tuple[int, ...], now_ns: int) -> int:
-        """The latest time such that a quorum has answered messages sent then or later."""
+        """Return the latest time T such that a quorum has answered messages sent at T or later."""
         received = sorted(
             (now_ns if member == self._me else self._sent_ns.get(member, _NEVER) for member in members), reverse=True
         )

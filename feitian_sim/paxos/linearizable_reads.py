@@ -1,7 +1,7 @@
 """Linearizable reads: answered at once under the leader's lease, else after a round of heartbeats.
 
-If a quorum has answered a round that started after the read, no other member led when the read was requested (Ongaro's
-thesis, 2014, sec. 6.4). Reads that arrive while a round is in progress share the next one.
+If a quorum acknowledges heartbeats sent after a read arrived, no other member was the leader when it arrived (Ongaro's
+thesis, 2014, sec. 6.4). Reads that arrive during a heartbeat round share the next round.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class Reads:
         self._requested_ns = now_ns
 
     def add(self, ticket: Any, now_ns: int, *, established: bool) -> bool:
-        """Answer a read now if the lease allows it, else queue it. Returns whether a round must start for it."""
+        """Answer a read now if the lease allows, else queue it. Return whether it needs a new heartbeat round."""
         if established and now_ns < self._lease.until_ns(self._context.members, now_ns):
             self._context.out.append(Ready(ticket))
             return False
@@ -43,7 +43,7 @@ class Reads:
         return len(self._waiting) == 1
 
     def release(self, now_ns: int) -> bool:
-        """Answer the reads whose round a quorum has answered. Returns whether a round must start for the others."""
+        """Answer the reads confirmed by a quorum. Return whether the rest need a new heartbeat round."""
         waiting = self._waiting
         if not waiting:
             return False

@@ -101,7 +101,7 @@ class Log:
         self.last = max(self.last, index)
 
     def refill(self, entries: Sequence[tuple[int, Entry]], chosen: int) -> None:
-        """During recovery: restore the entries and the chosen prefix of a record."""
+        """During recovery, restore the entries and the chosen prefix stored in one journal record."""
         for slot, entry in entries:
             if slot > self.base:
                 self._entries[slot] = entry

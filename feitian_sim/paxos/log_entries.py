@@ -28,7 +28,7 @@ class Ballot(NamedTuple):
         return (self.round << _PROPOSER_BITS) + self.proposer + 1
 
     def next_for(self, proposer: int) -> Ballot:
-        """The smallest ballot of ``proposer`` in the next round."""
+        """Return the ballot of ``proposer`` whose round number is one higher than this ballot's."""
         return Ballot(self.round + 1, proposer)
 
 

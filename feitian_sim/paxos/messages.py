@@ -71,7 +71,7 @@ class Refused(_Small):
 
 @record
 class TooFarBehind(_Small):
-    """Tells a candidate to catch up first, because the sender has compacted the requested slots.
+    """Reply to a candidate that must catch up first, because the sender has compacted the requested slots.
 
     ``base`` is the last compacted slot.
     """

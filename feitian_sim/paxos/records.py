@@ -55,8 +55,8 @@ class Base:
     """The record that restarts the journal after a snapshot of slot ``index``.
 
     This record and the snapshot replace all earlier records. ``members`` is the membership after ``index``. A journal
-    that does not start with such a record is the remainder of a lost disk. ``voter`` is False if this member once lost a
-    disk, which may have held promises that are now unknown.
+    that does not start with this record has lost data. ``voter`` is False if this member ever lost a disk, because it may
+    have forgotten promises.
     """
 
     index: int

@@ -1,8 +1,8 @@
 """A replica: one member of a replicated log, as a pure state machine that turns inputs into effects.
 
-Time is an argument, by the member's own clock. The random number for an election is an argument of
-:meth:`Replica.woken`. State that must survive a crash is written as records. A message that depends on a record names
-it (:mod:`.effects`), so it cannot leave before the record is durable.
+The caller passes in the time on the member's own clock, and passes the random number for an election to
+:meth:`Replica.woken`. State that must survive a crash is written as journal records. A message that depends on a record
+is not sent until that record is durable (:mod:`.effects`).
 """
 
 from __future__ import annotations
@@ -44,12 +44,12 @@ NOT_LEADING = "this member does not lead"
 
 
 class Replica:
-    """One member of the group, for the lifetime of one process (an incarnation).
+    """One member of a Paxos group, for the lifetime of one process (an incarnation).
 
-    ``records`` and ``snapshot`` are the durable contents of its disk. A new member's disk holds the founding record, so a
-    disk without any record was lost, along with its promises: such a member learns chosen entries but never votes.
-    ``members`` is the initial membership, used by a member that has lost its disk. With ``first_leader``, all members
-    start in that leader's term, as if the group had been running before.
+    ``records`` and ``snapshot`` are the durable contents of its disk. Every new member starts with one record, so an
+    empty journal means that the disk and its promises were lost. Such a member takes its membership from ``members``, and
+    learns chosen entries but never votes. With ``first_leader``, all members start in that leader's term, as if the group
+    had been running before.
     """
 
     __slots__ = ("_context", "_follower", "_handlers", "_learner", "_role")
@@ -151,7 +151,7 @@ class Replica:
 
     @property
     def written(self) -> int:
-        """Number of records that this incarnation has written."""
+        """Number of journal records written since this replica's process started."""
         return self._context.written
 
     def lease_until_ns(self, now_ns: int) -> int:
@@ -264,7 +264,7 @@ class Replica:
     # Disk
 
     def durable(self, count: int, now_ns: int) -> list[Effect]:
-        """Handle the disk's confirmation that the first ``count`` records of this incarnation are durable."""
+        """Handle the disk's confirmation that the first ``count`` records written by this process are durable."""
         context = self._context
         assert count <= context.written, "records are durable that were never written"
         context.durable = max(context.durable, count)
@@ -373,7 +373,7 @@ class Replica:
             leadership.release_reads(now_ns)
 
     def _choose(self, now_ns: int) -> None:
-        """Apply the rounds that a quorum has accepted, then send further rounds and release waiting reads."""
+        """Apply the batches that a quorum has accepted, then send more batches and answer waiting reads."""
         role, context = self._role, self._context
         leadership = role.leadership
         assert leadership is not None, "only a leader chooses"

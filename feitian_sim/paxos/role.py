@@ -55,7 +55,7 @@ class Role:
                 self._start_campaign(now_ns)
 
     def election_timed_out(self, now_ns: int, uniform: float) -> None:
-        """Draw a new timeout and start an election, because no leader was heard from within the timeout."""
+        """Start an election with a new random timeout, because the leader was silent for too long."""
         self.timer.draw(uniform, now_ns)
         self._start_campaign(now_ns)
 
@@ -109,7 +109,7 @@ class Role:
             self.step_down(now_ns)
 
     def step_down(self, now_ns: int) -> None:
-        """Stop leading. Waiting proposals and reads are lost."""
+        """Stop leading. Pending proposals and reads are reported as having an unknown outcome."""
         leadership, self.leadership = self.leadership, None
         self.campaign = None
         self.leader = None

@@ -35,7 +35,7 @@ class Round:
 
 
 class Rounds:
-    """The rounds that are not chosen yet, in order of their slots."""
+    """The leader's accept rounds (batches of proposals) that are not chosen yet, in slot order."""
 
     __slots__ = ("_context", "_open")
 
@@ -50,7 +50,7 @@ class Rounds:
         return iter(self._open)
 
     def start(self, round_: Round) -> None:
-        """Add a round."""
+        """Register a new accept round, whose slots directly follow those of the previous round."""
         assert not self._open or round_.first == self._open[-1].last + 1, "rounds leave a hole"
         self._open.append(round_)
 
@@ -61,7 +61,7 @@ class Rounds:
                 round_.accepted |= 1 << member
 
     def own_durable(self) -> None:
-        """Count the leader's own vote for the rounds whose records are durable."""
+        """Count the leader's own vote for each accept round whose journal record is durable."""
         context = self._context
         for round_ in self._open:
             if round_.record > context.durable:
@@ -69,13 +69,13 @@ class Rounds:
             round_.accepted |= 1 << context.me
 
     def take_chosen(self) -> Round | None:
-        """Remove and return the first round if a quorum of the members has accepted it."""
+        """Remove and return the oldest accept round if a quorum has accepted it, else None."""
         if self._open and self._context.has_quorum(self._open[0].accepted):
             return self._open.popleft()
         return None
 
     def clear(self) -> list[Round]:
-        """Remove and return all rounds."""
+        """Remove and return all accept rounds in flight."""
         rest = list(self._open)
         self._open.clear()
         return rest

@@ -38,7 +38,7 @@ class Texts:
 
 
 class DurabilityTrace:
-    """Emits facts about the records of one member's incarnation as they become durable."""
+    """Emits facts about the journal records of one member process as they become durable."""
 
     __slots__ = ("_group", "_member", "_sim", "_texts", "_waiting")
 

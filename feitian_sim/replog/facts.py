@@ -25,9 +25,9 @@ class LeaderDeposed(Fact):
 
 @fact("replog.leader_absent", canonical=False)
 class LeaderAbsent(Fact):
-    """A leaderless period that began at ``start_ns`` has ended.
+    """A leaderless period that started at ``start_ns`` has ended.
 
-    It began when the last leader died, was deposed, was paused or lost its majority. ``elected``: whether an election
+    It started when the last leader died, was deposed, was paused or lost its majority. ``elected``: whether an election
     ended the period; otherwise the same leader continues.
     """
 
@@ -139,7 +139,7 @@ class ReadAllowed(Fact):
 
 @fact("replog.members", canonical=False, detail=True)
 class GroupFounded(Fact):
-    """A group with ``count`` members starts, or one of its members restarts."""
+    """A Paxos group with ``count`` members starts, or one of its members restarts."""
 
     group: str
     count: int

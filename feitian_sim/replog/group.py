@@ -1,4 +1,4 @@
-"""A group: the members of one replicated log, their addresses, and those that are running."""
+"""A Paxos group: the members of one replicated log, their addresses, and which of them are running."""
 
 from __future__ import annotations
 

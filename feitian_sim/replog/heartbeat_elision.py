@@ -1,11 +1,10 @@
-"""Heartbeat elision: skip the events for the heartbeats of an idle, healthy group (DESIGN rule 5).
+"""Heartbeat elision: skip the events for the heartbeats of an idle, healthy Paxos group (DESIGN rule 5).
 
 A heartbeat that is certain to arrive has only two effects: it renews the leader's lease, and it restarts the followers'
-election timers. Heartbeats are elided while every running member is reachable over paths without faults, follows the
-leader, and has caught up with the leader. As soon as anything changes (a member dies or boots, a path fails or degrades),
-each member is told the time of its last elided heartbeat, and real heartbeats resume. Members that are down or completely
-unreachable would receive nothing in either case. They do not prevent elision until another member receives a message from
-them.
+election timers. Heartbeats are elided while every running member is reachable over fault-free paths, follows the leader,
+and has caught up. As soon as anything changes (a member dies or boots, a path fails or degrades), each member is given
+the time of its last elided heartbeat, and real heartbeats resume. Members that are down or completely unreachable would
+receive nothing in either case. They do not prevent elision until another member receives a message from them.
 
 Elision ignores the load that heartbeats cause and their latency of some ten microseconds, so failure detection times may
 differ by that much.

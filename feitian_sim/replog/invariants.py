@@ -236,7 +236,7 @@ class AppliedPrefix(Invariant):
 class AcknowledgedIsDurable(KnowsMembers):
     """NW5: a write is durable on a majority of disks when it is acknowledged.
 
-    A disk that stored the write and was lost before the reply still counts.
+    A disk counts if it stored the write, even if the disk was lost before the reply.
     """
 
     id = "NW5"
@@ -303,8 +303,8 @@ Ballot = tuple[str, int, int]
 class PromisedBeforeUsed(KnowsMembers):
     """NW2b: phase 1 of Paxos ends before phase 2 starts (Lamport, "Paxos made simple", 2001).
 
-    A promise that is not durable causes harm only if the member dies at that moment and two leaders compete afterwards.
-    This invariant checks the disks instead, where premature use of a ballot is visible at once.
+    A non-durable promise breaks agreement only if the member dies at that moment and two leaders then compete. This
+    invariant therefore checks the disk contents, which show at once that a ballot was used too early.
     """
 
     id = "NW2b"

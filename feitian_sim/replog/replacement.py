@@ -1,7 +1,7 @@
-"""Pure logic for replacing a group member in steps that always preserve a majority.
+"""Pure logic for replacing a Paxos group member in steps that always preserve a majority.
 
-The new member first catches up with the log, then joins, and then the old member leaves. The same steps also cover only
-removing or only adding a member.
+The new member first catches up with the log, then joins, and then the old member leaves. The same logic can also remove
+or add a member without replacing one.
 """
 
 from __future__ import annotations

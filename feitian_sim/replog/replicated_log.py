@@ -294,7 +294,7 @@ class ReplicatedLog:
         self._execute(self.replica.propose(ticket, command, size_bytes, self._clock.monotonic_ns))
 
     def read(self, on_ready: Callable[[], object], on_lost: Callable[[str], object]) -> None:
-        """Call ``on_ready`` when the local state is current: at once under a lease, else after a quorum round."""
+        """Call ``on_ready`` once local reads are safe: at once under a lease, else after a quorum confirms."""
         if not self.ready:
             on_lost(RECOVERING)
             return
@@ -306,7 +306,7 @@ class ReplicatedLog:
     def change_members(
         self, members: tuple[int, ...], on_result: Callable[[Any], object], on_lost: Callable[[str], object]
     ) -> None:
-        """Add or remove one member. The group must know a newcomer's address."""
+        """Add or remove one member. A new member's address must already be registered with the group."""
         self._count_elided_heartbeats()
         self._execute(self.replica.change_members((on_result, on_lost), members, self._clock.monotonic_ns))
         self._resume_heartbeats()
@@ -512,10 +512,10 @@ class ReplicatedLog:
             self._arm()
 
     def _arm_answer_timer(self) -> None:
-        """Set the timer for an overdue answer.
+        """Set the timer that fires when a follower's reply is overdue.
 
-        While heartbeats are elided, nothing else repeats a message that was lost because the other end had forgotten
-        the connection.
+        A message is lost if its receiver has forgotten the connection. While heartbeats are elided, only this timer
+        causes such a message to be resent.
         """
         if self._answer_timer is not None and self._answer_timer.active:
             return
@@ -569,10 +569,10 @@ class ReplicatedLog:
         return self._elision.is_active and self._elision.reaches(member)
 
     def _resume_leader_heartbeats(self, sender: int = -1) -> None:
-        """Resume the leader's heartbeats if ``sender`` is not among the receivers of the elided heartbeats.
+        """Resume the leader's real heartbeats if ``sender`` is not among the receivers of the elided ones.
 
-        A candidate that is cut off from the leader may still reach this member. The elided heartbeats commit this member
-        to its leader, so they must be accounted for before the message is handled.
+        A candidate that is cut off from the leader may still reach this member. The elided heartbeats would have renewed
+        this member's lease to its leader, so they must be applied before the candidate's message is handled.
         """
         leader = self._leader() if self._group.eliding else None
         if (
@@ -615,7 +615,7 @@ class ReplicatedLog:
             member._review()
 
     def _resume_heartbeats(self) -> None:
-        """Resume sending heartbeats, and tell each follower the time of the last elided heartbeat."""
+        """Resume sending heartbeats, and give each follower the time of the last elided heartbeat."""
         if not self._elision.is_active:
             return
         if self.replica.is_leader:

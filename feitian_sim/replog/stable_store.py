@@ -4,8 +4,8 @@ Records written during a sync wait for the next sync, so the disk's speed determ
 compacted only at a durable record that supersedes all earlier records.
 
 A torn tail after a crash is normal: no other member relied on those records. If a previously durable record cannot be
-read, later promises may be lost as well. Both journals then start empty, and the member is treated as having lost its
-disk.
+read, later promises may be lost as well. The journal and the snapshots are then erased, and the member is treated as
+having lost its disk.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from feitian_sim.paxos import Record, Snapshot
 
 
 class StableStore:
-    """One incarnation's access to a member's journal and snapshots.
+    """A member's journal and snapshots, as accessed by one process from its start to its death.
 
-    ``on_durable(count)`` is called when the first ``count`` records of this incarnation are durable.
+    ``on_durable(count)`` is called when the first ``count`` records written by this process are durable.
     """
 
     __slots__ = (
@@ -82,7 +82,7 @@ class StableStore:
         return not self._journal.count and not self._snapshots.count
 
     def found(self, records: tuple[Record, ...]) -> None:
-        """Write the first records of a founding member."""
+        """Write the initial journal records of a newly created member."""
         self._journal.found(records)
         self._before = self._journal.appended_count
 
@@ -123,7 +123,7 @@ class StableStore:
         self._on_durable(covered)
 
     def cut_before(self, record: int) -> None:
-        """Drop all records before this incarnation's record number ``record``, once that record is durable."""
+        """Once this process's record number ``record`` is durable, drop all earlier journal records."""
         if record <= self.durable:
             self._cut(record)
         else:

@@ -8,10 +8,10 @@ from feitian_sim.kernel import Simulation
 
 
 class Vacancy:
-    """Tracks a group's leaderless periods, emitting ``fact(name, start_ns, elected)`` at the end of each.
+    """Tracks a Paxos group's leaderless periods, emitting ``fact(name, start_ns, elected)`` after each.
 
-    A vacancy starts when the leader dies, is deposed, or can no longer work (:meth:`review`), whichever is first. The
-    time until the first election is start-up: it counts only if the run ends before any leader is elected.
+    Such a period (a vacancy) starts when the leader dies, is deposed, or can no longer work (:meth:`review`). The time
+    before the first election counts only if the run ends before any leader is elected.
     """
 
     __slots__ = ("_fact", "_had_leader", "_name", "_number", "_sim", "_since_ns", "holder")
@@ -28,19 +28,19 @@ class Vacancy:
         self._start()
 
     def taken(self, holder: object) -> None:
-        """Record that ``holder`` was elected leader, which ends the vacancy."""
+        """Record that ``holder`` was elected leader, which ends the leaderless period."""
         self._end(elected=True)
         self.holder = holder
         self._had_leader = True
 
     def left(self, holder: object) -> None:
-        """Start a vacancy because ``holder`` died or was deposed, unless a new leader was already elected."""
+        """Start a leaderless period because ``holder`` died or was deposed, unless it already has a successor."""
         if holder is self.holder:
             self.holder = None
             self._start()
 
     def review(self, *, works: bool) -> None:
-        """Record whether ``holder`` can work now: it is neither paused nor cut off."""
+        """Record whether the current leader can work, meaning that it is neither paused nor cut off."""
         if works:
             self._end(elected=False)
         else:

@@ -61,7 +61,7 @@ def scale_of(unit: str, largest: float) -> Scale:
 
 
 def round_window_s(duration_s: float, windows: int) -> float:
-    """A round width that divides the duration into about ``windows`` windows."""
+    """Return a round-number window width that divides the duration into about ``windows`` windows."""
     wanted_s = duration_s / windows
     for width_s in _ROUND_S:
         if width_s >= wanted_s:

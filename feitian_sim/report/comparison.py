@@ -1,6 +1,6 @@
-"""Figures of a comparison: trade-offs between goals (Pareto front), latency, recovery, loss against burst size.
+"""Comparison figures: Pareto front of goal metrics, latency, recovery, and data loss in failure bursts.
 
-They are drawn from the files of the comparison's folder: ``comparison.json`` and the facts of each run.
+They are drawn from the files in the comparison's folder: ``comparison.json`` and the facts of each run.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ _PERCENTILES = {
 
 @dataclass(frozen=True)
 class Compared:
-    """The folder of a comparison, opened for drawing. Raises EnvironmentFailure for any other folder."""
+    """A comparison's results folder, read to draw figures. Raises EnvironmentFailure for any other folder."""
 
     folder: Path
 
@@ -102,7 +102,7 @@ class Compared:
         return next((row for row in self.document["metrics"] if row["name"] == metric), None)
 
     def values(self, metric: str) -> dict[str, tuple[float, float, float]]:
-        """Mean, low and high of a metric, by variant; an interval without an upper limit ends at the mean."""
+        """Return a metric's mean and interval limits by variant. A missing upper limit is set to the mean."""
         row = self.row(metric)
         found = {}
         for label, cell in (row or {"variants": {}})["variants"].items():
@@ -112,7 +112,7 @@ class Compared:
         return found
 
     def is_at_least(self, metric: str, label: str) -> bool:
-        """Whether a variant's mean is a lower bound."""
+        """Whether a variant's mean for ``metric`` is only a lower bound on the true value."""
         row = self.row(metric)
         return bool(row and row["variants"][label]["at_least"])
 
@@ -154,7 +154,7 @@ def _is_at(path: Path, folder: Path, axes: Mapping[str, str]) -> bool:
 
 
 def front(compared: Compared) -> Drawing | Omitted:
-    """Draw pairs of goals against each other, with a ring around each Pareto-optimal variant."""
+    """Plot pairs of goal metrics against each other, with a ring around each Pareto-optimal variant."""
     pairs = _trade_offs(compared)
     if not pairs:
         return Omitted("no two goals were measured on which the variants differ")
@@ -179,9 +179,9 @@ def front(compared: Compared) -> Drawing | Omitted:
 
 
 def _trade_offs(compared: Compared) -> list[tuple[Part, Part]]:
-    """Return the pairs of goals whose best variants differ, most important first.
+    """Return the pairs of goal metrics that are won by different variants, most important first.
 
-    If there is no such pair, return the first two goals whose values differ between variants.
+    If there is no such pair, return the first two goal metrics whose values differ between variants.
     """
     names = dict.fromkeys((*compared.document["cited"], *compared.document["goals"]))
     rows = [row for name in names if (row := compared.row(name)) and row["better"] and _differs(compared.values(name))]
@@ -203,7 +203,7 @@ def _trade_offs(compared: Compared) -> list[tuple[Part, Part]]:
 
 
 def _costs(compared: Compared, row: Part) -> dict[str, float]:
-    """The mean of each variant, with the sign that makes lower better."""
+    """Return each variant's mean for a metric, negated if necessary so that lower is better."""
     sign = -1 if row["better"] == "higher" else 1
     return {label: sign * mean for label, (mean, _, _) in compared.values(row["name"]).items()}
 
@@ -373,7 +373,7 @@ def recovery_curves(compared: Compared) -> Drawing | Omitted:
 
 
 def burst_curves(compared: Compared) -> Drawing | Omitted:
-    """The probability of any loss against the number of servers that fail at the same time."""
+    """Draw the probability of any data loss against the number of servers that fail at the same time."""
     shown: dict[str, Series] = {}
     for label in compared.labels:
         runs = compared.facts(label, "pangu.burst_surveyed")
@@ -406,7 +406,7 @@ def burst_curves(compared: Compared) -> Drawing | Omitted:
 
 
 def _burst_series(runs: Sequence[Mapping[str, Any]]) -> Series:
-    """The mean over runs, by burst size, ascending; sizes without any probability of loss are left out."""
+    """Return the mean data loss probability by number of simultaneous failures, omitting zero values."""
     sizes = np.asarray(runs[0]["failures"], dtype=np.float64)
     order = np.argsort(sizes, kind="stable")
     columns: dict[str, Floats] = {

@@ -1,4 +1,4 @@
-"""HTML page of a comparison: the answer and one table, as in the terminal, then the figures and all other metrics."""
+"""HTML page of a comparison: its conclusion and main table, then the figures and all other metrics."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Curves: the time series of a run, for the plots of the console and the counters of a trace."""
+"""Curves: the time series of a run, for the console's plots and the counter tracks of a trace file."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def _levels(title: str, steps: Mapping[str, tuple[Floats, Floats]]) -> Curves:
 
 
 def _in_category(changes: Changes, category: int) -> tuple[Floats, Floats]:
-    """Return the times and sizes of the changes in the number of machines in a category."""
+    """Return when the number of machines in ``category`` changes, and by how much."""
     is_in = (changes.values == category).astype(np.float64)
     was_in = np.where(np.diff(changes.places, prepend=-1) == 0, np.roll(is_in, 1), 0)
     moves = is_in != was_in
@@ -91,9 +91,9 @@ def _machines(run: StoredRun) -> Iterator[Curves]:
 
 
 def _loads(run: StoredRun) -> Iterator[tuple[str, Column, Column, Column, Column]]:
-    """Yield each load's label, the start, end and failure flag of its ended requests, and a mask.
+    """Yield (label, start times, end times, failure flags, mask) for the ended requests of each workload.
 
-    The mask selects the rows of unfinished work that belong to the load.
+    The mask selects the workload's rows in the table of unfinished work.
     """
     kinds_of_load = Counter(requests.load for requests in run.requests)
     ends_as, loads = (column.astype(object) for column in run.columns(Unfinished.kind, "ends_as", "load"))
@@ -158,7 +158,7 @@ def _storage(run: StoredRun) -> Iterator[Curves]:
 
 
 def unseen_repairs_ratio(run: StoredRun) -> float:
-    """The share of repaired chunks that were restored while the last sample showed no under-replicated chunk."""
+    """Return the share of chunk repairs that sampling missed: the previous sample showed full redundancy."""
     try:
         at_s, missing, chunks = run.columns("pangu.redundancy", "time_s", "missing", "chunks")
         end_s, repaired = run.columns("pangu.repair", "time_s", "chunks")

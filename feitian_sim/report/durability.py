@@ -124,7 +124,7 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
 
 
 def methods(document: Part) -> Drawing | Omitted:
-    """Draw the expected loss from each applicable method, as a multiple of the study's reported estimate."""
+    """Draw each estimation method's expected data loss, as a multiple of the study's reported estimate."""
     lost = "durability.lost_bytes"
     variants = [variant for variant in document["variants"] if (variant["figures"].get(lost) or {}).get("value")]
     if not any(sum(bool(found["figures"]) for found in variant["methods"].values()) > 1 for variant in variants):

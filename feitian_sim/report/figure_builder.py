@@ -1,8 +1,8 @@
 """Builder of a figure, which records every number that it draws.
 
-A figure gets panels from its :class:`FigureBuilder` and draws series through them. The builder keeps the same arrays as
-rows, so the CSV file beside a figure has exactly the figure's data. Fault windows, phases and the legend are drawn here,
-in the same way in every figure over time.
+A figure gets panels from its :class:`FigureBuilder` and draws series on them. The builder also stores each series as
+table rows, so the CSV file beside a figure has exactly the figure's data. Fault windows, recovery phases and the legend
+are drawn here, so that they are the same in every time-series figure.
 """
 
 from __future__ import annotations
@@ -117,7 +117,7 @@ class Panel:
         axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 2.5, 5, 10], integer=not y_scale.unit))
 
     def line(self, label: str, series: Series, series_style: SeriesStyle, *, steps: bool = False, front: int = 3) -> None:
-        """Draw a series, with its band over runs, and record its data."""
+        """Draw a series, with a shaded band for its spread across runs, and record its data."""
         x, y = series.x / self.x_scale.factor, series.y / self.y_scale.factor
         (line,) = self.axes.plot(
             x,
@@ -230,7 +230,7 @@ class FigureBuilder:
         self._free.pop(0).set_axis_off()
 
     def mark(self, label: str, artist: Artist) -> None:
-        """Add a fault window or a phase to the legend below the panels. Each label appears once."""
+        """Add a legend entry below the panels, such as a fault window or recovery phase, once per label."""
         self._marks.setdefault(label, artist)
 
     def mark_hollow(self, label: str = "hollow: lower bound") -> None:
@@ -248,7 +248,7 @@ class FigureBuilder:
         )
 
     def note(self, panel: Panel, label: str, series: Series) -> None:
-        """Record the data of a series."""
+        """Record the data of a series for the figure's CSV file."""
         empty: list[float | None] = [None] * len(series.x)
         low = empty if series.low is None else series.low.tolist()
         high = empty if series.high is None else series.high.tolist()
@@ -257,7 +257,7 @@ class FigureBuilder:
         self._rows += [(panel.name, label, x, x_unit, y, y_unit, bottom, top) for x, y, bottom, top in rows]
 
     def note_span(self, label: str, start_s: float, end_s: float) -> None:
-        """Record a fault window or a phase: x is its start, low and high its start and end."""
+        """Record a fault window or recovery phase as a CSV row: x and low are its start, high is its end."""
         self._rows.append(("marks", label, start_s, "s", None, "s", start_s, end_s))
 
     def finish(self, name: str, title: str, caption: str) -> Drawing:

@@ -41,10 +41,10 @@ def gallery(data: RunData, width_in: float = COLUMN_IN, baseline: bool = True) -
 
 
 def by_relevance(drawings: Sequence[Drawing], data: RunData) -> list[Drawing]:
-    """Sort drawings by relevance: the fault's effects by layer, then the subsystems the scenario focuses on.
+    """Sort figures by relevance: the fault's effects by layer, then the subsystems the scenario focuses on.
 
-    A scenario focuses on the subsystems that ``show:`` and ``expect:`` name. Subsystems take turns, so that no single
-    subsystem fills the page.
+    A scenario focuses on the subsystems that ``show:`` and ``expect:`` name. Figures of different subsystems are
+    interleaved, so that no single subsystem fills the page.
     """
     names = (*(data.scenario.get("show") or ()), *(expectation.text for expectation in data.expectations))
     focus = {"faults", *(part_of(name.strip()) for name in names)}

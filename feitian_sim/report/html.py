@@ -129,7 +129,7 @@ def _phase_rows(data: RunData) -> list[dict[str, str]]:
 
 
 def _opening(data: RunData) -> dict[str, Any]:
-    """The top of the page: verdict, sentences, the table of expectations and headlines, loads and timeline."""
+    """Return the data for the top of the page: verdict, summary, key metrics, workloads and timeline."""
     answer, verdicts = data.answer, data.expectations
     quantities = {quantity.metric: quantity for quantity in data.quantities}
     results = [

@@ -1,4 +1,4 @@
-"""Machine views: a quantity of each machine over time, by which the console colours the racks.
+"""Machine views: per-machine quantities over time, used to colour the console's rack diagram.
 
 A view is a list of changes, so its size grows with the number of changes, not with machines times samples.
 """

@@ -7,7 +7,7 @@ from feitian_sim.report.run_data import Quantity
 
 
 def interval_text(quantity: Quantity) -> str:
-    """The interval over runs, or the reason why there is none."""
+    """Format a metric's confidence interval over runs, or a placeholder if it has none."""
     if quantity.interval is None:
         return "one run" if quantity.runs < 2 else "–"
     low, high = quantity.interval

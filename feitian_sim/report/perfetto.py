@@ -1,8 +1,8 @@
 """Export of a run as a Perfetto trace (https://perfetto.dev/docs/reference/synthetic-track-event), for ui.perfetto.dev.
 
-Each machine is a process of the trace, with a track for each of its simulated processes, for its facts, and for each of
-its counters. A call is a slice at its caller and one at its server, joined by a flow. Three more groups hold the faults,
-the requests of each load, and the curves and facts of the whole cluster. Times are simulated nanoseconds.
+Each machine appears as a Perfetto process, with tracks for its simulated processes, its facts and its counters. An RPC
+appears as one slice at the caller and one at the server, joined by a flow arrow. Three more track groups show the faults,
+each workload's requests, and cluster-wide curves and facts. Times are simulated nanoseconds.
 
 Slices of one track must nest. So overlapping slices go to several tracks of the same name, which Perfetto shows as one.
 Anything unfinished at the end of the run has no end in the trace either.
@@ -172,7 +172,7 @@ def _calls(recording: CallRecording) -> Iterator[_Slice]:
 
 
 def _counters(run: StoredRun) -> Iterator[tuple[str, str, Any, Any]]:
-    """Group, name, times and values of each counter."""
+    """Yield the track group, name, times and values of each Perfetto counter."""
     for curves in curves_of(run):
         unit = f" ({curves.unit})" if curves.unit else ""
         for label, values in curves.values.items():
@@ -192,7 +192,7 @@ def _counters(run: StoredRun) -> Iterator[tuple[str, str, Any, Any]]:
 
 
 class _Writer:
-    """Writes packets of tracks and of their events."""
+    """Writes Perfetto tracks and their events to a file as protobuf packets."""
 
     def __init__(self, file: BinaryIO) -> None:
         from perfetto.protos.perfetto.trace import perfetto_trace_pb2
@@ -208,7 +208,7 @@ class _Writer:
         self._lanes: dict[tuple[str, str], list[tuple[float, int]]] = {}
 
     def group(self, name: str) -> int:
-        """Return the id of the track for a machine or another group, creating the track if needed."""
+        """Return the id of the top-level track ``name``, such as a machine's, creating the track if needed."""
         if name not in self._groups:
             track = self._track()
             self._groups[name] = track.uuid

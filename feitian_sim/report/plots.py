@@ -55,11 +55,11 @@ class Plots:
         return self.draw("power", width_in, baseline)
 
     def disk_use(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Disk use of each machine before and after."""
+        """Disk utilisation of each machine at the start and end of the run."""
         return self.draw("disk-use", width_in, baseline)
 
     def machine_use(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Cores, memory, GPUs, disk space and NIC in use over time, by kind of machine."""
+        """Utilisation of CPU cores, memory, GPUs, disk space and NIC over time, by kind of machine."""
         return self.draw("machine-use", width_in, baseline)
 
     def flows(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
@@ -71,11 +71,11 @@ class Plots:
         return self.draw("resources", width_in, baseline)
 
     def job_queue(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Jobs and instances that wait and run over time."""
+        """Numbers of waiting and running jobs and task instances over time."""
         return self.draw("job-queue", width_in, baseline)
 
     def completion(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Distribution of completion times of jobs and of their slowdown."""
+        """Distributions of job completion time and slowdown."""
         return self.draw("completion", width_in, baseline)
 
     def job_gantt(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
@@ -99,15 +99,15 @@ class Plots:
         return self.draw("service", width_in, baseline)
 
     def tables(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Operations on tables of OTS, their latency, and the partitions over time."""
+        """OTS operation rates, latency and partition counts over time."""
         return self.draw("tables", width_in, baseline)
 
     def objects(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Operations on objects of OSS, their latency, and the space that they take, over time."""
+        """OSS operation rates, latency and stored bytes over time."""
         return self.draw("objects", width_in, baseline)
 
     def instances(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Use of ECS hosts, capacity sold, and instances that are down or rejected, over time."""
+        """ECS host use, capacity sold, VM outages and rejected VM requests over time."""
         return self.draw("instances", width_in, baseline)
 
     def migrations(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
@@ -151,5 +151,5 @@ class Plots:
         return self.draw("detection", width_in, baseline)
 
     def attempts(self, width_in: float = COLUMN_IN, baseline: bool = True) -> Drawing:
-        """Attempts of a compromised machine, by the reason for their rejection."""
+        """Attack attempts of a compromised machine, by rejection reason."""
         return self.draw("attempts", width_in, baseline)

@@ -57,7 +57,7 @@ class RunData:
 
     @cached_property
     def answer(self) -> Answer:
-        """The timeline, loads, bottlenecks and headlines that the run stored."""
+        """The run's stored findings: incident timeline, workload results, bottlenecks and headline metrics."""
         try:
             return Answer.from_document(self._summary.get("answer", {}))
         except ValueError:
@@ -88,7 +88,7 @@ class RunData:
 
     @property
     def question(self) -> str:
-        """The question that the scenario asks; empty when it asks none."""
+        """The scenario's question, or else its description; empty if it has neither."""
         return str(self.scenario.get("question") or self.scenario.get("description") or "")
 
     @property
@@ -98,7 +98,7 @@ class RunData:
 
     @property
     def digest(self) -> str:
-        """The digest of the canonical facts, of all runs in order."""
+        """The hash of the canonical facts of all runs, in run order."""
         return str(self.manifest.get("digest", ""))
 
     @property
@@ -136,7 +136,7 @@ class RunData:
         return finished[0] if finished else None
 
     def finished(self, axes: str) -> tuple[Tables, ...]:
-        """The finished runs in a folder under ``runs/``: ``base``, ``baseline``, or a point of a study."""
+        """Return the finished runs under ``runs/<axes>``: ``base``, ``baseline``, or one variant of a study."""
         confined(self.folder, "runs", axes)
         done = sorted(self.folder.glob(f"runs/{axes}/run=*/DONE"))
         return tuple(stored_tables(path.parent, self.duration_s, self.warmup_s) for path in done)

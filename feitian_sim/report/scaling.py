@@ -1,7 +1,7 @@
-"""Figure of a sweep over cluster sizes: the throughput of all clients together, and ideal scaling for comparison.
+"""Figure of a sweep over cluster sizes: total client throughput, compared with ideal scaling.
 
-It reads a sweep's summary and its resolved scenario. The ideal line goes through the smallest cluster: twice the
-servers, twice the bytes.
+It reads a sweep's summary and its resolved scenario. The ideal line scales the smallest cluster's throughput in
+proportion to the number of servers.
 """
 
 from __future__ import annotations

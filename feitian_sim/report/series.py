@@ -1,7 +1,7 @@
-"""Series: computes the numbers that a figure shows from facts. Pure arithmetic over columns.
+"""Series: pure arithmetic that turns fact columns into the numbers that a figure shows.
 
-The bytes of an operation are spread evenly from its start to its end, so that a rate is what the network carried and
-not a series of peaks at completions. Several runs become a median with the band from the smallest to the largest run.
+An operation's bytes are spread evenly over its duration, so that a rate shows what the network carried instead of peaks
+at completions. Several runs are combined into a median, with a band from the minimum to the maximum.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _SHORTEST_S = 1e-3
 
 @dataclass(frozen=True, slots=True)
 class Series:
-    """Values over x; ``low`` and ``high`` are the band over runs, absent for a single run."""
+    """A data series. ``low`` and ``high`` bound its spread across runs, and are None for a single run."""
 
     x: Floats
     y: Floats
@@ -111,7 +111,7 @@ def held(times_s: Floats, values: Floats, at_s: Floats, before: float = 0.0) -> 
 
 
 def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
-    """Median of the runs with the band from the smallest to the largest; with one run, its values without a band."""
+    """Combine runs into a median series with a min-max band. A single run has no band."""
     if len(runs) == 1:
         return Series(x, runs[0])
     stacked = np.stack(runs)

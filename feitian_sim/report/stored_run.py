@@ -87,7 +87,7 @@ class StoredRun:
     def columns(self, kind: str, *names: str) -> tuple[Column, ...]:
         """Return the named columns of a fact table, or empty columns if no fact of ``kind`` was recorded.
 
-        Raises NotRecorded if the table lacks a column.
+        Raises NotRecorded if a column is missing from the table.
         """
         found = self.facts.get(kind)
         if not found:
@@ -103,7 +103,7 @@ class StoredRun:
 
     @cached_property
     def requests(self) -> list[LoadRequests]:
-        """The requests of each load that have ended."""
+        """The ended requests of each workload."""
         return FactLookup(self.made.folder).requests()
 
     @cached_property
@@ -132,7 +132,7 @@ class StoredRun:
         return found
 
     def places_named(self, text: str) -> list[int]:
-        """Indices of the machines that a text names: directly, or by a disk, process, address, rack or rack switch."""
+        """Return the indices of the machines named in ``text``, directly or via a component, address or rack."""
         found: dict[int, None] = {}
         for name in _BETWEEN_NAMES.split(text):
             rack, _, rest = name.removeprefix("//").partition("/")
@@ -142,7 +142,7 @@ class StoredRun:
 
 
 def is_routine(run: StoredRun, kind: str) -> bool:
-    """Whether the facts of a kind are samples or requests, and not events."""
+    """Whether facts of ``kind`` are routine records, such as samples or requests, instead of events."""
     return bool(_ROUTINE.fullmatch(kind)) or any(requests.kind == kind for requests in run.requests)
 
 

@@ -96,7 +96,7 @@ def _written_scale(value: str) -> Scale:
 
 
 def _rows(points: Sequence[Mapping[str, Any]], metric: str) -> list[tuple[Mapping[str, str], Mapping[str, Any]]]:
-    """The points at which a metric was measured, each with the metric's row."""
+    """Return the axis values and the metric's row for each sweep point that measured ``metric``."""
     rows = [(point["axes"], row) for point in points for row in point["metrics"] if row["name"] == metric]
     return [(at, row) for at, row in rows if row["value"] is not None]
 
@@ -185,5 +185,5 @@ def _spans_decades(numbers: Sequence[float]) -> bool:
 
 
 def _label(row: Mapping[str, Any]) -> str:
-    """The label of a value, wrapped: a panel is about twenty characters high."""
+    """Return a metric's label, wrapped at twenty characters to fit along a panel's y axis."""
     return "\n".join(wrap(row.get("label", row["name"]), 20))

@@ -1,9 +1,9 @@
-"""Timeline of figures over time: the time axis, shaded fault windows, and phases.
+"""Draws the shared parts of time-series figures: time axis, shaded fault windows and recovery phases.
 
-A few faults are shaded and labelled with their target. Many faults of one kind become ticks above the top panel,
-counted in the legend. If there are many kinds, the most frequent ones have names, and the others share a row of ticks.
-Phases are thin vertical lines through all panels, each with a marker of its own above the top panel, and their times in
-the legend.
+Rare faults are shaded and labelled with their target. Frequent faults of one kind become ticks above the top panel,
+counted in the legend. If there are many kinds, only the most frequent are named, and the others share a row of ticks.
+Each recovery phase is a thin vertical line through all panels, with a marker above the top panel and its time in the
+legend.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ def time_scale(data: RunData) -> Scale:
 
 
 def draw_timeline(builder: FigureBuilder, data: RunData) -> None:
-    """Shade the faults, mark the phases, and give all panels of the figure the same time axis."""
+    """Shade the fault windows, mark the recovery phases, and give all panels the same time axis."""
     if not data.runs:
         return
     scale = time_scale(data)

@@ -97,7 +97,7 @@ def _document(job: str, run: Tables, data: RunData) -> dict[str, Any]:
 
 
 def _good_attempts(run: Tables, job: str) -> dict[tuple[str, int], tuple[float, float, str]]:
-    """For each instance that succeeded: its start, its end and its machine."""
+    """Return the start time, end time and machine of each task instance that succeeded."""
     columns = attempts_of(run, job)
     if not columns:
         return {}

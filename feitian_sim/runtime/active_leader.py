@@ -1,4 +1,4 @@
-"""The simulator's ground-truth view of a service's active leader, which receives elided heartbeats.
+"""The simulator's ground-truth view of a service's active leader, used to skip heartbeat events.
 
 No simulated process uses this view: each finds the leader through Nuwa. Heartbeat elision (:mod:`.heartbeats`) uses it to
 check whether a heartbeat would certainly arrive.

@@ -1,4 +1,4 @@
-"""The inputs for building a subsystem's cell: the simulation, Kuafu, credentials, and earlier cells."""
+"""Inputs for building a cell (a subsystem's running servers): simulation, Kuafu, credentials, other cells."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ Vacate = Callable[[Endpoint, str, bool, Callable[[], object]], object]
 
 
 class CellContext:
-    """Builds the cells of one simulation and collects their processes, leaders and hooks.
+    """Builds each subsystem's cell (its running servers), and collects processes, leaders and hooks.
 
     ``policies(key)`` returns a new instance of the user-defined class at a scenario key, or None if there is none.
-    ``programs`` holds the user-defined classes that loads name, keyed by reference. ``added_later`` lists machines that
-    may be absent at the start. ``data_file(name)`` returns the path of a file that the scenario names.
+    ``programs`` holds the user-defined classes that workloads name, keyed by reference. ``added_later`` lists machines
+    that may be absent at the start. ``data_file(name)`` returns the path of a file that the scenario names.
     """
 
     def __init__(
@@ -77,7 +77,7 @@ class CellContext:
         self._layout = Layout(racks, [machine.name for machine in datacenter.client_machines], diskless, added_later)
 
     def build(self, subsystem: Subsystem, config: Any, **options: Any) -> Any:
-        """Build the cell of a subsystem and start its servers. ``options`` go to its builder."""
+        """Build a subsystem and start its servers. ``options`` are passed to the subsystem's build function."""
         for role, placement in subsystem.roles.items():
             self._machines[role] = [self.datacenter.machine(name) for name in placement(config, self._layout)]
         self.subsystems[subsystem.name] = subsystem
@@ -92,14 +92,14 @@ class CellContext:
     # For builders
 
     def cell(self, kind: type[T]) -> T:
-        """The cell of another subsystem, by its class. Raises ScenarioError when the scenario has none."""
+        """Return the already built subsystem of class ``kind``. Raises ScenarioError if there is none."""
         found = self.find(kind)
         if found is None:
             raise ScenarioError(f"there is no {kind.__name__}: add its section to the scenario")
         return found
 
     def find(self, kind: type[T]) -> T | None:
-        """The cell of another subsystem, if the scenario has it."""
+        """Return the already built subsystem of class ``kind``, or None if there is none."""
         found: T | None = self.cells.get(kind)
         return found
 
@@ -122,10 +122,10 @@ class CellContext:
     ) -> list[T]:
         """Create a server on each machine of a role by calling ``make(machine, number)``.
 
-        The servers start when the cell is built. Each server must provide either its process as ``daemon``, or a method
-        ``boot(owner)`` that starts an incarnation and optionally the ``disk`` of its journal. In the second case ``name``
-        is the process name, by default the role with a number. For a role that elects a leader, ``leads(server)`` returns
-        whether a server is the leader.
+        The servers start once the subsystem is built. Each server must have either a ``daemon`` attribute (its process),
+        or a ``boot(owner)`` method that runs at each process start and optionally a ``disk`` for its journal. In the
+        second case ``name`` is the process name, by default the role with a number. For a role that elects a leader,
+        ``leads(server)`` returns whether a server is the leader.
         """
         places = [(make(machine, number), machine) for number, machine in enumerate(self.machines(role))]
         for number, (server, machine) in enumerate(places):
@@ -140,7 +140,7 @@ class CellContext:
         return [server for server, _ in places]
 
     def host(self, daemon: Daemon) -> None:
-        """Register a process as a fault target, and start it when the cell is built."""
+        """Register a process as a fault target, and start it once its subsystem is built."""
         self.daemons.append(daemon)
         self._hosted.append(daemon)
 

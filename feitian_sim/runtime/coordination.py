@@ -19,7 +19,7 @@ _OPERATOR_PORT = 7204
 
 
 def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
-    """Build a Nuwa cell. Its servers start last, after all initial sessions and files have been prepared."""
+    """Build the Nuwa service. Its servers start last, once all initial sessions and files are prepared."""
     from feitian_sim.nuwa.member_changes import MemberChanges
     from feitian_sim.nuwa.wiring import NuwaCell
 

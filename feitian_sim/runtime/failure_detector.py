@@ -1,7 +1,7 @@
-"""Failure detector of a leader: a worker server that is silent for too long is dead.
+"""A leader's failure detector, which declares a worker dead after a heartbeat timeout.
 
 The leader scans at multiples of ``scan``. A server is dead when no heartbeat has arrived for ``timeout``. A server whose
-heartbeats are elided never times out (see :mod:`.heartbeats`).
+heartbeats are elided (assumed to arrive, not simulated) never times out; see :mod:`.heartbeats`.
 """
 
 from __future__ import annotations

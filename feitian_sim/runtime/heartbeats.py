@@ -1,16 +1,15 @@
 """Worker heartbeats to the leader: sent as messages if they could be lost, and elided otherwise.
 
 Every worker server sends its heartbeats at ``phase + n * every`` on the simulation's clock. The phase is drawn from a
-random stream keyed by the server's name. An explicit heartbeat is a call to the leader. While the worker and the leader
-run and the path between them has no fault, every heartbeat would arrive and would only update the worker's last-heartbeat
-time at the leader. Such heartbeats are *elided*: no event is simulated. When anything changes (a process dies, the leader
-restarts, a machine or link goes down or becomes lossy or slow), the leader is told when the last elided heartbeat would
-have arrived. Heartbeats are then explicit until one is answered over a fault-free path.
+random stream keyed by the server's name. An explicit heartbeat is a call to the leader. While both processes run and the
+path between them has no fault, a heartbeat would only update the worker's last-heartbeat time at the leader. Such
+heartbeats are *elided*: no event is simulated. When anything changes (a process dies, the leader restarts, a machine or
+link fails or degrades), the leader is given the arrival time of the last elided heartbeat. Heartbeats are then explicit
+until one is answered over a fault-free path.
 
-Elision does not change detection times. The leader's scan compares arrival times, and heartbeats keep a margin from the
-scan's ticks that is far larger than a message's latency. Elision has two side effects: the load of the heartbeats (20 us
-of CPU time and 256 bytes each) is omitted, and their content (disk use) reaches the leader at its next decision instead
-of at the heartbeat.
+Elision does not change failure detection times, because heartbeats are scheduled far from the leader's periodic timeout
+scans, compared with a message's latency. Elision has two side effects. The heartbeats' load (20 us of CPU time and 256
+bytes each) is omitted. Their content (disk use) reaches the leader at its next decision instead of with the heartbeat.
 """
 
 from __future__ import annotations
@@ -38,7 +37,7 @@ class BeatTimes:
         self._phases: dict[str, int] = {}
 
     def phase_ns(self, server: str) -> int:
-        """Return the time of a server's first heartbeat, in [0, every) and clear of the leader's scan ticks."""
+        """Return a server's first heartbeat time: within one period, and away from the leader's timeout scans."""
         phase = self._phases.get(server)
         if phase is None:
             phase = int(self._sim.stream(self._stream, server).uniform() * self._every_ns)
@@ -49,7 +48,7 @@ class BeatTimes:
         return phase
 
     def silence_of(self, server: str) -> str:
-        """Name of the state in which the leader may receive no heartbeats from a server."""
+        """Return the causal-tracing label for the state in which a server's heartbeats may be missing."""
         return f"no {self._stream} from {server}"
 
     def after(self, server: str, now_ns: int) -> int:
@@ -91,7 +90,7 @@ class BeatingServer(Protocol):
         ...
 
     def elide(self, elided: bool) -> None:
-        """Tell the server whether its heartbeats are elided from now on."""
+        """Notify the server whether its heartbeats are elided from now on."""
         ...
 
 
@@ -108,7 +107,7 @@ class Listener(Protocol):
 
 
 class Heartbeats:
-    """The heartbeats of one cell's workers."""
+    """Schedules the heartbeats of one subsystem's workers, and elides those that cannot be lost."""
 
     def __init__(
         self, sim: Simulation, times: BeatTimes, listener: Listener, leaders: Iterable[Machine], *, elide: bool
@@ -128,7 +127,7 @@ class Heartbeats:
         self._arm(server)
 
     def stop(self, server: BeatingServer) -> None:
-        """Stop a dead worker's heartbeats, and tell the leader when the last one arrived."""
+        """Stop a dead worker's heartbeats, and give the leader the arrival time of the last one."""
         timer = self._timers.pop(server.name, None)
         if timer is not None:
             timer.cancel()

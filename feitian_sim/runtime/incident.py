@@ -1,4 +1,4 @@
-"""An incident in the facts of a run, and helpers with which each system describes its layer of the timeline."""
+"""An incident in a run's facts, and helpers that subsystems use to add their effects to its timeline."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _MAX_WAVES = 2
 
 @dataclass(frozen=True, slots=True)
 class Incident:
-    """The facts of a run from the start of the event that triggered an incident."""
+    """The facts of a run, starting when the event that triggered an incident occurred."""
 
     run: Tables
     start_s: float

@@ -2,9 +2,9 @@
 
 Each process has its own Nuwa session and is a candidate in the election's directory. Once the leader is ready to serve,
 it registers as ``nuwa://cell/service``. The processes of a machine watch that name through one shared session. At time 0
-this state already exists: the first candidate is elected and registered, and all machines know its address. On machines
-that start without software, this state is established by messages. Pangu's masters, FuxiMasters and Zhongkui's authority
-are elected this way.
+the first candidate is already elected and registered, and all machines know its address. Machines that start without
+software reach this state by exchanging messages. Pangu's masters, FuxiMasters and Zhongkui's authority are elected this
+way.
 """
 
 from __future__ import annotations
@@ -118,7 +118,7 @@ class LeaderDirectory:
 
 
 class LeaderElection:
-    """The election of the leader of ``service``: candidates in ``directory``, with sessions of ``session_ns``."""
+    """Elects the leader of ``service`` in the Nuwa ``directory``, with session timeout ``session_ns``."""
 
     def __init__(self, sim: Simulation, cell: NuwaCell, service: str, directory: str, session_ns: int) -> None:
         self._sim = sim
@@ -176,7 +176,7 @@ class LeaderElection:
         return [candidacy.address for candidacy in self._latest.values() if candidacy.address and candidacy.is_leader]
 
     def directory_on(self, machine: Machine) -> LeaderDirectory:
-        """The directory from which the processes of ``machine`` learn the leader's address."""
+        """Return the lookup object through which the processes of ``machine`` learn the leader's address."""
         resolver = self._cell.agent(machine).resolver
         if not self._cell.started:
             # Only before the start: later, no server would know this pre-set watch, so it would never fire.

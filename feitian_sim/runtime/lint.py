@@ -1,7 +1,7 @@
-"""Problems of a scenario, each with its place and its remedy, and the interface of the lint rules that find them.
+"""Scenario problems, each with a source position and a fix, and the interface for lint rules.
 
-A problem reads ``file:line:column: message``, which editors and CI systems understand. Problems of a key from
-the command line read ``--set key: message``.
+A problem reads ``file:line:column: message``, which editors and CI systems understand. Problems of a key from the command
+line read ``--set key: message``.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Position:
 
 @dataclass(frozen=True, slots=True, order=True)
 class Problem:
-    """One problem: ``key`` is its dotted name in the scenario, empty for the whole file."""
+    """One problem in a scenario. ``key`` is the dotted path of the affected key, empty for the whole file."""
 
     position: Position
     message: str
@@ -100,7 +100,7 @@ class LintContext(Protocol):
         """The sections of subsystems that are present and have no errors, by name."""
 
     def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
-        """Every model in the scenario, at any depth, with its key path."""
+        """Yield every pydantic model in the scenario, at any depth, with its key path."""
 
     def items(self, section: str) -> list[tuple[KeyPath, Any]]:
         """The items of a list section, such as ``load``, each with its key path."""
@@ -115,7 +115,7 @@ class LintContext(Protocol):
         """The path of a data file. Raises ScenarioError if it is missing."""
 
     def problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
-        """A problem of the value (or the key) at ``path``."""
+        """Create a problem located at the value at ``path``, or at its key if ``at_key`` is set."""
 
 
 #: A lint rule. It runs for every scenario, also for one without the section of its subsystem.

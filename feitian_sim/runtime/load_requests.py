@@ -27,7 +27,7 @@ def has_requests(kind: str, columns: Collection[str]) -> bool:
 
 
 def loads_of(columns: Mapping[str, Column]) -> Column:
-    """The load of each request: its ``load``, or the prefix of its ``owner``, such as ``pages`` for ``pages-7``."""
+    """Return each request's workload name: its ``load``, or its ``owner`` prefix (``pages`` for ``pages-7``)."""
     if "load" in columns:
         return columns["load"]
     owners = columns["owner"].tolist()
@@ -36,14 +36,14 @@ def loads_of(columns: Mapping[str, Column]) -> Column:
 
 
 def _load_of(owner: str) -> str:
-    """Return the name of the load that has a client named ``owner``, or "" if ``owner`` is no such client."""
+    """Return the name of the workload whose client is ``owner``, or "" if ``owner`` is no workload client."""
     load, _, number = owner.rpartition("-")
     return load if number.isdigit() and "@" not in load else ""
 
 
 @dataclass(frozen=True, slots=True)
 class LoadRequests:
-    """Requests after the warm-up, one array element each. Times are in seconds."""
+    """The workload requests after the warm-up, as parallel arrays. Times are in seconds."""
 
     tables: Tables
     #: The facts of the requests that ended. These requests come first in the arrays.
@@ -127,8 +127,8 @@ class LoadRequests:
     def with_op(self, op: str) -> Column:
         """Return a mask of the requests whose operation is ``op``.
 
-        A dropped arrival is never assigned an operation, so each operation gets a proportional share of its load's
-        dropped arrivals.
+        A request that the workload dropped on arrival has no operation. A workload's dropped requests are therefore
+        divided among its operations in proportion to their frequency.
         """
         chosen: Column = self.op == op
         dropped = self.op == ""
@@ -170,7 +170,7 @@ class LoadRequests:
         return Durations(ended, np.concatenate([failed, waiting[~is_recurring]]), waiting[is_recurring])
 
     def availability(self) -> float | None:
-        """The share of time for which the most recently started request of a load was answered, over all loads.
+        """Return the share of time in which a workload's latest request was an answered one, over all workloads.
 
         This is user-uptime (Hauer et al., "Meaningful Availability", NSDI 2020). Unlike a share of requests, it does not
         improve when blocked clients send fewer of them. Requests in flight at the end count only if they are overdue.
@@ -190,10 +190,9 @@ class LoadRequests:
         return max(0.0, 1 - down_s / total_s)
 
     def longest_pause_s(self) -> float:
-        """Return the longest time that a load waited, from a request until the next answer to any of its requests.
+        """Return the longest time that a workload had requests outstanding without receiving any answer.
 
-        Time in which a load sends no requests does not start a pause. The result is a lower bound if the longest pause
-        had not ended.
+        A pause starts only when a request is outstanding. The result is a lower bound if the longest pause had not ended.
         """
         closed_s = open_s = 0.0
         answered = self.answered

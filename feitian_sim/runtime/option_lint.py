@@ -20,7 +20,7 @@ _Context = TypeVar("_Context")
 
 @dataclass(frozen=True, slots=True)
 class Rule(Generic[_Context]):
-    """The ``keys`` of every ``model`` in a scenario have no effect while ``applies(instance, scenario)`` is true."""
+    """Lint rule: ``keys`` of a ``model`` object have no effect if ``applies(instance, scenario)`` is true."""
 
     model: type[BaseModel]
     #: Dotted field names, separated by spaces.
@@ -45,10 +45,10 @@ def ineffective_keys(
 
 
 def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
-    """The paths at or below the dotted ``key`` of ``model`` whose values are not the defaults.
+    """Yield the paths at or below the dotted ``key`` of ``model`` whose values are not the defaults.
 
-    Paths are relative to ``model`` and spelled as in YAML. ``*`` stands for every item of a list. An optional section
-    that is present counts as one changed key. Raises KeyError for a key that the model does not have.
+    Paths are relative to ``model`` and spelled as in YAML. ``*`` matches every item of a list. An optional section that
+    is present counts as one changed key. Raises KeyError for a key that the model does not have.
     """
     name, _, rest = key.partition(".")
     field, value = type(model).model_fields[name], getattr(model, name)
@@ -64,7 +64,7 @@ def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
 
 
 def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, BaseModel]]:
-    """Every model in ``value``, itself included, with its key path."""
+    """Yield every pydantic model in ``value``, including ``value`` itself, with its key path."""
     if isinstance(value, BaseModel):
         yield path, value
         for name, field in type(value).model_fields.items():

@@ -52,7 +52,7 @@ class Worker(Protocol):
 
 
 class WorkerRegistration:
-    """The registration of one incarnation of a worker server."""
+    """Keeps a worker server registered with its leader, until the worker's process dies."""
 
     def __init__(
         self,
@@ -97,7 +97,7 @@ class WorkerRegistration:
             self.register()
 
     def _forgotten(self) -> None:
-        """Mark this incarnation as unregistered, and resume explicit heartbeats."""
+        """Mark this worker as unregistered, and resume sending real heartbeats instead of eliding them."""
         self.known_to = 0
         self._hearts.resume(self)
 
@@ -168,7 +168,7 @@ class WorkerRegistration:
             self._hearts.answered(self)
 
     def elide(self, elided: bool) -> None:
-        """Tell the endpoint and ``on_elide`` whether this worker's heartbeats are elided from now on."""
+        """Notify the endpoint and ``on_elide`` whether this worker's heartbeats are elided from now on."""
         if elided:
             self._last_seen_at = self.finder.address
         self._process.endpoint.elide_heartbeats(self._last_seen_at, 1 if elided else -1)

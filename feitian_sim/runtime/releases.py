@@ -90,7 +90,7 @@ class ReleaseConfig(StrictModel):
         )
 
     def release_of(self, role: str) -> Release:
-        """Return the release for the processes of ``role``. It has no defects if they apply to another role."""
+        """Return the release for the processes of ``role``, without defects that are limited to another role."""
         if self.role in ("", role):
             return self.release
         return Release(self.module, self.version, parameters=tuple(self.parameters.items()))

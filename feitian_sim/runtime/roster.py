@@ -13,7 +13,7 @@ from feitian_sim.hardware import DataCenter, Machine
 
 
 class Roster(Protocol):
-    """Tells one process on which machines a role is not expected to run."""
+    """One process's view of the machines on which a role is not expected to run."""
 
     def idle(self, role: str) -> Sequence[str]:
         """Return the machines where ``role`` is intentionally not running: out of service or not yet installed."""

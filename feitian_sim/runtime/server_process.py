@@ -1,8 +1,8 @@
 """A server process: one process of the platform on one machine, through all its restarts.
 
 Each start gives it a new :class:`~feitian_sim.kernel.Owner`, an endpoint at the same port, and the credential of its
-role. The handlers of its messages are registered once and served by every incarnation. A server's in-memory state is
-reinitialised by a function of ``on_start``.
+role. Message handlers are registered once and stay in effect across restarts. The ``on_start`` callbacks reinitialise the
+server's in-memory state.
 """
 
 from __future__ import annotations
@@ -74,7 +74,7 @@ class ServerProcess:
 
     @property
     def is_paused(self) -> bool:
-        """Whether the process is stopped for a while."""
+        """Whether the process is paused."""
         return self.daemon.paused
 
     def later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:

@@ -1,4 +1,4 @@
-"""Facts of inspections: the status of roles and names in the second phase of a check. For checkers only.
+"""Status facts about roles and service names, emitted for checkers during a check's liveness phase.
 
 Lists of machines and of addresses are separated by spaces.
 """
@@ -76,6 +76,6 @@ class SessionMissing(Fact):
 
 @fact("run.inspected", canonical=False, detail=True)
 class Inspected(Fact):
-    """All facts of an inspection have been published. ``end_ns``: the end of the scenario."""
+    """All status facts of one checker inspection have been published. ``end_ns``: the scenario's end time."""
 
     end_ns: int

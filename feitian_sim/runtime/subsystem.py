@@ -77,7 +77,7 @@ def every_machine(_: Any, layout: Layout) -> Sequence[str]:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class LoadKind:
-    """One kind of load: its configuration with a tag ``kind``, the class that runs it, the subsystems that it needs."""
+    """A workload kind: its configuration model, the class that runs it, and the subsystems that it needs."""
 
     config: type[BaseModel]
     run: Reference

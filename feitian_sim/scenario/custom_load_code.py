@@ -24,7 +24,7 @@ from feitian_sim.scenario.plugins import instance_of, load_class
 
 
 def named_by_loads(draft: PartialScenario, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Named]:
-    """Every class that a load names."""
+    """Yield every user-defined class that a workload names."""
     for path, load in draft.items("load"):
         kind = kind_of(load, draft.scenario.known_load_kinds)
         if kind is not None and kind.classes is not None:
@@ -34,7 +34,7 @@ def named_by_loads(draft: PartialScenario, base_dir: Path, data_dirs: Sequence[P
 
 
 class LoadCode(Mapping[str, Any]):
-    """Maps each class reference in a load, with its options, to an instance created on first access."""
+    """Maps each class reference in a workload, with its options, to an object created on first access."""
 
     def __init__(self, parts: Sequence[OwnPart], base_dir: Path) -> None:
         self._base_dir = base_dir

@@ -1,4 +1,4 @@
-"""Users' own classes in place of policies: finds them in a scenario, loads them, and checks their methods."""
+"""Finds, loads and checks the user-defined classes that replace built-in policies in a scenario."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _VARIANTS = (("sweep",), ("check", "knobs"), ("validation",))
 
 @dataclass(frozen=True, slots=True)
 class OwnPart:
-    """A user's class at its place in the scenario, with its options."""
+    """A user-defined class, with its scenario key, source position and options."""
 
     key: str
     own: OwnClass

@@ -2,7 +2,7 @@
 
 ``expect:`` decides the exit code of a run. A metric without a value (no such event happened) meets no expectation: a run
 in which nothing was recovered does not show a recovery time below 30 minutes. Neither does a recovery that was unfinished
-at the end of the run, however short it was so far. Operations of a continuing load are different: some are always in
+at the end of the run, however short it was so far. A continuous workload is different: some operations are always in
 flight, and those that have lasted less than the limit do not violate it.
 
 An expectation that does not hold has either failed or is undecided. For example, a detection that had not ended after 50
@@ -65,7 +65,7 @@ class Expectation:
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """An expectation's result. ``held`` and ``failed`` are both false if unfinished work leaves it open."""
+    """An expectation's result. ``held`` and ``failed`` are both false if unfinished work leaves it undecided."""
 
     expectation: Expectation
     found: float | None
@@ -74,7 +74,7 @@ class Outcome:
 
 
 def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
-    """Read one expectation. Raises ValueError with a remedy."""
+    """Parse one expectation. Raises ValueError with a message that suggests a fix."""
     match = _GRAMMAR.match(text)
     if match is None:
         raise ValueError(

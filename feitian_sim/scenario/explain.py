@@ -1,4 +1,4 @@
-"""``explain KEY``: what a key of the scenario or a metric means, from the models themselves."""
+"""``explain KEY``: documents a scenario key or metric, using the text in the pydantic models."""
 
 from __future__ import annotations
 
@@ -103,7 +103,7 @@ def _explain_key(key: str) -> Explanation:
 
 
 def _set_by_default(field: FieldInfo | None) -> dict[str, Any]:
-    """Return the key defaults that a mapping field overrides, omitting values equal to the key's own default."""
+    """Return the nested values that a field's default object sets differently from its model's defaults."""
     value = None if field is None else field.get_default(call_default_factory=True, validated_data={})
     if not isinstance(value, BaseModel):
         return {}
@@ -111,7 +111,7 @@ def _set_by_default(field: FieldInfo | None) -> dict[str, Any]:
 
 
 def explain_model(name: str, model: type[BaseModel], kind: str) -> Explanation:
-    """Explain a swappable part by its model: what it does, and its options."""
+    """Explain a pluggable policy from its pydantic model: what it does, and its options."""
     inside = [(option, text) for option, text in _inside([Branch(None, model)]) if option != "kind"]
     return Explanation(name, kind, "", "", "", _doc(model), tuple(inside))
 

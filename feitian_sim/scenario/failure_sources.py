@@ -58,8 +58,8 @@ class FailureSources:
     """The failure sources of a scenario, and the names of the faults that are not fully modelled.
 
     ``unfollowed`` faults may destroy data in a way that no source describes. ``delaying`` faults destroy no data, but may
-    delay repairs. ``ignored`` faults may also delay repairs, and even the simulation does not model them. ``traced``
-    faults come from traces; their sources use the mean rate and ignore correlated failures.
+    delay repairs. ``ignored`` faults may also delay repairs, but no durability method models them. ``traced`` faults come
+    from traces; their sources use the mean rate and ignore correlated failures.
     """
 
     sources: tuple[Source, ...]
@@ -70,10 +70,10 @@ class FailureSources:
 
 
 def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
-    """Return a copy of the scenario in which permanent machine and rack outages lose data, plus notes.
+    """Return a scenario copy in which permanent machine and rack outages lose data, and a note per outage.
 
-    There is one note for each outage that never ends. A normal run counts the affected data as unavailable, but over
-    years it is lost.
+    A normal run counts data behind an outage that never ends as unavailable. Over a horizon of years, that data is
+    effectively lost.
     """
     faults: list[Any] = []
     changes, seen = [], []
@@ -164,7 +164,7 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
 
 
 def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | None:
-    """Return the replacement times of a fault, as :attr:`Source.replace_s`.
+    """Return quantiles of the time to replace failed hardware, in the form of :attr:`Source.replace_s`.
 
     ``traced_ns`` holds times from a trace, which override ``replace_after``.
     """
@@ -238,7 +238,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
 
 
 def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
-    """Return the unit that a fault takes down: a rack for a switch or uplink, a machine for a NIC."""
+    """Return the hardware level that a fault takes down: rack for a switch or uplink, machine for a NIC."""
     if fault.unit in ("disk", "machine", "rack"):
         return fault.unit
     if fault.unit == "role" or all(name.endswith("/nic") for name in names):
@@ -247,14 +247,14 @@ def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
 
 
 def _members(member_of: Mapping[str, int], unit: Unit, where: Places) -> Ints:
-    """Map each disk to the member index of its ``unit`` (disk, machine or rack), or -1 if it has none."""
+    """For each disk, return the index in ``member_of`` of its disk, machine or rack, or -1 if absent."""
     parts = {"rack": 1, "machine": 2, "disk": 3}[unit]
     position = {tuple(name.split("/")[:parts]): number for name, number in member_of.items()}
     return np.array([position.get(tuple(disk.split("/")[:parts]), -1) for disk in where.disks], dtype=np.int64)
 
 
 def _of_machines(source: Source, member_of: Mapping[str, int], where: Places) -> Source:
-    """Convert a source whose members are racks to one whose members are machines, keeping failure domains."""
+    """Convert a failure source over racks to one over their machines, keeping the failure domains."""
     domain_of = {rack: int(source.domain[member]) for rack, member in member_of.items()}
     machines = [machine for machine in where.servers if rack_of(machine) in domain_of]
     domain = np.array([domain_of[rack_of(machine)] for machine in machines], dtype=np.int64)
@@ -282,7 +282,7 @@ def _binned(times_s: Sequence[float], horizon_ns: int) -> Floats:
 
 
 def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
-    """Expected failures of one target in each bin; None if targets fail at the same age."""
+    """Return one target's expected failures per time bin, or None if all targets fail at the same age."""
     last_ns = horizon_ns if fault.until is None else min(horizon_ns, fault.until)
     ages_ns = np.clip(np.arange(BINS + 1) * (horizon_ns / BINS), None, float(last_ns)) - fault.start
     ages_ns = np.maximum(ages_ns, 0.0)

@@ -1,6 +1,6 @@
-"""Every name that ``explain`` knows: keys of the scenario, metrics, tables of facts, ids of policies, faults and loads.
+"""All names that ``explain`` knows: scenario keys, metrics, fact tables, policies, faults and workloads.
 
-One name can mean several things: ``pangu.repair`` is a part of the scenario and a table of facts.
+One name can mean several things: ``pangu.repair`` is both a scenario section and a fact table.
 """
 
 from __future__ import annotations

@@ -29,7 +29,7 @@ _FIRST = ("nuwa", "zhongkui", "pangu", "fuxi", "shennong", "dayu")
 def invariants_for(
     config: CheckConfig, parts: Collection[str], subsystems: Iterable[Subsystem] = SUBSYSTEMS
 ) -> list[Invariant]:
-    """The invariants that apply to a scenario with these parts: subsystems, features and kinds of load."""
+    """Return the invariants for a scenario's ``parts``: its subsystems, features and workload kinds."""
     every = _all(config, subsystems)
     return [invariant for invariant in every if not invariant.needs or any(part in parts for part in invariant.needs)]
 
@@ -50,7 +50,7 @@ def ids_and_names(invariants: Iterable[Invariant]) -> tuple[str, ...]:
 
 
 def safety_invariants(subsystems: Iterable[Subsystem]) -> list[Invariant]:
-    """The invariants that need no healthy core."""
+    """Return the safety invariants, which must hold even while faults are active."""
     return [invariant for invariant in _all(CheckConfig(), subsystems) if invariant.when != "liveness"]
 
 

@@ -126,7 +126,7 @@ class Loaded:
         return tuple(parse_expectation(text, self.metrics) for text in self.scenario.expect)
 
     def resolved_data(self) -> dict[str, Any]:
-        """The data of :meth:`resolved_yaml`."""
+        """Return the scenario as plain data, with all values written out as in :meth:`resolved_yaml`."""
         return with_valid_axes(self.scenario, resolved.resolved_data(self.scenario), self.data)
 
     def resolved_yaml(self) -> str:
@@ -144,9 +144,9 @@ def load(
 ) -> Loaded:
     """Read, merge and check a scenario file.
 
-    ``overrides`` are ``key=value`` settings, and ``data`` lists additional folders of traces. ``subsystems`` is the table
-    that defines the scenario's keys, roles, metrics and kinds of load, and from which its platform is built. Raises
-    ScenarioProblems (a ScenarioError) with all problems found.
+    ``overrides`` are ``key=value`` settings, and ``data`` lists additional trace folders. ``subsystems`` defines the
+    scenario's keys, roles, metrics and workload kinds, and is used to build its platform. Raises ScenarioProblems (a
+    ScenarioError) with all problems found.
 
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
@@ -259,7 +259,7 @@ def _forbidden_files(draft: PartialScenario, base_dir: Path, folders: tuple[Path
 def _with_listed_machines(
     draft: PartialScenario, base_dir: Path, folders: tuple[Path, ...]
 ) -> tuple[PartialScenario, list[Problem]]:
-    """The partial scenario with the machines of ``cluster.machine_list``, and the problems of that file."""
+    """Load the machines of ``cluster.machine_list`` into the scenario. Return it and that file's problems."""
     if not draft.is_valid(("cluster",)):
         return draft, []
     try:

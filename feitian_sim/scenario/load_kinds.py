@@ -75,13 +75,13 @@ def load_metrics(kinds: Iterable[LoadKind]) -> tuple[Metric, ...]:
 
 
 def kind_of(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:
-    """The kind of a configured load; None for a load of the user's own class."""
+    """Return the kind of a configured workload, or None if the workload is a user-defined class."""
     name = getattr(load, "kind", None)
     return next((kind for kind in kinds if kind.name == name), None)
 
 
 def any_of(kinds: Iterable[LoadKind]) -> Any:
-    """The type of a load of any of these kinds, discriminated by ``kind``."""
+    """Return the union type of these workload kinds' configurations, discriminated by ``kind``."""
     return Annotated[Union[tuple(kind.config for kind in kinds)], Deferred()]  # noqa: UP007
 
 

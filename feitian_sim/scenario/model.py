@@ -1,7 +1,7 @@
 """The scenario as a typed, immutable model: every number of an experiment, with unit, default and meaning.
 
-Each section (cluster, Pangu, load, faults) is declared by the package that acts on it. :class:`Scenario` has the keys of
-the platform's own subsystems, so that they have types; :func:`scenario_model` adds those of any other in the table.
+Each section (cluster, Pangu, load, faults) is declared by the package that acts on it. :class:`Scenario` has typed fields
+for the built-in subsystems; :func:`scenario_model` adds fields for any other subsystem.
 """
 
 from __future__ import annotations
@@ -216,7 +216,7 @@ class Scenario(StrictModel):
 
 @cache
 def scenario_model(subsystems: tuple[Subsystem, ...]) -> type[Scenario]:
-    """The model of a scenario with the keys and the kinds of load of these subsystems."""
+    """Return the pydantic model for scenarios that use these subsystems and their workload kinds."""
     keys: dict[str, Any] = {
         subsystem.name: (subsystem.config | None, Field(default=None, description=subsystem.description))
         for subsystem in subsystems
@@ -234,5 +234,5 @@ def scenario_model(subsystems: tuple[Subsystem, ...]) -> type[Scenario]:
 
 
 def platform_model() -> type[Scenario]:
-    """The model of a scenario with all keys of the platform."""
+    """Return the pydantic model for scenarios that use the built-in subsystems."""
     return scenario_model(SUBSYSTEMS)

@@ -1,8 +1,8 @@
-"""A partial scenario: the sections without errors, which can be checked although others have errors.
+"""A partial scenario: the valid sections, which can be checked even if other sections have errors.
 
-All problems are shown at once: those of single values, and those between sections, such as a fault in a rack that does
-not exist. So when pydantic rejects a scenario, the invalid keys are left out, and the checks run on the rest. Each check
-tests the keys that it reads with :meth:`PartialScenario.is_valid`.
+This lets lint report all problems at once: invalid values, and conflicts between sections, such as a fault in a rack that
+does not exist. When pydantic rejects a scenario, the invalid keys are left out, and the checks run on the rest. Each
+check tests the keys that it reads with :meth:`PartialScenario.is_valid`.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class PartialScenario:
         return {name: section for name, section in self.scenario.configured().items() if self.is_valid((name,))}
 
     def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
-        """Every model in the scenario, at any depth, with its key path."""
+        """Yield every pydantic model in the scenario, at any depth, with its key path."""
         return models_in(self.scenario)
 
     def data_file(self, name: str) -> Path:
@@ -96,7 +96,7 @@ class PartialScenario:
         return [((section, index), item) for index, item in zip(self._indices(section), found, strict=True)]
 
     def problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
-        """A problem of the value (or the key) at ``path``."""
+        """Create a problem located at the value at ``path``, or at its key if ``at_key`` is set."""
         place = self.source.key(path) if at_key else self.source.value(path)
         return Problem(place, message, dotted(path))
 
@@ -154,7 +154,7 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
 
 
 def _wrong_key(model: type[Scenario], data: Any, error: ErrorDetails) -> KeyPath:
-    """The key to leave out for an error. A list within a section is dropped whole: its items belong together."""
+    """Return the key to drop because of ``error``. A list nested in a section is dropped as a whole."""
     path = locate(model, data, error["loc"]).path or (str(error["loc"][0]),)
     if path[0] in _LISTS or error["type"] == "extra_forbidden":
         return path

@@ -60,7 +60,7 @@ class OwnClass:
 
 
 def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
-    """The class that ``reference`` names, looked for in ``base_dir``; a placeholder at ``Trust.READ``.
+    """Load the class that ``reference`` names, relative to ``base_dir``; a placeholder at ``Trust.READ``.
 
     Raises ScenarioProblems for a mistake in the file, and for any reference at ``Trust.NONE``.
     """
@@ -119,7 +119,7 @@ def fields_of(made: type[Any]) -> tuple[str, ...]:
 
 
 def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
-    """Convert ``error`` to a problem in the user's file if its traceback passes through one; else None."""
+    """Convert ``error`` to a scenario problem if its traceback includes a user's file; else return None."""
     files = {str(own.file): own for own in classes}
     for frame in _frames(error):
         if frame.filename in files:
@@ -224,7 +224,7 @@ def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
 
 
 def _frames(error: BaseException) -> Iterator[traceback.FrameSummary]:
-    """The frames of an error and of what caused it (SimPy raises a copy from the original), innermost first."""
+    """Yield the traceback frames of an error and its causes, innermost first. SimPy chains its errors."""
     seen: list[BaseException] = []
     cause: BaseException | None = error
     while cause is not None and all(cause is not known for known in seen):

@@ -138,7 +138,7 @@ DEPRECATED_METRICS = ("pangu.restored_s",)
 
 
 def new_name(name: str, allowed: Collection[str]) -> str | None:
-    """The allowed key or value that replaces ``name``. Sections that share a model share its old names."""
+    """Return the new name of the renamed key or value ``name``, if that is in ``allowed``; else None."""
     pairs = (*KEYS.items(), *VALUES.items())
     return next((new for old, new in pairs if old.rpartition(".")[2] == name and new in allowed), None)
 

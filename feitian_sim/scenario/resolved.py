@@ -3,8 +3,8 @@
 The resolved dump is itself a scenario and loads to the same model. The hash identifies results. It covers everything that
 determines them, including the contents of the files that the scenario names.
 
-A run may therefore depend only on the values in the model, never on which keys were written. A preset, or a default that
-depends on another key, is expanded by a validator with ``mode="before"``.
+A run may therefore depend only on the model's values, never on which keys the user wrote explicitly. A preset, or a
+default that depends on another key, is expanded by a validator with ``mode="before"``.
 """
 
 from __future__ import annotations
@@ -62,8 +62,8 @@ def config_hash(scenario: Scenario, files: Mapping[str, str], leave_out: tuple[s
 def resolved_overrides(base: dict[str, Any], variant: Scenario) -> tuple[str, ...]:
     """Return the ``--set`` options that turn the resolved data ``base`` into ``variant``, minus its sweep axes.
 
-    The options that produced the variant from the source file are not enough. In the resolved file, values derived from a
-    key are written out and no longer change with that key.
+    The variant's original options are not enough, because a resolved file stores derived values explicitly. Those values
+    no longer follow the key from which they were derived.
     """
     new = resolved_data(variant) | {"sweep": {}, "expected_failures": []}
     if "check" in new:
@@ -86,7 +86,7 @@ def _settings(key: str, old: Any, new: Any) -> Iterator[str]:
 
 
 def _pruned(value: Any, dumped: Any) -> Any:
-    """``dumped`` without the keys that are absent (None) by default, and without those that a file replaces."""
+    """Return ``dumped`` without unset optional keys, and without keys whose values come from a file."""
     if isinstance(value, BaseModel) and isinstance(dumped, dict):
         result, model = dict(dumped), type(value)
         unused = value.unused_keys if isinstance(value, FileOrKeys) else ()

@@ -21,7 +21,7 @@ def roles(scenario: Scenario) -> Mapping[str, tuple[str, ...]]:
 
 
 def log_sizes(scenario: Scenario) -> dict[str, int]:
-    """Each role whose processes form a replicated log, with the fewest members that it has at any time."""
+    """Return the smallest membership size at any time, for each role that runs a replicated log."""
     hosted = roles(scenario)
     sizes = {role: len(hosted[role]) for system in scenario.subsystems for role in system.quorums if role in hosted}
     if scenario.nuwa is not None and NUWA_ROLE in sizes:

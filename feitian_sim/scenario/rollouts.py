@@ -27,7 +27,7 @@ class PlannedRollout:
     """The planned rollout of one command.
 
     ``order`` is the command's index in ``dayu.commands``, or :data:`DEPLOYMENT`. ``surely_ns`` is the minimum duration of
-    the rollout, even if it is aborted at its first gate.
+    the rollout, even if its first health check aborts it.
     """
 
     order: int
@@ -40,7 +40,7 @@ class PlannedRollout:
 
     @property
     def min_ns(self) -> int:
-        """The minimum time to complete the rollout: process start times plus the soak times before its gates."""
+        """The minimum time to complete the rollout: process start times plus the soak time of each batch."""
         return self.starts_ns + sum(batch.soak_ns for batch in self.batches)
 
 
@@ -72,7 +72,7 @@ def dayu_roles(scenario: Scenario) -> tuple[Role, ...]:
 
 
 def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
-    """Plan every command of the scenario."""
+    """Plan the rollout of every Dayu command in the scenario."""
     plans = RolloutPlans()
     platform = dayu_roles(scenario)
     modules = tuple(dict.fromkeys(role.module for role in platform))

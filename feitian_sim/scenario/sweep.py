@@ -1,4 +1,4 @@
-"""The axes of a sweep: every axis names a key, and every value on it makes a valid scenario."""
+"""Checks that each sweep axis names a scenario key, and that each of its values gives a valid scenario."""
 
 from __future__ import annotations
 
@@ -44,8 +44,8 @@ def axes_are_valid(draft: PartialScenario) -> Iterator[Problem]:
 def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mapping[str, Any]) -> dict[str, Any]:
     """Return ``resolved`` with sections restored to their ``written`` form where a sweep axis requires it.
 
-    Only the smallest enclosing section is restored. An axis requires this if it names a key of a short form, which the
-    resolved data does not have, or changes the ``kind`` of a section whose defaults belong to one kind only.
+    Only the smallest enclosing section is restored. This is needed if the axis names a shorthand key that resolving has
+    expanded, or changes the ``kind`` of a section whose resolved defaults suit only the old kind.
     """
     knobs = scenario.check.knobs if scenario.check is not None else {}
     for key, values in (*scenario.sweep.items(), *knobs.items()):

@@ -1,8 +1,8 @@
 """The ``validation:`` section: published numbers, or closed forms, that a scenario must reproduce.
 
-Each entry names a value of the run and the number that it is compared with, in the unit of the metric: from the
-literature, from a closed form or from an exact solver, and ``source`` says which. What was fitted to reach the number is
-marked ``calibrated``, since a fitted number proves less.
+Each entry names a simulated value and a reference number in the same unit. ``source`` says whether that number comes from
+the literature, a closed form or an exact solver. An entry is marked ``calibrated`` if a parameter was fitted to match it,
+since such a match proves less.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ def _tolerance(value: object) -> object:
 
 
 class TableOracle(StrictModel):
-    """Compares a fact column with a published file. The simulated value is the largest difference."""
+    """Compares a fact column with a published file row by row, and reports the largest difference."""
 
     fact: str = Field(min_length=1, description="Kind of fact whose table is compared.", examples=["hardware.flow"])
     key: str = Field(default="id", description="Column that pairs the rows, in both.")
@@ -147,7 +147,7 @@ class DurabilityEstimate(StrictModel):
 
 
 class NotExpressed(StrictModel):
-    """A published number that the scenario cannot express, and why."""
+    """A published number that the simulator cannot model, and the reason."""
 
     quantity: str = Field(min_length=1, description="What was measured, in words.")
     published: float = Field(description="The published value, in the unit that quantity names.")
@@ -272,7 +272,7 @@ def reference_of(path: Path, published: Published) -> float:
 
 
 def parse_published(path: Path, published: Published, text: str) -> float:
-    """A value of this quantity in the unit of its metric. Raises ScenarioError when it cannot be read."""
+    """Parse ``text`` as a value in the unit of a published quantity. Raises ScenarioError if it is invalid."""
     try:
         if published.estimate is not None and (found := _NUMBER_AND_UNIT.fullmatch(text)):
             # A time to data loss needs a power of ten, and is too long for the clock.

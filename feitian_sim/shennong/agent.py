@@ -1,7 +1,7 @@
-"""The monitoring agent of a machine (S2): it sends samples and events to subscribers, and nothing else.
+"""Per-machine monitoring agent (S2), which sends metric samples and events to subscribers.
 
-It registers with the master, and again with each new one, and gets all subscriptions with the reply. At the end of each
-period of a subscription it sends one message of samples (:mod:`.feeds`, :mod:`.rounds`).
+The agent registers with the master, and again after each failover; the reply lists all subscriptions. For each
+subscription, it sends one message of samples per period (:mod:`.feeds`, :mod:`.rounds`).
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _LONGEST_PAUSE_NS = 60 * SECOND
 
 
 class AgentServer:
-    """Monitoring agent of one machine, across restarts. ``number`` is the index among the monitored machines."""
+    """Monitoring agent of one machine, across restarts. ``number``: its index among the monitored machines."""
 
     def __init__(
         self,
@@ -131,7 +131,7 @@ class AgentServer:
 
     @property
     def subscriptions(self) -> tuple[Subscription, ...]:
-        """The subscriptions that the agent follows."""
+        """The subscriptions for which this agent currently sends samples and events."""
         return tuple(feed.subscription for feed in self._feeds.values())
 
     # Samples
@@ -198,7 +198,7 @@ class AgentServer:
 
 
 def reporting_of(agents: Sequence[AgentServer]) -> Reporting:
-    """Build the registry of the subjects (machines, disks, processes) that these agents report on."""
+    """Build the registry of the entities (machines, disks, processes) that these agents monitor."""
     places = [(agent.machine.name, agent.machine.rack_name) for agent in agents]
     kinds = [agent.machine.kind for agent in agents]
     return Reporting(places, lambda number, metric: agents[number].inspector.subjects(metric), kinds)

@@ -1,12 +1,13 @@
 """Alarm evaluation: the state machine from pending to firing to resolved, with hysteresis and inhibition.
 
-A rule's scores (:mod:`feitian_sim.shennong.rules`) determine whether its condition holds for a subject, or for a group of
-subjects. An alarm is *pending* until the condition has held for long enough, *firing* after that, and *resolved* when the
-condition has ended. Between two scores the condition keeps its state, until it goes stale. An alarm fires only at an
-evaluation with a score, so missing samples trigger only absence rules.
+A rule (:mod:`feitian_sim.shennong.rules`) computes a score for each *subject*: a monitored machine, disk or process.
+Scores determine whether the rule's condition holds for a subject, or for a group of subjects. An alarm is *pending* until
+the condition has held for long enough, *firing* after that, and *resolved* when the condition has ended. Between two
+scores the condition keeps its state, until it goes stale. An alarm fires only at an evaluation with a score, so missing
+samples trigger only absence rules.
 
-A firing alarm can inhibit other rules' alarms for the same component, or for a component within it. An alarm that is
-inhibited when it would fire restarts its pending period. It does not fire, and so it inhibits no other alarms.
+A firing alarm can inhibit other rules' alarms for the same component, or for a component within it. An inhibited alarm
+restarts its pending period instead of firing, and so it inhibits no other alarms.
 """
 
 from __future__ import annotations
@@ -37,10 +38,10 @@ _PARTS: Mapping[str | None, tuple[str, ...]] = {
 
 @record
 class Alarm:
-    """Alarm of a rule for one subject.
+    """An alarm that one rule raises for one monitored entity (``subject``).
 
-    ``since_ns`` is when the condition started to hold. ``value`` is the score at that time or, for a group, the share of
-    members that met the condition. ``fired_ns`` is 0 while the alarm is pending.
+    ``since_ns`` is when the condition started to hold. ``value`` is the rule's score at that time; if the rule groups
+    entities, it is the share of them that met the condition. ``fired_ns`` is 0 while the alarm is pending.
     """
 
     rule: str
@@ -52,7 +53,7 @@ class Alarm:
 
 
 class AlarmEvaluator:
-    """Alarm evaluator for all rules. It is pure: a monitor calls it, and reports the changes.
+    """Evaluates all alarm rules, without I/O: the monitor service calls it and reports the changes.
 
     ``kept`` are alarms inherited from an earlier evaluator. They keep firing until their rule finds that their condition
     has ended, or they go stale.
@@ -71,12 +72,12 @@ class AlarmEvaluator:
 
     @property
     def firing(self) -> tuple[Alarm, ...]:
-        """The alarms that fire, in the order of the rules and of their subjects."""
+        """The firing alarms, ordered by rule and then by monitored entity."""
         return tuple(alarm for name in self._names for alarm in self._alarms[name].firing())
 
     @property
     def pending(self) -> tuple[Alarm, ...]:
-        """The alarms whose condition holds but that have not fired yet, ordered by rule and subject."""
+        """The alarms whose condition holds but that have not fired yet, ordered by rule and monitored entity."""
         return tuple(alarm for name in self._names for alarm in self._alarms[name].pending())
 
     def evaluate(self, now_ns: int, seen: Mapping[str, Seen]) -> list[Alarm]:
@@ -89,7 +90,7 @@ class AlarmEvaluator:
         return [alarm for name in self._names for alarm in changed.get(name, ())]
 
     def _silenced(self, name: str) -> Set[str]:
-        """The parts of the platform for which this rule's alarms are inhibited."""
+        """Return the components for which this rule's alarms are currently inhibited by other alarms."""
         return {alarm.subject for other in self._silencers[name] for alarm in self._alarms[other].firing()}
 
 
@@ -100,7 +101,7 @@ def silencers(rules: Iterable[RuleOptions]) -> dict[str, list[str]]:
 
 
 class _RuleAlarms:
-    """The alarms of one rule, with a row for each subject or group."""
+    """Alarm state of one rule, with an array row for each monitored entity or group of entities."""
 
     def __init__(self, rule: Rule, kept: Iterable[Alarm]) -> None:
         self._rule = rule
@@ -135,7 +136,7 @@ class _RuleAlarms:
     def evaluate(self, now_ns: int, seen: Seen, silenced: Set[str]) -> list[Alarm]:
         """Update the alarms from new samples, and return those that fired or resolved.
 
-        Alarms for subjects within a component listed in ``silenced`` are inhibited.
+        Alarms are inhibited for the components listed in ``silenced`` and for everything within them.
         """
         if seen.subjects is not self._subjects:
             self._add(seen.subjects, now_ns)
@@ -157,7 +158,7 @@ class _RuleAlarms:
         return changed + self._forgotten(now_ns)
 
     def _scores(self, seen: Seen) -> Floats:
-        """The scores of the rule. Raises ScenarioError if a user-defined class returns something else."""
+        """Return the rule's score per entity. Raises ScenarioError if a custom rule returns an invalid array."""
         scores = getattr(self._evaluator, "scores", lambda _: None)(seen)
         if not isinstance(scores, np.ndarray) or scores.shape != (len(seen.subjects),) or scores.dtype.kind != "f":
             found = f"an array of shape {scores.shape}" if isinstance(scores, np.ndarray) else type(scores).__name__
@@ -168,7 +169,7 @@ class _RuleAlarms:
         return scores
 
     def _conditions(self, scores: Floats, now_ns: int) -> tuple[Bools, Floats, Bools]:
-        """Return three arrays, indexed by alarm: whether the condition holds, its value, and whether it was scored."""
+        """Return three per-alarm arrays: whether the condition holds, its value, and whether a score exists."""
         is_scored = ~np.isnan(scores)
         limit = np.where(self._fired_ns[self._alarm_of] != _NEVER, self._clear, self._limit)
         stays = self._inside & (now_ns - self._scored_ns < self._rule.stale_after)
@@ -181,7 +182,7 @@ class _RuleAlarms:
         return shares >= self._rule.share, shares, np.bincount(self._alarm_of, is_scored, count) > 0
 
     def _add(self, subjects: Subjects, now_ns: int) -> None:
-        """Add rows for new subjects, and attach their inherited alarms."""
+        """Add rows for newly monitored entities, and attach the alarms inherited for them."""
         self._subjects = subjects
         if self._first_ns == _NEVER:
             self._first_ns = now_ns
@@ -200,7 +201,7 @@ class _RuleAlarms:
                 self._inside[members:] |= self._alarm_of[members:] == row
 
     def _forgotten(self, now_ns: int) -> list[Alarm]:
-        """Resolve the inherited alarms whose subjects did not appear in time."""
+        """Resolve inherited alarms whose monitored entity has not appeared within ``stale_after``."""
         if not self._kept or now_ns - self._first_ns < self._rule.stale_after:
             return []
         kept, self._kept = self._kept, {}

@@ -1,8 +1,8 @@
 """AnalysisService (S5): cluster-wide metrics over time, and root cause analysis.
 
 The service retains every sample of a few metrics for a limited time, and answers queries with totals, percentiles and the
-top subjects. It receives alarms as events. Once the alarms stop changing, it reports the components whose failure best
-explains them (:mod:`.diagnosis`).
+top machines, disks or processes. It receives alarms as events. Once the alarms stop changing, it reports the components
+whose failure best explains them (:mod:`.diagnosis`).
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ Sample = tuple[int, npt.NDArray[np.float32]]
 
 
 def statistic_of(values: Floats, name: str) -> float:
-    """A statistic over subjects: total, mean, largest, or a percentile such as p99. NaN when nothing is known."""
+    """Return the total, mean, largest or a percentile (such as p99) of the non-NaN values; NaN if none."""
     known = values[~np.isnan(values)]
     if not len(known):
         return float("nan")
@@ -86,7 +86,7 @@ class Analysis:
         return FigureOverTime(tuple(time_ns for time_ns, _ in kept), values, self._top(requested, kept))
 
     def _top(self, requested: AskFigure, kept: Sequence[Sample]) -> tuple[tuple[str, float], ...]:
-        """The subjects with the largest means."""
+        """Return the monitored entities with the highest mean values, as (name, mean) pairs."""
         if not requested.top or not kept:
             return ()
         table = np.array([sample for _, sample in kept], dtype=np.float64)

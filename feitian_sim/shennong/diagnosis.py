@@ -29,7 +29,7 @@ HIT_RATIO_MIN = 0.75
 
 
 class _Reach(IntEnum):
-    """Blast radius of a component's failure. If two components explain equally many alarms, the smaller wins."""
+    """Blast radius of a component's failure. Of two equally good explanations, the smaller radius wins."""
 
     ITSELF = 0
     DISK = 1
@@ -58,7 +58,7 @@ _Group = tuple[_Reach, str]
 class Suspect:
     """A component that is probably at fault. ``score`` is the share of alarming components that it explains.
 
-    ``kind`` is disk, process, machine, rack, power, switch or role. A rack stands for both its switch and its power,
+    ``kind`` is disk, process, machine, rack, power, switch or role. ``rack`` covers both the rack's switch and its power,
     which are indistinguishable while nothing in the rack answers.
     """
 
@@ -92,7 +92,7 @@ class Dependencies:
         self._sizes = Counter((group, sort) for group, sort, _ in units)
 
     def groups_of(self, subject: str) -> Iterator[_Group]:
-        """Yield the risk groups that contain ``subject``, except disk groups."""
+        """Yield the shared-risk groups (failure domains) that contain this component, except those of disks."""
         place = place_of(subject)
         rack = place.partition("/")[0]
         yield _Reach.ITSELF, subject
@@ -110,13 +110,13 @@ class Dependencies:
         yield _Reach.CORE, "core/switch"
 
     def size(self, group: _Group, sort: str) -> int:
-        """Return the number of components of type ``sort`` in a risk group."""
+        """Return the number of components of type ``sort`` in a shared-risk group (failure domain)."""
         # A disk's group has one disk, and one process of each role that uses it.
         return 1 if group[0] is _Reach.DISK else max(1, self._sizes[group, sort])
 
 
 def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
-    """The parts whose failure explains the alarms that are firing, the most probable first."""
+    """Return the components whose failure explains the firing alarms, most probable first."""
     subjects = list(dict.fromkeys(alarm.subject for alarm in alarms if alarm.state == "firing"))
     groups = _groups_with_alarms(subjects, parts)
     counts = {group: _counts(group, members, parts) for group, members in groups.items()}
@@ -138,16 +138,16 @@ def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
 
 
 def _unit(group: _Group, subject: str) -> tuple[str, str]:
-    """Return the (type, name) under which a component is counted in a group.
+    """Return the (type, name) under which a component is counted in a failure domain.
 
-    In rack-level and larger groups, a component counts as its machine.
+    In rack-level and larger domains, a component counts as its machine.
     """
     is_on_machine = group[0] >= _Reach.RACK and "/" in place_of(subject)
     return ("machine", place_of(subject)) if is_on_machine else (sort_of(subject), subject)
 
 
 def _groups_with_alarms(subjects: Sequence[str], parts: Dependencies) -> dict[_Group, list[str]]:
-    """The members of each risk group that have alarms."""
+    """Map each shared-risk group (failure domain) to its components that have alarms."""
     groups: dict[_Group, list[str]] = {}
     processes: dict[str, list[str]] = {}
     for subject in subjects:
@@ -162,7 +162,7 @@ def _groups_with_alarms(subjects: Sequence[str], parts: Dependencies) -> dict[_G
 
 
 def _counts(group: _Group, members: Sequence[str], parts: Dependencies) -> dict[str, tuple[int, int]]:
-    """Return (members with alarms, total members) for each component type that has alarms in the group."""
+    """Return (components with alarms, total) for each component type with alarms in a failure domain."""
     found = Counter(sort for sort, _ in dict.fromkeys(_unit(group, member) for member in members))
     return {sort: (number, parts.size(group, sort)) for sort, number in found.items()}
 

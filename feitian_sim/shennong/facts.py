@@ -10,7 +10,7 @@ class Watched(Fact):
     """An alarm rule is active from the start of the run.
 
     ``means`` lists the fault kinds that it should detect, comma-separated. ``rule_kind`` and ``limit`` are as in the
-    scenario. ``scope`` is the level at which the rule groups subjects, or empty.
+    scenario. ``scope`` is the level (machine, rack or role) at which it groups monitored entities, or empty.
     """
 
     rule: str
@@ -62,7 +62,7 @@ class Diagnosed(Fact):
 
 @fact("shennong.master_serving")
 class MasterServing(Fact):
-    """A master of Shennong serves: its epoch, and the subscriptions that it has restored."""
+    """A Shennong master has started serving; ``subscriptions`` is the number that it restored."""
 
     machine: str
     epoch: int

@@ -1,7 +1,7 @@
-"""Feeds, which turn the Inspector's readings into the samples that an agent sends for one subscription.
+"""Feeds, which turn a machine's metric readings into the samples that its agent sends for one subscription.
 
-The Inspector reads each metric once every ``inspect``, for all subscriptions. At the end of its period a feed aggregates
-the readings into one value for each subject.
+The Inspector reads each metric once per ``inspect`` interval, for all subscriptions. At the end of its period, a feed
+aggregates the readings into one value for each monitored machine, disk or process.
 """
 
 from __future__ import annotations
@@ -18,7 +18,8 @@ Reading = dict[str, list[float]]
 class Feed:
     """Produces one agent's samples for one subscription.
 
-    ``places`` holds, for each subscribed metric, the indexes of the selected subjects, or None for all.
+    For each subscribed metric, ``places`` holds the indexes of the selected machines, disks or processes, or None for
+    all.
     """
 
     def __init__(self, subscription: Subscription, places: Sequence[Sequence[int] | None], intervals: int) -> None:
@@ -65,6 +66,6 @@ _AGGREGATES: dict[str, Callable[[Sequence[float]], float]] = {
 
 
 def aggregated(readings: Sequence[Sequence[float]], how: str) -> list[float]:
-    """Aggregate a period's readings (one list per interval) into one value per subject; NaN if it has none."""
+    """Aggregate a period's readings into one value per monitored entity; NaN if it has no reading."""
     known = ([value for value in values if value == value] for values in zip(*readings, strict=True))
     return [_AGGREGATES[how](values) if values else math.nan for values in known]

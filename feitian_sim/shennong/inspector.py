@@ -35,10 +35,10 @@ Gauge = Callable[[Any], float]
 
 
 class Reader(Protocol):
-    """Reads one metric of all its subjects on a machine."""
+    """Reads one metric on one machine: a value for the machine, or for each of its disks or processes."""
 
     def read(self, now_ns: int) -> list[float]:
-        """Return each subject's value over the time since the last call, or since the reader was created.
+        """Return each monitored entity's value for the time since the last call, or since the reader was created.
 
         A mean with no observations is NaN.
         """
@@ -111,7 +111,7 @@ class _Rates(_Increases):
 
 
 class _Means(_Increases):
-    """Reads means: the increase of ``counter`` divided by the increase of ``steps`` and by ``unit``."""
+    """Reads per-event means: the increase of ``counter`` over that of the event count ``steps``, in ``unit``."""
 
     __slots__ = ("_steps", "_steps_before", "_unit")
 
@@ -189,7 +189,7 @@ class Inspector:
         self._processes = tuple(roles.values())
 
     def subjects(self, metric: str) -> tuple[str, ...]:
-        """The names of the metric's subjects on this machine; none for a gauge that no process here exports."""
+        """Return the names of the local entities (machine, disks or processes) that report this metric."""
         of = subject_of(metric)
         if of == "machine":
             return (self._machine.name,)
@@ -205,7 +205,7 @@ class Inspector:
         return parts[METRICS[metric].of]
 
     def reader(self, metric: str) -> Reader:
-        """A reader of the metric with a value for each of :meth:`subjects`; it starts counting now."""
+        """Create a reader that yields one value per entity in :meth:`subjects`, counting from now."""
         subjects = self._of(metric)
         if metric not in METRICS:
             return _Levels(lambda process: _given(process.daemon, metric), subjects)

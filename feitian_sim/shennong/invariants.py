@@ -25,7 +25,7 @@ _OF_SILENCE = ("absence",)
 
 
 def _machine_of(subject: str) -> str:
-    """The machine of a subject: ``r3/m1`` for ``r3/m1``, ``r3/m1/d0`` and ``pangu.master@r3/m1``."""
+    """Extract the machine from a name: ``r3/m1`` for ``r3/m1``, ``r3/m1/d0`` and ``pangu.master@r3/m1``."""
     return "/".join(subject.rpartition("@")[2].split("/")[:2])
 
 
@@ -55,7 +55,7 @@ class SamplesCountOnce(Invariant):
 
 
 class AlarmsRestOnSamples(Invariant):
-    """SN2: an alarm is backed by fresh samples or by a lasting silence, and fires only once until resolved."""
+    """SN2: an alarm is backed by fresh samples or their prolonged absence, and fires once until resolved."""
 
     id = "SN2"
     name = "shennong.alarms-justified"
@@ -87,7 +87,7 @@ class AlarmsRestOnSamples(Invariant):
             self._counted_ns.setdefault(fact.machine, [0]).append(now_ns)
 
     def _last_sample_ns(self, subject: str, until_ns: int) -> int:
-        """Return when the last sample from the subject's machine arrived, at or before ``until_ns``."""
+        """Return the last time, up to ``until_ns``, that a sample arrived from this entity's machine."""
         times = self._counted_ns.get(_machine_of(subject), [0])
         return times[bisect_right(times, until_ns) - 1]
 
@@ -124,7 +124,7 @@ class AlarmsRestOnSamples(Invariant):
 
 
 class SubscriptionsOutliveTheMaster(Invariant):
-    """SN3: subscriptions survive a master failover: each registered agent follows each one exactly once."""
+    """SN3: subscriptions survive a master failover: every registered agent applies each exactly once."""
 
     id = "SN3"
     name = "shennong.subscriptions-survive-failover"
@@ -157,7 +157,7 @@ class SubscriptionsOutliveTheMaster(Invariant):
 
 
 class SilenceIsNoticed(Invariant):
-    """SN4: absence alarms eventually match the machines that are down."""
+    """SN4: missing-sample alarms eventually match the machines that are down."""
 
     id = "SN4"
     name = "shennong.down-machines-detected"
@@ -209,7 +209,7 @@ class SilenceIsNoticed(Invariant):
         return not self._silences or not self._wrong(self._from_ns)
 
     def at_end(self, now_ns: int) -> None:
-        """Check the absence alarms."""
+        """Report a violation if a down machine has no missing-sample alarm, or a healthy one still has one."""
         if not self._silences or now_ns < self._from_ns + self._bound_ns or self._recoverable.rejection_reason():
             return
         self.evaluated += 1
@@ -233,7 +233,7 @@ class SilenceIsNoticed(Invariant):
 
 
 class DashboardsAreFresh(AnsweredAgain):
-    """SN5: with a healthy core, Shennong answers every query (as in NW15), and its metrics are fresh."""
+    """SN5: while the checked machines are healthy, queries are answered (cf. NW15) with fresh metrics."""
 
     id = "SN5"
     name = "shennong.dashboards-fresh"

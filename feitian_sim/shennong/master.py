@@ -147,7 +147,7 @@ class MasterServer(ElectedServer[MasterTerm]):
             self._write(term)
 
     def _write(self, term: MasterTerm) -> None:
-        """Write all pending subscriptions to the file; requests that arrive meanwhile wait for the next write."""
+        """Write all pending subscriptions to Nuwa; requests that arrive meanwhile wait for the next write."""
         term.is_writing = True
         requested, term.waiting = term.waiting, []
         after = term.subscriptions | {call.message.subscription.name: call.message.subscription for call in requested}
@@ -169,7 +169,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         self._file.write(to_bytes(after), written)
 
     def keep(self, term: MasterTerm, after: dict[str, Subscription], changed: list[Subscription]) -> None:
-        """Apply subscriptions that are now in the file, and notify all agents."""
+        """Apply subscriptions that were just persisted in Nuwa, and notify all agents."""
         term.subscriptions = after
         term.version += 1
         for subscription in changed:

@@ -20,7 +20,7 @@ _TEXT_BYTES = 32
 
 @record
 class Wanted:
-    """One metric of a subscription. The pattern ``where`` selects subjects by name, machine, rack or role.
+    """One metric of a subscription. The glob ``where`` selects monitored entities by name, machine, rack or role.
 
     ``aggregate`` says how a period's samples are combined: ``mean``, ``max``, ``min``, ``sum`` or ``last``.
     """
@@ -88,7 +88,7 @@ class Heard:
 
 @record
 class Orders:
-    """Master to agent: the full list of subscriptions. Lists are ordered by ``epoch``, then ``version``."""
+    """Master to agent: the full list of subscriptions. The highest (``epoch``, ``version``) wins."""
 
     epoch: int
     version: int
@@ -105,8 +105,8 @@ class Orders:
 class Samples:
     """Agent to subscriber: the samples of one period, in the order of the subscription's metrics.
 
-    ``clock_ns``: the machine's clock. ``number`` counts the messages of one incarnation to one subscription. ``taken_ns``
-    is the simulated time; only measurements of the lag read it.
+    ``clock_ns``: the machine's wall clock. ``number``: sequence number per agent incarnation and subscription.
+    ``taken_ns``: the true simulated time of sampling, used only to measure delivery lag.
     """
 
     machine: int
@@ -144,15 +144,15 @@ class Event:
 
 @record
 class Taken:
-    """Acknowledgement of :class:`Orders` and of events."""
+    """Acknowledgement of a subscription list (:class:`Orders`) or of an event."""
 
 
 @record
 class AskFigure:
     """User to analysis service: query a metric over time.
 
-    ``statistic`` is total, mean, largest, p50, p99 or another percentile. ``top`` is the number of subjects with the
-    highest means to list in the reply.
+    ``statistic`` is total, mean, largest, p50, p99 or another percentile. ``top`` is how many of the machines, disks or
+    processes with the highest means to list in the reply.
     """
 
     figure: str
@@ -164,7 +164,7 @@ class AskFigure:
 
 @record
 class FigureOverTime:
-    """Analysis service to user: times, values, and the largest subjects with their means."""
+    """Analysis service to user: a metric's time series, and the top monitored entities with their means."""
 
     times_ns: tuple[int, ...]
     values: tuple[float, ...]
@@ -178,7 +178,7 @@ class FigureOverTime:
 
 @record
 class AskAlarms:
-    """Any module to the monitor: which alarms fire now, and do samples of these machines arrive?"""
+    """Request to the monitor: list the firing alarms, and which of ``machines`` have no recent samples."""
 
     machines: tuple[str, ...] = ()
 

@@ -26,7 +26,7 @@ class MonitoredMetric:
 
     @property
     def of(self) -> Of:
-        """The subject type, from the first part of the metric's name. Any other prefix means ``process``."""
+        """What the metric measures, from its name's prefix: ``machine``, ``disk``, or otherwise ``process``."""
         part = self.name.partition(".")[0]
         return part if part in ("machine", "disk") else "process"  # type: ignore[return-value]
 
@@ -105,5 +105,5 @@ METRICS: Mapping[str, MonitoredMetric] = MappingProxyType({metric.name: metric f
 
 
 def subject_of(metric: str) -> Of:
-    """Return a metric's subject type. A name that is not in the catalogue is a gauge exported by a process."""
+    """Return whether a metric measures machines, disks or processes. Unlisted names are process gauges."""
     return METRICS[metric].of if metric in METRICS else "process"

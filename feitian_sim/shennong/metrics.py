@@ -1,11 +1,11 @@
 """Metrics of Shennong: precision and recall of alarms against the injected faults, and monitoring cost.
 
-:mod:`.truth` defines which alarm belongs to which fault, and which faults an alarm detects. An alarm is *true* if it
-belongs to a fault of any kind. For a single fault kind (``shennong.recall_ratio[disk-slow]``), only the rules meant to
-detect that kind count. Every false alarm counts, but the true alarms of one rule for one fault count once, so that a rule
-cannot raise its precision by firing repeatedly. Faults and alarms during the warm-up are excluded, except false alarms
-that keep firing. Planned operations, and faults without effect (``faults.absorbed``), which cannot be detected, are also
-excluded.
+:mod:`.truth` matches alarms to faults. An alarm is *true* if it matches a fault of any kind. For a single fault kind
+(``shennong.recall_ratio[disk-slow]``), only the rules meant to detect that kind count. Every false alarm counts, but the
+true alarms of one rule for one fault count once, so that a rule cannot raise its precision by firing repeatedly.
+
+Faults and alarms during the warm-up are excluded, except false alarms that keep firing. So are planned operations, and
+faults that had no effect (``faults.absorbed``) and thus cannot be detected.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _S_PER_DAY = 86_400.0
 
 
 def _by_fault_kind(tables: Tables) -> dict[str, Tables]:
-    """The tables for each fault kind that occurred or that a rule is meant to detect."""
+    """Return a view of the results for each fault kind that occurred or that a rule is meant to detect."""
     if not tables.count("shennong.watched"):
         return {}
     meant = ",".join(tables.column("shennong.watched", "means").tolist()).split(",")

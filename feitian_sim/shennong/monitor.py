@@ -176,9 +176,10 @@ class MonitorServer(Subscriber[Watch]):
     # Evaluation
 
     def evaluate_from_now(self, watch: Watch, table: SeriesTable) -> None:
-        """Schedule the next evaluation, once the agents are subscribed; before that, missing samples mean nothing.
+        """Schedule the next evaluation of the rules, for when the current period's samples have arrived.
 
-        It runs when the samples of the current period have arrived: in the second half of its last interval.
+        That is in the second half of the period's last sampling interval. Call this only once the agents are subscribed;
+        before that, missing samples mean nothing.
         """
         period_ns, ahead_ns = table.subscription.period_ns, self._config.inspect // 4
         now_ns = self.sim.now
@@ -207,7 +208,7 @@ class MonitorServer(Subscriber[Watch]):
                 self._save(watch)
 
     def _save(self, watch: Watch) -> None:
-        """Write the changes to the file, then report them."""
+        """Persist the alarm state changes in Nuwa, then report them."""
         watch.is_writing = True
         saved, watch.unsaved = watch.unsaved, []
         for alarm in saved:
@@ -231,7 +232,7 @@ class MonitorServer(Subscriber[Watch]):
         self._file.write(to_bytes(watch.firing.values(), watch.unreported), written)
 
     def _publish(self, watch: Watch, alarm: Alarm) -> None:
-        """Report a persisted change to the agent of this machine, which forwards it."""
+        """Send a persisted alarm change to the local agent, which forwards it to subscribers."""
         self._facts.publish(alarm)
         # This name and number deduplicate the event, whichever monitor sends it.
         source = f"{alarm.rule} {alarm.subject} {alarm.state}"

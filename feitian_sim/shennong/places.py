@@ -26,7 +26,7 @@ def place_of(part: str) -> str:
 
 
 def places_around(place: str) -> tuple[str, ...]:
-    """The place itself, its rack and the whole cluster: ``r3/m12``, ``r3`` and the empty name."""
+    """Return a location and those that contain it: ``r3/m12``, ``r3`` and the empty name (the cluster)."""
     rack = place.partition("/")[0]
     return tuple(dict.fromkeys((place, rack, "")))
 

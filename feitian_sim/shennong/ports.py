@@ -1,4 +1,4 @@
-"""The ports of Shennong's processes, and the roles by which faults find them."""
+"""Ports of Shennong's processes, and the role names that fault injection uses to target them."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ Notes = Sequence[tuple[str, Samples]]
 
 
 class Reporter(Protocol):
-    """Interface through which a sampling round drives an agent."""
+    """Interface through which the sampling scheduler drives a monitoring agent."""
 
     machine: Machine
 
@@ -43,11 +43,11 @@ class Reporter(Protocol):
         ...
 
     def send(self, notes: Notes, cpu_ns: int) -> None:
-        """Send the messages individually, once a core has spent the CPU time of reading."""
+        """Spend ``cpu_ns`` of CPU time on reading the metrics, then send the messages individually."""
         ...
 
     def book(self, notes: Notes, cpu_ns: int) -> None:
-        """Account for the CPU time of reading, and for messages that a batch carries."""
+        """Charge the machine for the CPU time of reading metrics and for messages delivered in a batch."""
         ...
 
 
@@ -66,7 +66,7 @@ class Receiver(Protocol):
 
 
 class Rounds:
-    """Schedules the sampling rounds of one cell. Without ``batched``, every agent sends its own messages."""
+    """Schedules the agents' metric sampling in staggered slots. ``batched``: deliver a slot's samples together."""
 
     def __init__(self, sim: Simulation, kuafu: Kuafu, network: Network, inspect_ns: int, *, batched: bool) -> None:
         self._sim = sim
@@ -86,17 +86,17 @@ class Rounds:
 
     @property
     def interval(self) -> int:
-        """The number of the present interval."""
+        """The index of the current sampling interval, counted from time 0."""
         return self._sim.now // self._inspect_ns
 
     def join(self, agent: Reporter, turn: int) -> None:
-        """Add an agent to sampling round ``turn``."""
+        """Add an agent to time slot ``turn`` of each sampling interval."""
         if not self._is_planned[turn]:
             self._plan(turn)
         self._turns[turn][agent] = None
 
     def leave(self, agent: Reporter, turn: int) -> None:
-        """Remove an agent from sampling round ``turn``."""
+        """Remove an agent from time slot ``turn`` of each sampling interval."""
         self._turns[turn].pop(agent, None)
         self._late.pop(agent, None)
 
@@ -143,7 +143,7 @@ class Rounds:
         agent.send(*agent.read())
 
     def _way_ns(self, machine: Machine, notes: Notes, open_to: dict[str, Receiver]) -> int:
-        """Return the longest network delay of the messages, or -1 if they could be held up or lost."""
+        """Return the longest network delay of the messages, or -1 if they might be queued or lost."""
         if not self._batched or machine.cpu.busy >= machine.cpu.cores:
             return -1
         longest_ns = 0

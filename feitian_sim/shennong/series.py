@@ -1,7 +1,7 @@
-"""Time series: a subscription's samples in columnar form, with one row per metric and subject.
+"""Time series: a subscription's samples in columnar form, with one row per metric and monitored entity.
 
-The disks and processes that each machine reports on are known from the cell's deployment, so a sample message carries
-values without names. Messages may be lost, duplicated or late; each is counted once.
+The disks and processes of each machine are known from the deployment, so a sample message carries values without names.
+Messages may be lost, duplicated or late; each is counted once.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ CLOCK = "machine.clock_offset_s"
 
 
 class Reporting:
-    """Subjects that the machines of a cell report, by metric.
+    """Registry of the monitored entities (machines, disks or processes) that report each metric.
 
-    ``subjects_on(machine, figure)`` returns those of one machine, by its position in ``machines`` (names and racks).
-    ``kinds``: the kind of each machine; empty where all are of one kind.
+    ``machines`` lists (name, rack) pairs. ``subjects_on(index, metric)`` returns the entities of the machine at that
+    index. ``kinds``: the type of each machine; empty if all are of one type.
     """
 
     def __init__(
@@ -44,7 +44,7 @@ class Reporting:
         return [self._positions[name] for name in names]
 
     def column(self, wanted: Wanted) -> Column:
-        """Column of the subjects of a metric."""
+        """Return the monitored entities that a subscribed metric selects, grouped by machine."""
         key = (wanted.figure, wanted.where)
         if key not in self._columns:
             named = [self.subjects(number, *key) for number in range(len(self.machines))]
@@ -52,12 +52,12 @@ class Reporting:
         return self._columns[key]
 
     def subjects(self, machine: int, metric: str, where: str) -> list[str]:
-        """The subjects of a metric on one machine that a subscription selects."""
+        """Return the entities on one machine that report ``metric`` and match the pattern ``where``."""
         return [name for name in self._subjects_on(machine, metric) if selects(where, name)]
 
 
 class Column:
-    """The subjects of one metric, machine by machine."""
+    """The monitored entities (machines, disks or processes) that report one metric, grouped by machine."""
 
     def __init__(
         self, machines: Sequence[tuple[str, str]], named: Sequence[Sequence[str]], kinds: Sequence[str] = ()
@@ -71,7 +71,7 @@ class Column:
 
     @cached_property
     def subjects(self) -> Subjects:
-        """The subjects' names, machines, racks, roles and machine kinds."""
+        """The monitored entities' names, machines, racks, roles and machine types."""
         names = tuple(name for names in self._named for name in names)
         places = [self._machines[number] for number in self.machine_of.tolist()]
         roles = tuple(name.partition("@")[0] if "@" in name else "" for name in names)
@@ -106,7 +106,7 @@ class SeriesTable:
         return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.figure == metric)
 
     def _rows_of(self, starts: Ints) -> Mapping[Wanted, Ints]:
-        """The rows of each metric, in the order of its subjects."""
+        """Map each metric to the table rows of its monitored entities, given each machine's first row."""
         rows, next_rows = {}, starts.copy()
         for wanted, column in self._columns.items():
             firsts = np.cumsum(column.counts) - column.counts
@@ -135,23 +135,23 @@ class SeriesTable:
         return True
 
     def excuse(self, machines: Sequence[int], now_ns: int) -> None:
-        """Treat these machines as seen at ``now_ns``, so that their silence raises no alarm."""
+        """Treat these machines as seen at ``now_ns``, so that their missing samples raise no alarm."""
         self._last_seen_ns[list(machines)] = now_ns
 
     def last_sample_ns(self, machine: int) -> int | None:
-        """When the last samples of a machine arrived: 0 before the first, None if none are expected of it."""
+        """Return when a machine's last samples arrived: 0 before the first, None if none are expected."""
         return int(self._last_seen_ns[machine]) if self._counts[machine] else None
 
     def seen(self, wanted: Sequence[Wanted], now_ns: int) -> Seen:
-        """The samples of several metrics since :meth:`forget`, for the subjects of the first."""
+        """Return the metrics' samples since :meth:`forget`, aligned to the first metric's monitored entities."""
         first = self._columns[wanted[0]]
         columns = (self._values[self._rows[wanted[0]]], *(self._beside(wanted[0], other) for other in wanted[1:]))
         return Seen(now_ns, first.subjects, columns, self._last_seen_ns[first.machine_of])
 
     def _beside(self, first: Wanted, wanted: Wanted) -> Floats:
-        """Return the values of ``wanted``, aligned with the subjects of ``first``.
+        """Return the values of metric ``wanted``, aligned with the monitored entities of metric ``first``.
 
-        Rows are matched by subject, or else by machine. Unmatched rows are NaN.
+        Rows are matched by entity name, or else by machine. Unmatched rows are NaN.
         """
         if (first, wanted) not in self._pairs:
             of = self._columns[first].subjects

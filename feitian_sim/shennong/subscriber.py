@@ -26,7 +26,7 @@ _CALL_NS = 5 * SECOND
 
 
 class SubscriberTerm(Protocol):
-    """State of a subscriber while it leads."""
+    """State of a subscribing service's replica while it is the elected leader."""
 
     #: Its samples, by the name of the subscription.
     tables: dict[str, SeriesTable]
@@ -64,7 +64,7 @@ class Subscriber(ElectedServer[Term]):
         return {subscription.name: SeriesTable(subscription, self.reporting) for subscription in subscriptions}
 
     def subscribe(self, term: Term, start: Callable[[SeriesTable], object]) -> None:
-        """Send a new term's subscriptions to the master until each is stored; then call ``start`` with its table."""
+        """Send a new leader's subscriptions to the master; as each is stored, call ``start`` with its table."""
         finder = LeaderFinder(self.process.endpoint, self._masters.directory_on(self.machine))
         for table in term.tables.values():
             send_until_answered(

@@ -51,7 +51,7 @@ class FaultSeen:
 
     @property
     def places(self) -> tuple[str, ...]:
-        """The machines and racks that it affected; for a network partition, those of all groups."""
+        """The machines and racks that the fault affected; for a network partition, those on all sides."""
         return tuple(dict.fromkeys(place_of(part.strip()) for part in re.split(r"[,|]", self.target)))
 
 
@@ -125,10 +125,10 @@ def belonging(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Itera
 def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
     """Yield (alarm index, fault index) for each fault that an alarm detects, in alarm order.
 
-    Among the faults to which an alarm belongs, it detects those that are active when it is raised, or else the one that
-    ended last. While the alarm keeps firing because of a fault, it also detects related faults that start later. A stuck
-    alarm detects no later faults, and an alarm for a rack or a role detects no later fault of a single machine: neither
-    gives an operator new information.
+    Of the faults that an alarm matches (:func:`belonging`), it detects those that are active when it fires, or else the
+    one that ended last. While it keeps firing because of a fault, it also detects related faults that start later, with
+    two exceptions that give an operator no new information: a stuck alarm detects no later faults, and a rack or role
+    alarm detects no later fault of a single machine.
     """
     of_alarm: dict[int, list[int]] = {}
     for position, number in _related(alarms, faults):
@@ -177,7 +177,7 @@ def _ends(tables: Tables, kind: str, *names: str) -> dict[tuple[str, ...], list[
 
 
 def _end(ends: dict[tuple[str, ...], list[float]], *what: str) -> float:
-    """Pop the next end time for this key; infinity if there is none. Equal keys end in the order of their start."""
+    """Pop the earliest remaining end time for the key ``what``; return infinity if there is none."""
     return ends[what].pop() if ends.get(what) else math.inf
 
 

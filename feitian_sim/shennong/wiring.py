@@ -41,7 +41,7 @@ def _serves(server: MasterServer | MonitorServer | AnalysisServer) -> bool:
 
 
 class ShennongCell:
-    """Shennong in one cell."""
+    """The Shennong deployment of a simulated cluster: masters, monitors, analysis servers and agents."""
 
     def __init__(self, context: CellContext, config: ShennongConfig) -> None:
         sim, kuafu, datacenter = context.sim, context.kuafu, context.datacenter
@@ -150,7 +150,7 @@ class ShennongCell:
 
     @cached_property
     def _dependencies(self) -> Dependencies:
-        """Dependency graph: parts depend on their machine and rack, and the servers of a subsystem on its leader."""
+        """Dependency graph: components depend on their machine and rack, and servers on their subsystem's leader."""
         subjects = [
             name
             for agent in self.agents

@@ -1,8 +1,8 @@
 """Contract test for alarm rules: the requirements that every rule must meet.
 
-``check_alarm_rule(MyRule(name="mine", metric="disk.latency_s", above=3))`` raises AssertionError that says which one was
-violated. Each subject gets a score or NaN. Two evaluators with the same input give the same scores. An evaluator does not
-change its input, and does not depend on the order of the subjects. Samples may be missing, and new subjects may appear.
+``check_alarm_rule(MyRule(name="mine", metric="disk.latency_s", above=3))`` raises AssertionError naming the violated one.
+Each monitored entity gets a score or NaN. Two evaluators with the same input give the same scores. An evaluator does not
+change its input, or depend on the order of the entities. Samples may be missing, and new entities may appear.
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ class PaperPartition:
         self.flushed_bytes = self.written_bytes = 0
 
     def flush(self, size_bytes: int, low: int = 0, high: int = KEYS) -> None:
-        """Write a memtable with these keys, and merge until the policy has nothing more to merge."""
+        """Flush a memtable with keys from ``low`` to ``high``, then compact until the policy is done."""
         for _ in self.merges_after(size_bytes, low, high):
             pass
 
@@ -55,7 +55,7 @@ class PaperPartition:
 
     @property
     def amplification(self) -> float:
-        """Bytes written for each byte from a memtable."""
+        """Write amplification: bytes written per byte flushed from memtables."""
         return self.written_bytes / self.flushed_bytes
 
     def level_bytes(self) -> Sequence[int]:
@@ -99,7 +99,7 @@ def check_compaction_policy(policy: CompactionPolicy) -> None:
 
 
 def _check_ages(chosen: Compaction, files: Sequence[FileMeta]) -> None:
-    """Assert that no other overlapping file has an age between an input's and the output's, inclusive."""
+    """Assert that a compaction skips no overlapping file whose age lies between its inputs and its output."""
     age, inputs = (chosen.level, -chosen.run), {file.name for file in chosen.inputs}
     for file in files:
         for merged in chosen.inputs if file.name not in inputs else ():

@@ -1,4 +1,4 @@
-"""Contract test for host policies.
+"""Contract test for host policies, which choose the host for a VM.
 
 ``check_host_policy(MyPolicy())`` raises AssertionError that says which rule was broken. A policy must choose an allowed
 host if one exists, return the same answer for the same arguments, and leave its arguments unchanged.
@@ -79,7 +79,7 @@ def _check_in_placer(policy: HostPolicy) -> None:
 
 
 def _hosts(filled: int) -> HostTable:
-    """Eight unequal hosts with up to ``filled`` instances on them."""
+    """Build a table of eight hosts of different sizes, with up to ``filled`` VMs placed on them."""
     hosts = HostTable()
     for number in range(8):
         gpus, model = ((0, ""), (2, "A"), (4, "B"), (4, "A"))[number % 4]

@@ -20,7 +20,7 @@ _CHUNK = 64 * MIB
 
 
 def cluster(machines_in_racks: Sequence[int], racks_per_power_domain: int = 1) -> ClusterView:
-    """A view of empty servers that are all alive, with this number of servers in each rack."""
+    """Build a cluster view of empty, live servers, given the number of servers in each rack."""
     rack = [number for number, count in enumerate(machines_in_racks) for _ in range(count)]
     view = ClusterView(
         [f"r{number}/m{position}" for position, number in enumerate(rack)],

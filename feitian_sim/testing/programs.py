@@ -1,8 +1,8 @@
 """Contract tests for programs of tasks, jobs and service roles, and for hot-spot policies.
 
-``check_task_program(MyMap())`` and the others raise AssertionError that says which rule was broken. A program is queried
-for instances and requests of all sizes, twice and in different orders: an instance may run again, have a backup, or be
-queried by a JobMaster that has just restarted.
+``check_task_program(MyMap())`` and the others raise AssertionError that says which rule was broken. Each program is
+called twice, in different orders, for task instances and requests of all sizes. The answers must match, because a task
+instance may be retried, have a backup attempt, or be queried by a restarted JobMaster.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ def check_task_program(program: TaskProgram) -> None:
 
 
 def _reported(program: TaskProgram, sight: InstanceSight) -> tuple[Any, ...]:
-    """Return the validated results of each of the program's methods for one instance."""
+    """Return the validated results of each of the program's methods for one task instance."""
     offered = sum(part.length_bytes for part in sight.files)
     try:
         reported: list[Any] = [amount(program, "compute_ns", sight), amount(program, "output_bytes", sight)]
@@ -107,7 +107,7 @@ def _described(program: JobProgram, number: int) -> JobDescription:
 def check_role_program(program: PartitionProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`PartitionProgram`.
 
-    Without a cell, only the request costs of a program that extends :class:`PlainProgram` can be checked.
+    Without a simulated cluster, only the request costs of a :class:`PlainProgram` subclass can be checked.
     """
     assert isinstance(program, PartitionProgram), f"{program!r} lacks load(context)"
     if not isinstance(program, PlainProgram):

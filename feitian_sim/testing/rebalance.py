@@ -38,7 +38,7 @@ class PaperCluster:
 
     @classmethod
     def filled(cls, view: ClusterView, chunks: int, policy: PlacementPolicy, *, on: Sequence[int]) -> PaperCluster:
-        """A cluster with this number of chunks in three replicas, placed by ``policy`` only on the servers ``on``."""
+        """Build a cluster with ``chunks`` triple-replicated chunks, placed by ``policy`` on the servers ``on``."""
         closed = view.accepting.copy()
         view.accepting[:] = False
         view.accepting[list(on)] = True

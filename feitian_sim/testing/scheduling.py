@@ -1,7 +1,7 @@
 """Contract tests for Fuxi's policies: fairness, machine choice, preemption.
 
 ``check_fairness_policy(MyPolicy())`` and the others raise AssertionError that says which rule was broken. Each first
-checks the policy's answers and then lets a scheduler use it in a small cell, where no request that fits may be left
+checks the policy's answers and then lets a scheduler use it in a small cluster, where no request that fits may be left
 waiting.
 """
 

@@ -10,7 +10,7 @@ _NS_PER_S = 1e9
 
 
 class Arrivals:
-    """The arrival times of one load, in order; draw n of ``stream`` belongs to arrival n."""
+    """Generates one load's arrival times in order; arrival n uses the n-th random number of ``stream``."""
 
     __slots__ = ("_arrival", "_start_ns", "_stream", "_time_ns", "number")
 
@@ -23,7 +23,7 @@ class Arrivals:
         self.number = 0
 
     def next_ns(self) -> int:
-        """The instant of the next arrival."""
+        """Advance to the next arrival and return its time."""
         mean_ns = _NS_PER_S / self._arrival.rate
         self.number += 1
         if isinstance(self._arrival, PoissonArrival):

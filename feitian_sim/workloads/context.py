@@ -37,11 +37,11 @@ class LoadContext:
         self.programs = self.cells.programs
 
     def cell(self, kind: type[T]) -> T:
-        """The cell of a subsystem, by its class. Raises ScenarioError when the scenario has none."""
+        """Return the deployed subsystem of class ``kind``. Raises ScenarioError if the scenario has none."""
         return self.cells.cell(kind)
 
     def client_machine(self, number: int) -> Machine:
-        """Return the machine for a load's process, round-robin over client machines, or all machines if none exist."""
+        """Return the machine for a load's process: round-robin over the client machines, or else over all."""
         machines = self.datacenter.client_machines or self.datacenter.machines
         return machines[number % len(machines)]
 
@@ -79,7 +79,7 @@ class RunningLoad(Protocol):
     """Interface of a load during a run. User-defined loads implement the same three methods."""
 
     def setup(self, context: LoadContext) -> None:
-        """Get the required cells and random streams from the context, and read files. Schedule no events yet."""
+        """Get the required subsystems and random streams from the context, and read files. Schedule nothing yet."""
         ...
 
     def start(self) -> None:

@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("workloads.dropped")
 class OperationDropped(Fact):
-    """An arrival of an open load was dropped; ``reason`` is the reason."""
+    """An open-loop load dropped an arriving operation instead of starting it."""
 
     load: str
     arrival: int
@@ -17,7 +17,7 @@ class OperationDropped(Fact):
 
 @fact("workloads.request", canonical=False)
 class RequestEnded(Fact):
-    """A request has ended. Emitted by loads of jobs, flows or CPU requests, whose other facts omit the load."""
+    """A request has ended. Emitted by job, flow and CPU request loads, whose other facts do not name the load."""
 
     load: str
     start_ns: int
@@ -35,7 +35,7 @@ class NotStarted(Fact):
 
 @fact("workloads.account")
 class LoadAccount(Fact):
-    """Totals of a load whose individual operations are not canonical facts, so that the run digest covers them.
+    """Totals that represent a load in the run's reproducibility digest, which omits its individual operations.
 
     ``lasted_ns`` is the total duration of the operations that ended. ``results`` is a CRC-32 of their results, in
     completion order; 0 for loads that do not compare results.
@@ -59,7 +59,7 @@ class MixRead(Fact):
 
 @fact("workloads.mix_dropped")
 class MixDropped(Fact):
-    """Rows of a mix that were left out, for one reason."""
+    """A load skipped ``rows`` entries of its operation mix file, for the given reason."""
 
     load: str
     reason: str

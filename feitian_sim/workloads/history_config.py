@@ -17,7 +17,7 @@ from feitian_sim.workloads.paced_config import Load
 
 
 class ScriptedOperation(StrictModel):
-    """One operation of one client, started at its time or when the client's previous one has ended."""
+    """A scripted client operation. It starts at ``at``, or later if the client is still busy."""
 
     client: int = Field(ge=0, description="Number of the client, from 0.")
     at: Duration = Field(description="Earliest time at which it starts.")
@@ -51,7 +51,7 @@ class HistoryLoad(Load):
     )
 
     def key(self, number: int) -> str:
-        """The name of a file."""
+        """Return the name of the shared key (by default a file) with this index."""
         return f"f{number}"
 
 

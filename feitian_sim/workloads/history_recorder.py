@@ -31,7 +31,7 @@ class PlannedOperation(NamedTuple):
 
 
 class HistoryClient(Protocol):
-    """The clients that execute the operations of one kind of history."""
+    """Service-specific adapter that executes the operations of a history load."""
 
     service: str
 
@@ -160,7 +160,7 @@ class HistoryOfSteps(ABC):
         return self._recorder.finished
 
     def _prepared(self, steps: Generator[Any, Any, None]) -> Generator[Any, Any, None]:
-        """Run the setup steps as an operation of the first client, so that the invariants notice if they never end."""
+        """Run the setup steps as a recorded operation, so that the invariants detect a setup that hangs."""
         client, number = f"{self.name}-0", -1
         if self._sim.facts.wants(Invoked):
             self._sim.emit(Invoked(self.service, self.name, client, number, "", "prepare", ""))
@@ -190,4 +190,4 @@ class HistoryOfSteps(ABC):
 
     @abstractmethod
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
-        """Map an operation's error to an (outcome, result) pair. An error that reveals the state counts as a result."""
+        """Map an error to an (outcome, result) pair. An error such as "already exists" counts as a valid result."""

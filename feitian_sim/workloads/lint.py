@@ -22,7 +22,7 @@ class DataFile(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class LoadScope:
-    """The rest of the scenario, for ``Load.problems``."""
+    """The parts of a scenario against which ``Load.problems`` validates a load."""
 
     cluster: ClusterConfig
     #: The configuration of each subsystem that runs, by name.
@@ -31,12 +31,12 @@ class LoadScope:
     loads: Sequence[tuple[str, Any]]
 
     def subsystem_problems(self, *needs: str) -> list[str]:
-        """A message for each of these subsystems that the scenario does not have."""
+        """Return an error message for each required subsystem that the scenario does not have."""
         missing = [name for name in needs if name not in self.configs]
         return [f"this load needs {name}: add the {name} section to the scenario" for name in missing]
 
     def machine_problems(self, machine: str) -> list[str]:
-        """A message if the cluster has no such machine."""
+        """Return an error message, in a list, if the cluster has no such machine."""
         known = [name for name, _ in self.cluster.inventory.named()]
         if machine in known:
             return []

@@ -1,7 +1,7 @@
-"""Driver of open and closed loads with callback-based operations: decides when each operation starts.
+"""Driver of open-loop and closed-loop loads: decides when each callback-based operation starts.
 
-A closed load has workers, each of which starts an operation when its previous one has ended and its think time is over.
-An open load starts an operation at each arrival, and drops the arrival if too many operations are in flight.
+A closed-loop load has workers, each of which starts an operation when its previous one has ended and its think time is
+over. An open-loop load starts an operation at each arrival, and drops the arrival if too many are in flight.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _ERROR_BACKOFF_NS = SECOND
 
 
 class LoadDriver:
-    """Driver of one load. ``workers`` is None for an open load; the workers start evenly spread over ``ramp_ns``."""
+    """Driver of one load. ``workers`` is None for open loop; worker starts are spread over ``ramp_ns``."""
 
     def __init__(
         self,
@@ -121,7 +121,7 @@ class LoadDriver:
         return [f"load {self._name}: {self.started} started, {self.succeeded} succeeded and {self.failed} failed"]
 
     def emit_account(self) -> None:
-        """Emit the load's totals as a canonical fact, for loads whose single operations are not canonical."""
+        """Emit the load's totals for the reproducibility digest, which omits its individual operations."""
         ended = self.succeeded + self.failed
         self._sim.emit(LoadAccount(self._name, self.started, ended, self._lasted_ns, 0))
 

@@ -1,8 +1,8 @@
-"""Configuration that loads have in common: a name, when they run, and whether they are open or closed.
+"""Configuration that loads have in common: a name, when they run, and open-loop or closed-loop pacing.
 
-A load is *open* (``arrival``: operations start whether or not earlier ones have ended) or *closed* (``clients``: N
-clients that each wait for their operation, then think), never both: the two react to a slow system in opposite ways.
-Rates are totals of the load.
+A load is *open-loop* (``arrival``: operations start whether or not earlier ones have ended) or *closed-loop*
+(``clients``: N clients that each wait for their operation, then pause), never both: the two react to a slow system in
+opposite ways. Rates are totals for the whole load.
 """
 
 from __future__ import annotations
@@ -50,11 +50,11 @@ class Load(StrictModel):
 
     @property
     def features(self) -> tuple[str, ...]:
-        """Names of the optional features that this load uses, for invariants that check only those."""
+        """Names of the optional features that this load uses; some invariants apply only to those."""
         return ()
 
     def problems(self, scope: LoadScope) -> list[str]:
-        """Conflicts with the rest of the scenario, each with its remedy."""
+        """Return a message, with a suggested fix, for each conflict with the rest of the scenario."""
         return []
 
     def data_files(self) -> list[DataFile]:
@@ -90,7 +90,7 @@ class PacedLoad(Load):
     )
 
     def client_count(self, servers: int) -> int | None:
-        """Number of clients of a closed load in a cluster of ``servers`` machines; None for an open load."""
+        """Return the closed-loop client count for a cluster of ``servers`` machines; None for open loop."""
         if self.clients_per_server is not None:
             return max(1, round(self.clients_per_server * servers))
         return self.clients

@@ -18,7 +18,7 @@ _FIRST = 1024
 
 
 class Chooser:
-    """Turns a uniform draw into the position of a file."""
+    """Maps a uniform random number to a file index, following a popularity distribution."""
 
     __slots__ = ("_popularity", "_sums")
 

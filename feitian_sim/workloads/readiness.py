@@ -9,7 +9,7 @@ from feitian_sim.workloads.facts import NotStarted
 
 
 def awaiting(sim: Simulation, load: str, service: str, start: Callable[[], object]) -> Callable[[], None]:
-    """Wrap ``start`` for a cell's ``when_ready``. If it is never called, the run ends with a :class:`NotStarted`."""
+    """Wrap a load's ``start`` callback so that :class:`NotStarted` is emitted if the service never calls it."""
     has_started = False
 
     def started() -> None:

@@ -14,9 +14,9 @@ def outside_the_run(
 ) -> str:
     """Return a message with the trace's time span and the settings that would bring it into the run.
 
-    ``times_ns`` are the sorted arrival times on the trace's clock. The load starts at ``start_ns`` of the run, which
-    corresponds to ``starts_ns`` on the trace's clock; the scenario sets the latter with ``key``. ``scale`` is simulated
-    time per unit of trace time.
+    ``times_ns``: the sorted arrival times, in trace time. ``start_ns``: when the load starts, in simulated time.
+    ``starts_ns``: the corresponding trace time, which the scenario sets with ``key``. ``scale``: simulated time per unit
+    of trace time.
     """
     later = [time_ns for time_ns in times_ns if time_ns >= starts_ns]
     remedies = []

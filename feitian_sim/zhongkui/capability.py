@@ -23,10 +23,10 @@ PERMISSIONS = ("admin", "call", "create", "delegate", "delete", "list", "read", 
 
 @dataclass(frozen=True, slots=True)
 class Grant:
-    """``permissions`` on ``resources`` (patterns), from ``not_before_ns`` until ``expires_ns``.
+    """A set of ``permissions`` on ``resources`` (patterns), valid from ``not_before_ns`` until ``expires_ns``.
 
-    The texts are sorted and unique, so that equal grants have equal bytes. Raises ValueError for an unknown permission
-    or a bad pattern.
+    Both tuples are sorted and deduplicated, so that equal grants encode to equal bytes. Raises ValueError for an unknown
+    permission or a bad pattern.
     """
 
     resources: tuple[str, ...]
@@ -136,7 +136,7 @@ def _encoded(*fields: Any) -> bytes:
 
 
 def signed(capability: Capability, key: KeyPair) -> Capability:
-    """A copy with the signature of ``key``."""
+    """Return a copy of the capability, signed with ``key``."""
     return replace(capability, signature=key.sign(capability.body))
 
 

@@ -20,7 +20,7 @@ def answer(signatures: Signatures, key: KeyPair, subject: str, nonce: bytes) -> 
 
 
 def answers(signatures: Signatures, public: bytes, subject: str, nonce: bytes, proof: bytes) -> bool:
-    """Whether ``proof`` was made for this challenge and subject, with the private key that belongs to ``public``."""
+    """Return whether ``proof`` is a valid signature of this challenge and subject under the key ``public``."""
     return signatures.are_right(public, _message(subject, nonce), proof)
 
 

@@ -1,4 +1,4 @@
-"""Key pairs, and signatures that are verified once.
+"""Key pairs, and signature verification with cached results.
 
 Ed25519 (Bernstein et al., CHES 2011; RFC 8032) by libsodium, through PyNaCl. A signature is a pure function of key and
 message. The result of each verification is therefore cached for the whole simulation, and recent results across
@@ -22,7 +22,7 @@ _REMEMBERED = 1 << 14
 
 
 class KeyPair:
-    """Keys of a subject, made from 32 secret bytes. Raises ValueError for another number of bytes."""
+    """Ed25519 key pair derived from a 32-byte secret seed. Raises ValueError for any other seed length."""
 
     __slots__ = ("_secret", "public")
 
@@ -44,7 +44,7 @@ class KeyPair:
 
 @lru_cache(_REMEMBERED)
 def key_pair(seed: bytes) -> KeyPair:
-    """The key pair made from these bytes; the same object at each call."""
+    """Return the key pair derived from ``seed``; results are cached."""
     return KeyPair(seed)
 
 
@@ -59,7 +59,7 @@ def key_id(public: bytes) -> str:
 
 
 class Signatures:
-    """Verifies each signature once. There is one object per simulation."""
+    """Caches verification results, so that each signature is verified only once per simulation."""
 
     __slots__ = ("_known", "flaws", "verifications")
 
@@ -71,7 +71,7 @@ class Signatures:
         self.verifications = 0
 
     def made(self, key: KeyPair, message: bytes) -> bytes:
-        """Sign ``message`` with ``key``. The signature is known to be valid and needs no verification."""
+        """Sign ``message`` with ``key``, and cache the signature as valid to skip verifying it later."""
         signature = key.sign(message)
         self._known[_digest(key.public, message, signature)] = True
         return signature

@@ -1,4 +1,4 @@
-"""Revocation: raising a subject's epoch revokes all its earlier capabilities; a single one is revoked by its serial."""
+"""Revocation of capabilities: all of a subject's by raising its epoch, or a single one by serial number."""
 
 from __future__ import annotations
 

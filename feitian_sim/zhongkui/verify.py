@@ -1,9 +1,9 @@
 """Verification: whether a capability is valid and permits a request, with a reason for each rejection.
 
-From the root down, every link of the chain must be signed by the right key over all its fields, be valid at this time,
-belong to this cell, not be revoked, and permit no more than the link above. The verifier's clock may be wrong by
-``skew_ns`` in either direction: a capability is rejected only if it expired longer ago than that, or starts later than
-that. A capability that starts at 0 was issued long before the run, so it has started by every clock.
+Every link of the delegation chain must be signed by the right key over all its fields, be valid at this time, belong to
+this cluster, not be revoked, and permit no more than its parent. To tolerate clock error, the validity period is extended
+by ``skew_ns`` at both ends. A start time of 0 means that the capability was issued long before the run, so it is never
+rejected as not yet valid.
 """
 
 from __future__ import annotations

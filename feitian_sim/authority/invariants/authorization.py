@@ -148,9 +148,9 @@ class EachVerdictIsRecorded(Invariant):
 
 @dataclass(slots=True)
 class Key:
-    """A proposed key: the version that announces it, whether Nuwa has stored it, and its earliest expiry.
+    """A proposed signing key: the update version announcing it, whether Nuwa stored it, and its earliest expiry.
 
-    ``successor``: the key last proposed to replace it, and the expiry that this proposal sets.
+    ``successor``: the latest proposed replacement key, and the expiry time that the replacement sets for this key.
     """
 
     version: int = 0

@@ -66,7 +66,7 @@ def _expression(pattern: str) -> re.Pattern[str]:
 
 
 def _examples(pattern: str) -> list[str]:
-    """Sample resources that represent everything a pattern covers."""
+    """Return sample resource names that represent all the resources that a wildcard pattern matches."""
     names = [_ANY if name == "*" else name for name in pattern.split("/")]
     ends = ("", _ANY, "/".join(_ANY * 32)) if names[-1] == "**" else (names[-1],)
     return ["/".join((*names[:-1], end)) for end in ends]
@@ -98,7 +98,7 @@ class RightsModel:
             self._kept.setdefault(name, []).append(fact)
 
     def may_be_revoked(self, capability: str) -> bool:
-        """Whether a revocation of any link was ever proposed."""
+        """Whether a revocation was ever proposed for any link in the capability's delegation chain."""
         links = self.chain(capability)[0] if capability else ()
         return any(name in self._proposed for link in links for name in (link.serial, link.subject, "*"))
 
@@ -149,7 +149,7 @@ class RightsModel:
         return ""
 
     def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestJudged) -> str:
-        """Return the link revocation or key expiry that the machine has received; empty if there is none."""
+        """Return why a revocation or key expiry known to the machine voids the capability; empty if none does."""
         kept, received = self._kept, self.received.get(fact.machine, 0)
         for link in links:
             if link.serial in kept and kept[link.serial][0].version <= received:
@@ -193,7 +193,7 @@ def _request(now_ns: int, fact: kuafu_facts.RequestJudged) -> str:
 
 
 class PermissionsAreJustified(Invariant):
-    """ZG6: checks every allowed message, from attackers or not, whether freshly verified or cached."""
+    """ZG6: every allowed message has a valid capability, whoever sent it and even if the check was cached."""
 
     id = "ZG6"
     name = "zhongkui.no-false-allows"

@@ -1,4 +1,4 @@
-"""Configuration of ``key-rotation``, an operator who changes keys."""
+"""Configuration of the ``key-rotation`` load, in which an operator rotates the signing key."""
 
 from __future__ import annotations
 

@@ -51,5 +51,5 @@ def part_of(name: str) -> str:
 
 
 def _main(metric: Metric) -> str:
-    """Return the name of a metric's representative value: its mean if the metric has statistics."""
+    """Return the name of a metric's representative value: its mean if the metric is a distribution."""
     return f"{metric.id}.mean" if metric.statistics else metric.id

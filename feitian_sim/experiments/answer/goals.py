@@ -43,7 +43,7 @@ def goal_of(name: str, table: MetricTable) -> Goal:
 
 
 def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
-    """Expand metric names to value names, using the headline statistics where none is specified.
+    """Expand metric names to value names; a name without a statistic (such as ``.p99``) gets its headline statistics.
 
     Raises ValueError for an unknown name.
     """
@@ -57,10 +57,10 @@ def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
 def ranked(
     declared: Sequence[Metric], expected: Sequence[str], named: Iterable[str], differs: Callable[[str], bool]
 ) -> list[str]:
-    """Rank metric values for display: losses, then the ``expected`` values, then the other headlines.
+    """Rank metric values for display: losses, then the ``expected`` values, then the other headline metrics.
 
-    Subsystems are interleaved round-robin, each with its headlines in declaration order. Subsystems that occur in
-    ``named`` (metrics or scenario keys) get a head start. Values that do not differ between variants come last.
+    Subsystems are interleaved round-robin, each with its metrics in declaration order. Subsystems that occur in ``named``
+    (metrics or scenario keys) get a head start. Values that do not differ between variants come last.
     """
     focus = {part_of(name) for name in (*named, *expected)}
     headlines = [(name, metric) for metric in declared if metric.headline for name in main_values(metric)]
@@ -78,7 +78,7 @@ def ranked(
 
 
 def main_values(metric: Metric) -> list[str]:
-    """The names of the values that stand for a metric: its headline statistics, else its mean."""
+    """Return the names of a metric's representative values: its headline statistics, or else its mean."""
     if not metric.statistics:
         return [metric.id]
     statistics = metric.headline if isinstance(metric.headline, tuple) and metric.headline else ("mean",)

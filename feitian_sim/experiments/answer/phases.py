@@ -1,9 +1,9 @@
-"""Recovery phases: when a fault started, was detected, was being repaired, and was over. From facts alone.
+"""Derives recovery phases from a run's facts: when a fault started, was detected, was being repaired, and was over.
 
-``fault`` is a fault's start; ``detected`` the first time Pangu's master knew (a server declared dead, replicas counted
-lost, a wrong checksum found), or else Fuxi's; ``repairing`` the start of the first clone after that; ``restored`` the
-last repair or return after which no chunk misses a replica; ``master back`` the end of a master's recovery. Each fault
-starts a new sequence of phases. A run with many faults has no phases; its recovery times are in the summary.
+``fault`` is a fault's start. ``detected`` is when Pangu's master (or else Fuxi's) first noticed: a dead server, lost
+replicas or a wrong checksum. ``repairing`` is the start of the first replica copy after that. ``restored`` is when no
+chunk misses a replica any more. ``master back`` is the end of a master's recovery. Each fault starts a new sequence of
+phases. A run with many faults has no phases; its recovery times are in the summary.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _MOMENTARY = ("disk-fail",)
 
 @dataclass(frozen=True, slots=True)
 class Phase:
-    """One instant in a recovery."""
+    """A milestone in the recovery from a fault, such as its detection, and the time it was reached."""
 
     name: str
     time_s: float
@@ -61,7 +61,7 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
 
 
 def phases(run: Tables, duration_s: float) -> tuple[Phase, ...]:
-    """The phases of the run in order of time, restarting at each fault; empty with no or too many faults."""
+    """Return each fault's recovery milestones in time order; empty if the run has no faults or too many."""
     starts = sorted({window.start_s for window in fault_windows(run, duration_s)})
     if not 0 < len(starts) <= _STORY_FAULTS:
         return ()

@@ -19,7 +19,7 @@ from feitian_sim.runtime.load_requests import NOT_REQUESTS
 
 @dataclass(frozen=True, slots=True)
 class WindowStats:
-    """The requests of one load within a window. Latencies are None if no request succeeded or is still open."""
+    """Request statistics of one load in a time window. Latencies are None if all its requests failed."""
 
     #: Requests that succeeded, per second of the part of the window in which the load was active.
     rate_per_s: float
@@ -37,14 +37,14 @@ class WindowStats:
     lower_bounds: tuple[str, ...] = ()
 
     def latency(self, field: str) -> float | None:
-        """One of the latency fields, as an ``AtLeast`` if it is a lower bound."""
+        """Return the latency statistic ``field``, wrapped in ``AtLeast`` if it is only a lower bound."""
         value: float | None = getattr(self, field)
         return AtLeast(value) if value is not None and field in self.lower_bounds else value
 
 
 @dataclass(frozen=True, slots=True)
 class Requests:
-    """All requests of one load, in arrays of equal length. A request that is still open ends at infinity."""
+    """All requests of one load, as parallel arrays. An unfinished request has an infinite end time."""
 
     start_s: Floats
     end_s: Floats

@@ -57,7 +57,7 @@ def incident_sentence(trigger: Link) -> str:
 
 
 def timeline_rows(links: Sequence[Link]) -> list[Row]:
-    """Return a table row with ``TIMELINE_COLUMNS`` for each timeline entry after the trigger."""
+    """Return a ``TIMELINE_COLUMNS`` table row for each incident timeline entry after the triggering event."""
     return [
         (link.layer, link.what, format_seconds(link.start_s - links[0].start_s), _lasted(link), link.cause)
         for link in links[1:]

@@ -31,7 +31,7 @@ _MONITORING, _USERS = "Shennong", "users"
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """One span of the timeline. ``end_s`` is None if it had not ended when the run did."""
+    """One entry of the incident timeline. ``end_s`` is None if it was still in progress when the run ended."""
 
     layer: str
     what: str

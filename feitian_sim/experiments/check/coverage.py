@@ -1,11 +1,10 @@
 """Coverage of a check: how often its seeds exercised each fault, message type, error code and invariant.
 
-A check that finds nothing says nothing about what it never tried. So all that could have happened is listed, and what did
-not happen counts as zero:
+A passing check proves nothing about what it never tried, so every possible item is listed, even with a count of zero:
 
-- *faults*: the kinds that the profile can draw on this cluster. An injection without effect does not count.
-- *messages*: the classes of requests and notes that any port has served. A message counts when the guard has admitted it.
-- *refusals*: the errors of a call, the denial reasons of the guard, and the codes that the scenario's subsystems declare
+- *faults*: the kinds that the fault profile can generate on this cluster. An injection without effect does not count.
+- *messages*: the request and notification types that any port serves. A message counts once it passes authorization.
+- *refusals*: RPC errors, authorization denial reasons, and the error codes that the scenario's subsystems declare
   (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that
   have only a text count together, as ``kuafu.remote``.
 - *invariants*: those that apply to the scenario. Each evaluation counts.
@@ -36,7 +35,7 @@ _NO_CALL = "unavailable"
 
 
 class Tally:
-    """Counts the faults, messages and error codes of one run; ``fault_kinds`` are those that can be drawn."""
+    """Counts the faults, messages and error codes of one run. ``fault_kinds``: the kinds that can be injected."""
 
     def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
         configured = scenario.configured()
@@ -79,7 +78,7 @@ class Tally:
 
 @dataclass
 class Coverage:
-    """For each item, how often it was exercised (``times``) and in how many seeds (``seeds``)."""
+    """Per fault, message, error code and invariant: how often it was exercised, and in how many seeds."""
 
     times: Counter[Item] = field(default_factory=Counter)
     seeds: Counter[Item] = field(default_factory=Counter)
@@ -95,9 +94,9 @@ class Coverage:
         self.seeds.update(other.seeds)
 
     def names(self, group: Group) -> list[str]:
-        """The items of a group, in alphabetical order."""
+        """Return the sorted item names of one coverage category, such as faults or messages."""
         return sorted(name for of, name in self.times if of == group)
 
     def never(self, group: Group) -> list[str]:
-        """The items of a group that no seed exercised."""
+        """Return the items of one coverage category that no seed exercised."""
         return [name for name in self.names(group) if not self.times[group, name]]

@@ -1,4 +1,4 @@
-"""Writes a shrunk trial as a scenario file that fails again with the same invariant."""
+"""Writes a minimized failing trial as a scenario file that reproduces the same invariant violation."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Kept:
 
 
 def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path) -> Kept:
-    """Write the scenario and run it from the file. Raises EnvironmentFailure for a folder that cannot be written."""
+    """Save a minimized failure as a scenario file and replay it. Raises EnvironmentFailure if unwritable."""
     trial, finding = shrunk.trial, shrunk.finding
     name = f"{generator.loaded.scenario.name}-{finding.invariant.lower()}-seed-{first.seed}"
     claim = f"Does {finding.invariant} hold: {finding.claim}?"

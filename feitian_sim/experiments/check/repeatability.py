@@ -1,7 +1,7 @@
-"""Repeatability check of a seed: twice in this process, and in another process with another ``PYTHONHASHSEED``.
+"""Checks that a seed is deterministic: runs it twice in this process, and once with another ``PYTHONHASHSEED``.
 
-Each finds nondeterminism that the other cannot: state left behind by an earlier run shows only within one process, the
-iteration order of a set of texts only between two.
+Rerunning in the same process exposes state left behind by an earlier run. The second process exposes dependence on the
+iteration order of string sets.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def _elsewhere(generator: TrialGenerator, seed: int) -> str:
 
 
 def main() -> None:
-    """Entry point of the other process: print the digest of one seed."""
+    """Entry point of the determinism check's subprocess: print the digest of one seed."""
     path, profile, seed, *overrides = sys.argv[1:]
     generator = TrialGenerator(load(path, overrides), profile)
     sys.stdout.write(evaluate_trial(generator, generator.trial(int(seed))).digest)

@@ -1,13 +1,12 @@
-"""Shrinking of a failing trial: removes faults, operations, settings, servers and time that the failure does not need.
+"""Shrinks a failing trial: removes the faults, operations, settings, servers and time that the failure does not need.
 
-Delta debugging (Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", TSE 2002): halves, then
-quarters and so on are left out as long as exactly the same invariant is violated. First the drawn operations become a
-script, so that each can be left out by itself; whole clients are removed before single operations. Random losses,
-delays and copies of messages become a list of single messages, most of which turn out not to matter.
+It uses delta debugging (Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", TSE 2002): halves,
+then quarters and so on are removed as long as the same invariant is violated. First, random client operations become a
+fixed script, so that each can be removed; whole clients are removed before single operations. Random message losses,
+delays and duplicates become a list of individual message faults, most of which turn out not to matter.
 
-A fault that is needed under this seed may not be needed under another: it may only change elections or delays in a way
-that the other faults need. So when nothing else can be removed, leaving out each fault is also tried under some other
-seeds.
+A fault may be needed only under this seed, because it merely shifts elections or delays in a way that the other faults
+need. So when nothing else can be removed, removing each fault is also tried under some other seeds.
 """
 
 from __future__ import annotations
@@ -75,7 +74,7 @@ class Shrinker:
         self.best = Shrunk(trial, finding)
 
     def run(self) -> Shrunk:
-        """Shrink as far as the budget goes. An interruption leaves the best so far in :attr:`best`."""
+        """Shrink until done or out of runs. If interrupted, :attr:`best` holds the smallest failure so far."""
         wanted = () if self._invariant in (UNHANDLED, BOOKS) else (self._invariant,)
         self._try(replace(self.best.trial, invariants=wanted))
         if self.best.trial.ties:
@@ -92,7 +91,7 @@ class Shrinker:
         return self.best
 
     def _smaller(self) -> None:
-        """Remove parts until nothing more can be left out."""
+        """Remove faults, loads, operations and settings from the trial until none can be removed."""
         before = None
         while before != self._size() and self._left > 0:
             before = self._size()

@@ -26,9 +26,10 @@ _MARGIN = 3
 
 
 def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
-    """The check adjusted to the scenario's timeouts, and a note for the user (empty if it fits as written).
+    """Return the check adjusted to the scenario's timeouts, and a note for the user (empty if it fits as written).
 
-    ``converge`` grows if ``extend_converge`` is set. A run too short for that is checked for safety only.
+    The recovery deadline ``converge`` grows if ``extend_converge`` is set. A run too short for it is checked for safety
+    only.
     """
     times_ns = {key: attrgetter(key)(scenario) for key in _KEYS if getattr(scenario, key.partition(".")[0]) is not None}
     slow = {key: time_ns for key, time_ns in times_ns.items() if time_ns >= check.converge}

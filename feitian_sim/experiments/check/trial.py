@@ -121,7 +121,7 @@ class TrialGenerator:
 
     @cached_property
     def fault_kinds(self) -> tuple[str, ...]:
-        """The kinds of faults that this profile and budget can draw on this cluster, in alphabetical order."""
+        """The sorted fault kinds that the fault profile and fault budget can generate on this cluster."""
         if self.profile == "none":
             return ()
         kinds = kinds_of_faults(self.profile, self.targets, self.check.faults_until)
@@ -131,7 +131,7 @@ class TrialGenerator:
 
     @property
     def _trades(self) -> range:
-        """The range of how many servers may lose their disks in a trial, instead of just being down."""
+        """The possible numbers of servers that lose their disks in a trial, instead of just being down."""
         share = (
             self.check.budget.disk_loss_probability
             if self.targets.has_disks and self._down and self.profile != "none"
@@ -140,7 +140,7 @@ class TrialGenerator:
         return range(1 if share == 1 else 0, self._down + 1 if share else 1)
 
     def _budget(self, lost_instead: int) -> BudgetConfig:
-        """The budget of a seed in which ``lost_instead`` servers lose their disks instead of being down."""
+        """Return the fault budget with ``lost_instead`` servers losing their disks instead of being down."""
         budget = self.check.budget
         nuwa = self.loaded.scenario.nuwa
         if budget.servers_down is None and nuwa is not None and nuwa.commands:
@@ -150,10 +150,10 @@ class TrialGenerator:
         return budget.model_copy(update=traded) if lost_instead else budget
 
     def trial(self, seed: int) -> Trial:
-        """Draw the trial of this seed.
+        """Generate the random faults and settings for this seed.
 
-        A drawn fault that would be rejected in a scenario file is dropped, such as a three-way split of a group of two or
-        a disk fault on a machine without disks. All other draws stay the same.
+        A fault that would be invalid in a scenario file is dropped, such as a three-way partition of two servers or a
+        disk fault on a machine without disks. This does not affect the other random choices.
         """
 
         def stream(purpose: str) -> Stream:
@@ -280,9 +280,9 @@ class TrialGenerator:
 
 
 def _elected_roles(scenario: Scenario) -> Iterator[str]:
-    """Yield the roles whose leaders faults may target.
+    """Yield the roles whose leaders can be fault targets.
 
-    Platform roles come before service roles. The order matters, because the random draws depend on it.
+    Platform roles come before service roles. The order matters, because the random choices depend on it.
     """
     for subsystem in sorted(building_order(scenario.subsystems), key=lambda subsystem: subsystem.is_tenant_service):
         # The security service runs in every scenario, but has work only where capabilities are renewed.
@@ -307,15 +307,15 @@ def _duration_ns(duration: str) -> int:
 
 
 def _drift_ppm(scenario: Scenario) -> int:
-    """The greatest clock error that cannot break a lease of a replicated log, in parts per million."""
+    """Return the largest clock drift that cannot break a replicated log's lease, in parts per million."""
     parts = (scenario.nuwa, scenario.pangu)
     return min((part.log.drift_ppm for part in parts if part is not None), default=0)
 
 
 def _max_outside(scenario: Scenario) -> int | None:
-    """Return how many servers may stay faulty if the data is less redundant than the default budget assumes.
+    """Return how many servers may stay faulty, for data with less redundancy than the default fault budget assumes.
 
-    Otherwise return None, for no extra limit.
+    For all other data, return None (no extra limit).
     """
     tolerated = scenario.pangu.tolerated_losses if scenario.pangu is not None else None
     return tolerated if tolerated is not None and tolerated < BudgetConfig().replicas - 1 else None
@@ -346,7 +346,7 @@ def _plain(value: Any) -> Any:
 
 
 def _parsed(loaded: Loaded, key: str, value: Any) -> Any:
-    """The parsed value of a setting. Raises ScenarioError for a wrong one."""
+    """Parse ``value`` as the scenario setting ``key``. Raises ScenarioError if it is invalid."""
     found: Any = load(loaded.path, [f"{key}={value}"]).scenario
     for part in key.split("."):
         found = getattr(found, part)

@@ -1,9 +1,9 @@
 """Assesses one variant's durability by plain simulation and rare-event methods, and picks a result.
 
-The rare-event methods work on a placement table, which lists the disks of each piece of data. Repairs create new copysets
-(sets of disks that share data), so the initial table represents the first part of the horizon, and the table at the end
-of the first simulated run represents the rest. The first part is half of the horizon, or less if most groups are repaired
-early.
+The rare-event methods use a placement table, which lists the disk of each replica or erasure-coded fragment. Repairs
+create new copysets (sets of disks that share data), so two tables are used: the initial one for the first part of the
+assessed period, and the one at the end of the first simulated run for the rest. The first part is half of the period, or
+less if most chunks or stripes are repaired early.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ _REPLACE_AFTER = "faults.replace_after"
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The cross-checked result of each method, and the result chosen as the answer.
+    """The cross-checked data loss estimate of each method, and the one chosen as the answer.
 
     If no method gives an answer, ``none_reason`` suggests a remedy.
     """
@@ -119,7 +119,7 @@ class Assessment:
 
     @property
     def fill_ratio(self) -> float:
-        """Stored bytes over the raw capacity of the servers at the start."""
+        """Fraction of the servers' raw disk capacity that is used at the start."""
         layout = self.runs.layout
         return int(layout.used_bytes.sum()) / int(layout.view.capacity_bytes[layout.view.alive].sum())
 
@@ -147,7 +147,7 @@ class Assessment:
     def waits(self) -> Waits:
         """The repair times, as configured or as measured by simulation.
 
-        Raises ScenarioError if the horizon is too short.
+        Raises ScenarioError if the assessed period (the horizon) is too short compared with a repair.
         """
         assert self.scenario.pangu is not None
         scrub, sources = self.scenario.pangu.scrub, self.faults.sources
@@ -214,7 +214,7 @@ class Assessment:
 
     @cached_property
     def _blocked(self) -> BlockedRepair | None:
-        """The model of blocked repair; None where the scenario assumes that every repair finds a target."""
+        """Model of repairs that wait for a replacement server; None if the scenario assumes enough spares."""
         if self._assumes_spares:
             return None
         return BlockedRepair(self.table, self._spares, self.faults.sources, self.waits, self.horizon_s)
@@ -245,10 +245,10 @@ class Assessment:
         return Verdict(findings, answer, "" if answer else self._remedy(findings))
 
     def bottleneck(self, method: Method | None) -> Bottleneck | None:
-        """Return the bottleneck of the repairs behind a method's estimate, or None if there were no repairs.
+        """Return the repair bottleneck behind a method's estimate, or None if there were no repairs.
 
-        Call this after :meth:`verdict`. Plain simulation is based on the simulated runs; the other methods are based on
-        the probe simulations and the model of blocked repair.
+        Call this after :meth:`verdict`. For plain simulation it comes from the simulated runs. For the other methods it
+        comes from single-failure simulations and from the model of repairs that wait for a replacement server.
         """
         if method != "plain" and self._blocked_share > 0.5:
             return Bottleneck("replacement", round(self._blocked_share, 4), _REPLACE_AFTER)
@@ -263,7 +263,7 @@ class Assessment:
         return found
 
     def detection_notes(self, bottleneck: Bottleneck | None) -> list[str]:
-        """Return a note if the heartbeat timeout is most of the time at risk. Call after :meth:`verdict`."""
+        """Return a note if the heartbeat timeout dominates the time to restore data. Call after :meth:`verdict`."""
         if bottleneck is not None and bottleneck.key == _REPLACE_AFTER:
             # The waits below exclude the wait for a replacement.
             return []
@@ -324,7 +324,7 @@ class Assessment:
         return Finding(method, total, left_out=", ".join(filter(None, left_out)))
 
     def _shared_racks(self) -> str:
-        """Return a caveat if repairs after a rack loss must put two pieces on one rack; otherwise empty."""
+        """Return a caveat if a rack loss forces two replicas or fragments onto one rack; otherwise empty."""
         racks, width = self.runs.layout.view.rack, self.table.scheme.width
         count = len(np.unique(racks[self._spares.servers]))
         loses_racks = any(
@@ -375,7 +375,7 @@ class Assessment:
 
     @cached_property
     def _busy_ratio(self) -> float:
-        """The share of the time in which a repair runs; 0 where repair times are stated, as they are then fixed."""
+        """Fraction of the time in which a repair is running; 0 if repair times are configured, not simulated."""
         return self._busy_ratio_of(self.waits)
 
     def _busy_ratio_of(self, waits: Waits) -> float:
@@ -415,9 +415,9 @@ class Assessment:
             end_s, before = time_s + lasts_s, name
 
     def _closed_form(self) -> Amount | None:
-        """Return the expected number of lost groups from a Markov chain, or None if that model does not apply.
+        """Return a Markov chain's expected number of lost chunks or stripes, or None if that model does not apply.
 
-        The model needs exponential lifetimes and repair times, and interchangeable pieces.
+        The model needs exponential lifetimes and repair times, and interchangeable replicas or erasure-coded fragments.
         """
         repair, scheme, sources = self.config.repair, self.table.scheme, self.faults.sources
         if repair is None or not isinstance(repair.time, Exponential) or isinstance(scheme, LocalReconstruction):

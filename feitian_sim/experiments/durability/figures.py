@@ -81,7 +81,7 @@ FIGURES = (*OF_LOSSES, *OF_RUNS)
 
 
 def loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Amount]:
-    """The metrics of :data:`OF_LOSSES` by name. Where no loss is possible, nines and MTTDL are infinite."""
+    """Return the :data:`OF_LOSSES` metrics by name. If no loss is possible, nines and MTTDL are infinite."""
     years = horizon_s / YEAR_S
     lost = _capped(losses.size_bytes * (1 / years), data_bytes)
     inverse = falling(losses.incidents, lambda count: 1 / count)

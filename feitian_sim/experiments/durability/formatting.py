@@ -1,4 +1,4 @@
-"""Formats the document of a durability study for the terminal and for the page."""
+"""Formats the results of a durability study for the terminal and the HTML report."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def _short(value: float) -> str:
 
 
 def table_rows(document: Part) -> list[tuple[str, ...]]:
-    """A row for each metric, with a cell for each variant; then the method and its effective sample size."""
+    """Return the results table: a row per metric, method and effective sample size; a column per variant."""
     variants = document["variants"]
     rows = [
         (metric["words"], *(format_cell(metric, variant["figures"], variant["left_out"]) for variant in variants))
@@ -105,7 +105,7 @@ def _bottleneck_rows(variants: Sequence[Part]) -> list[tuple[str, ...]]:
 
 
 def format_samples(method: Part) -> str:
-    """The effective sample size of a method."""
+    """Format the effective sample size of an estimation method for the results table."""
     samples = method["effective_samples"]
     return f"{samples:,.0f}" if samples is not None else "-" if method["refused"] else "all counted"
 
@@ -142,10 +142,10 @@ def remarks(document: Part) -> list[str]:
 
 
 def answer_lines(document: Part) -> list[str]:
-    """Summarize in sentences which variants reach the target, the most durable, the cheapest, and disk fill.
+    """Summarize in sentences which variants reach the target, which is most durable, which is cheapest, and disk usage.
 
-    A variant is named as the only winner if its interval excludes a tie. Results that are rejected or are only bounds
-    never win.
+    A variant is named as the only winner if its confidence interval excludes a tie. Results that are rejected or are only
+    bounds never win.
     """
     variants = document["variants"]
     metrics = {metric["name"]: metric for metric in document["metrics"]}
@@ -195,7 +195,7 @@ def _winners(labels: Sequence[str], value: str) -> str:
 
 
 def format_target(document: Part) -> str:
-    """Which variants reach the target, the cheapest first; empty without a target."""
+    """Describe which variants reach the durability target, cheapest first; empty without a target."""
     target = document["target"]
     if target is None:
         return ""

@@ -1,4 +1,4 @@
-"""Finds what drives the time at risk in a durability study: repair limits or failure detection."""
+"""Finds why data stays under-replicated in a durability study: repair limits or failure detection."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from feitian_sim.pangu.repair_limits import LIMITS
 
 
 def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
-    """Return the repair limit that was binding for the largest mean share of the time.
+    """Return the limit that throttled repair for the largest fraction of the time, averaged over simulations.
 
-    ``durations_s`` has one row per simulation, with the time for which each of ``LIMITS`` was binding.
+    ``durations_s`` has one row per simulation, with the time for which each of ``LIMITS`` throttled repair.
     """
     shares = [np.array(row) / math.fsum(row) for row in durations_s if any(row)]
     if not shares:
@@ -26,10 +26,9 @@ def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
 
 
 def detection_note(sources: Sequence[Source], waits_s: Sequence[float], timeout_s: float) -> list[str]:
-    """Return a note if failure detection takes over half of the time for which lost pieces are missing.
+    """Return a note if failure detection takes over half of the time for which replicas or fragments are missing.
 
-    ``waits_s`` is the time from a failure to the repair of a piece, for each failure source. A failed disk is detected
-    immediately.
+    ``waits_s`` is the time from a failure to its repair, for each failure source. A failed disk is detected immediately.
     """
     detection_s = at_risk_s = 0.0
     for source, wait_s in zip(sources, waits_s, strict=True):

@@ -17,7 +17,7 @@ _TOGETHER_NS = 120 * SECOND
 
 
 def plain_losses(runs: Sequence[Outcome]) -> Losses:
-    """The mean losses of a run. The effective sample is the number of incidents, or less where their sizes differ."""
+    """Return the mean losses per run. Effective sample size: the incident count, less if their sizes differ."""
     incidents = np.array([incident for run in runs for incident in _incidents(run)], dtype=np.float64).reshape(-1, 2)
     hit = sum(bool(run.losses) for run in runs)
     chance = Amount(hit / len(runs), *wilson(hit, len(runs)), len(incidents))
@@ -26,7 +26,7 @@ def plain_losses(runs: Sequence[Outcome]) -> Losses:
 
 
 def _incidents(run: Outcome) -> list[list[int]]:
-    """Return the lost groups and bytes of each data loss incident, ignoring stripes that were already lost."""
+    """Return the number of chunks or stripes and the bytes newly lost in each data loss incident."""
     found: list[list[int]] = []
     last_ns = -math.inf
     for (time_ns, _, size_bytes), groups in zip(run.losses, run.lost_groups, strict=True):

@@ -1,4 +1,4 @@
-"""Single durability metrics for ``feitian validate``, each by the method that the validation names."""
+"""Computes individual durability metrics for ``feitian validate``, each by the method requested for it."""
 
 from __future__ import annotations
 
@@ -60,13 +60,13 @@ _OF_RUNS: Mapping[str, Callable[[Outcome], float]] = {
 
 
 class Estimator:
-    """Computes the estimates of successive variants. Placement is reused if the data is unchanged."""
+    """Computes durability estimates for successive variants, reusing the data placement if it is unchanged."""
 
     def __init__(self) -> None:
         self._last: Assessment | None = None
 
     def estimates(self, loaded: Loaded, wanted: Sequence[DurabilityEstimate]) -> list[Estimated]:
-        """The wanted estimates of a scenario, in their order."""
+        """Compute the ``wanted`` durability estimates for a scenario, in the given order."""
         last, self._last = self._last, None
         runs = None
         if last is not None and all(

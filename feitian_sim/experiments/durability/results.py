@@ -1,4 +1,4 @@
-"""The results of a study of durability, for Python: a table, the answer to the target, and the figures."""
+"""Python API for the results of a durability study: its table, the variants on target, and figures."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class DurabilityResults:
 
     @property
     def table(self) -> pd.DataFrame:
-        """The table of the command, as text: a row for each metric and a column for each variant."""
+        """The table that ``feitian durability`` prints, as text: a row per metric and a column per variant."""
         import pandas as pd
 
         columns = ["", *(variant["label"] for variant in self.document["variants"])]
@@ -49,7 +49,7 @@ class DurabilityResults:
 
     @property
     def remarks(self) -> list[str]:
-        """Rejections, bounds and notes that go with the table."""
+        """Remarks on the results table: failed variants, rejected estimates, estimates that are only bounds."""
         return remarks(self.document)
 
     def plot(self, name: str = "pareto") -> Any:

@@ -179,7 +179,7 @@ def _kept(value: float) -> float | None:
 
 
 def _reaches(figures: Mapping[str, Any], answer: Finding | None, target: float) -> str:
-    """Return whether the nines reach ``target``: "yes" or "no" if the whole interval agrees, or "uncertain"."""
+    """Compare the durability confidence interval with ``target`` nines: "yes", "no" or "uncertain"."""
     if answer is None:
         return "uncertain"
     low, high = (math.inf if end is None else end for end in figures["durability.nines"]["interval"])

@@ -1,4 +1,4 @@
-"""Counts the repairs of a run in the batched model of Pangu, without simulating it."""
+"""Estimates how many repairs a run needs in Pangu's batched (bulk repair) model, without simulating it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _CUTS = ("link-loss", "switch-loss")
 
 
 def batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
-    """Yield an estimate of the pieces copied after each fault and drain."""
+    """Yield the estimated number of replicas or erasure-coded fragments copied after each fault and drain."""
     sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
     for fault in scenario.faults:
         names, pieces = _affected(fault, scenario, where, sim)
@@ -41,7 +41,7 @@ def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
 
 
 def _affected(fault: Any, scenario: Scenario, where: Places, sim: Simulation) -> tuple[int, float]:
-    """Return the number of targets of a fault or an operation, and the number of pieces stored on them."""
+    """Return the number of targets of a fault or operation, and how many replicas or fragments they store."""
     target = getattr(fault, "target", None)
     target = target if isinstance(target, Target) else None
     names = select(target, candidates(target or Target(), fault.unit, where), sim.stream("estimate"))
@@ -67,7 +67,7 @@ def _times(fault: Any, duration_s: float) -> float:
 
 
 def _copied_ratio(fault: Any, scenario: Scenario) -> float:
-    """The fraction of failures that last long enough for the target's pieces to be copied."""
+    """Return the fraction of a fault's occurrences that last long enough to trigger re-replication."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
     duration = getattr(fault, "duration", None)
     if not fault.loses_replicas and fault.kind not in _CUTS:

@@ -1,6 +1,6 @@
 """Rough estimate of the CPU time and memory of a run.
 
-A pilot run (:mod:`.pilot`) simulates the beginning for a few seconds, and its rate is extrapolated over simulated time.
+A pilot run (:mod:`.pilot`) simulates the start for a few seconds, and its rate is extrapolated over simulated time.
 Repairs come in bursts that the pilot run may not reach, so they are counted from the scenario (:mod:`.repairs`) and added
 at a fixed cost each. There is no error bound: other work that starts after the pilot run is missed, and work that ends
 early is overestimated.
@@ -34,7 +34,7 @@ _PER_SECOND_BYTES = 2 << 20
 
 @dataclass(frozen=True, slots=True)
 class Estimated:
-    """The size of one run, and the processor time and memory of all runs."""
+    """Cost estimate of a scenario: the size of one run, and the CPU time and memory of all runs."""
 
     machines: int
     chunks: int
@@ -83,7 +83,7 @@ def _repairs(loaded: Loaded) -> list[Repairs]:
 
 
 def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tuple[float, float]:
-    """Return the CPU seconds of a whole run at the pilot run's rate, and the number of repairs that they include."""
+    """Extrapolate the pilot run to a whole run; return its CPU seconds and how many repairs they cover."""
     reached_s, spent_s = pilot.samples[-1]
     if pilot.is_whole:
         return spent_s, sum(burst.replicas for burst in repairs)

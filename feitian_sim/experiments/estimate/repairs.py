@@ -31,13 +31,13 @@ class Repairs(NamedTuple):
 
 
 def piece_count(scenario: Scenario) -> int:
-    """The number of replicas or erasure-coded pieces in the dataset."""
+    """Return the number of replicas or erasure-coded fragments in the dataset."""
     pangu = scenario.pangu
     return pangu.scheme.groups_for(chunk_count(pangu)) * pangu.scheme.width if pangu else 0
 
 
 def foreseen_repairs(loaded: Loaded) -> list[Repairs]:
-    """The repairs after each fault in the explicit model, assuming that all repair slots are busy."""
+    """Estimate the repairs after each fault in the non-batched model, assuming repair runs at full capacity."""
     scenario = loaded.scenario
     replicas = piece_count(scenario)
     if scenario.pangu is None or scenario.pangu.dataset is None or not replicas or not scenario.faults:

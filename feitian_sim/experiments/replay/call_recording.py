@@ -1,6 +1,6 @@
-"""Call recording: replays a finished run, and records its calls and the incarnations of its daemons.
+"""Replays a finished run to record its RPCs and the lifetimes of its daemon processes.
 
-Runs repeat exactly. So ordinary runs keep no calls, and pay nothing for them.
+Runs are deterministic, so ordinary runs need not store RPCs and have no recording overhead.
 """
 
 from __future__ import annotations
@@ -99,7 +99,7 @@ class CallRecording:
 
 @replaying()
 def record_calls(results: Results, run: Made, recording: CallRecording, listener: Listener | None = None) -> None:
-    """Repeat a run into ``recording``. Raises EnvironmentFailure for a run that cannot be repeated."""
+    """Replay a run and record its RPCs in ``recording``. Raises EnvironmentFailure if the replay differs."""
     loaded = loaded_again(results, run.overrides)
     reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
     done = run_once(loaded, run.number, reporter, 0, subscribe=recording.subscribe)

@@ -1,4 +1,4 @@
-"""Formats a causal chain as lines, showing long steps individually and summarizing runs of short steps."""
+"""Formats a causal chain as lines, showing long steps individually and summarizing consecutive short ones."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ _MAX_NAMES = 3
 
 @dataclass(frozen=True, slots=True)
 class Hop:
-    """One step with the time since its cause, and the facts emitted in it, as text."""
+    """One step of a causal chain, with the time since its cause and the text of the facts it emitted."""
 
     step: Step
     took_ns: int
@@ -53,7 +53,7 @@ class Line:
 
     @property
     def words(self) -> tuple[str, ...]:
-        """The step and its facts."""
+        """The step's description, followed by the text of the facts that it emitted."""
         return (self.what, *self.facts)
 
     def document(self) -> dict[str, Any]:
@@ -84,12 +84,12 @@ def hops_of(steps: Sequence[Step], facts: Callable[[int], tuple[str, ...]]) -> l
 
 
 def all_lines(hops: Sequence[Hop]) -> list[Line]:
-    """Every hop as a line."""
+    """Format a causal chain with one line per step, collapsing nothing."""
     return [_line(hop) for hop in hops]
 
 
 def folded_lines(hops: Sequence[Hop]) -> list[Line]:
-    """Format a causal chain as lines, collapsing runs of short steps into summary lines."""
+    """Format a causal chain as lines, collapsing consecutive short steps into summary lines."""
     whole_ns = hops[0].step.time_ns - hops[-1].step.time_ns
     longest = sorted((hop.took_ns for hop in hops), reverse=True)
     enough_ns = max(1, int(whole_ns * _SHARE), *longest[_MAX_LINES : _MAX_LINES + 1])
@@ -118,7 +118,7 @@ def _without_repetition(lines: Sequence[Line]) -> Iterator[Line]:
 
 
 def _counted(hops: Sequence[Hop]) -> list[Line]:
-    """Summarize a run of short hops in one line, or in no line if it has no messages or transfers."""
+    """Summarize consecutive short steps in one line, or in none if they have no messages or transfers."""
     names = Counter(hop.step.label[1] for hop in hops if hop.step.label[0] == MESSAGE)
     moved = sum(hop.step.label[0] == TRANSFER for hop in hops)
     count = names.total() + moved

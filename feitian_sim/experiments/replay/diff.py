@@ -1,8 +1,8 @@
 """``feitian diff``: finds the first event that differs between two stored runs of a scenario.
 
-Where both runs have stored all event lines, these are compared, whatever code made them. Otherwise a run is replayed from
-its folder with the current code, and the lines are kept in the window where the checkpoints differ. A replay that does
-not match the stored checkpoints (the code has changed) is rejected, because its lines would describe a third run.
+If both runs stored their full event traces, these are compared, whatever code made them. Otherwise a run is replayed from
+its folder with the current code, recording the events in the range where the checkpoint hashes start to differ. A replay
+that does not match the stored checkpoints (the code has changed) is rejected, because it would describe a third run.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _REPORTED = (
 
 @dataclass(frozen=True, slots=True)
 class Diff:
-    """Result: the first run that differs, the event, and the first fact that differs."""
+    """Result of comparing two results folders: the first run, event and fact that differ."""
 
     name: str
     directories: tuple[Path, Path]
@@ -123,7 +123,7 @@ def _repeat(results: Results, number: int, recorder: EventRecorder, listener: Li
 
 
 def _configuration(side: Results) -> tuple[list[str], Any]:
-    """The configuration without seed and number of runs: the scenario, and the hashes of the files that it names."""
+    """Return the scenario's lines without seed and run count, and the hashes of its input files."""
     lines = (side.directory / "scenario.resolved.yaml").read_text(encoding="utf-8").splitlines()
     return [line for line in lines if not line.startswith(("seed:", "runs:"))], side.manifest.get("inputs")
 

@@ -52,7 +52,7 @@ class Divergence:
         return self.first.compared == self.second.compared
 
     def document(self) -> dict[str, Any]:
-        """Return both facts as a JSON-serializable dict."""
+        """Return the first differing events and the last common event as a JSON-serializable dict."""
         return {
             "number": self.number,
             "same_event": self.same_event,
@@ -64,9 +64,9 @@ class Divergence:
 
 @dataclass(frozen=True, slots=True)
 class FactDivergence:
-    """The first canonical fact that differs between two runs, as each run emitted it.
+    """The first canonical (digest-relevant) fact that differs between two runs, as each run emitted it.
 
-    A side is None if that run has no further fact at that instant, or no more facts at all.
+    A side is None if that run has no further fact at that timestamp, or no more facts at all.
     """
 
     first: FactLine | None
@@ -78,14 +78,14 @@ class FactDivergence:
 
 
 def event_document(event: EventLine | None) -> dict[str, Any] | None:
-    """An event for JSON."""
+    """Convert an event to a JSON-serializable dict."""
     if event is None:
         return None
     return {"number": event.number, "time_ns": event.time_ns, **event.name._asdict()}
 
 
 def fact_document(fact: FactLine | None) -> dict[str, Any] | None:
-    """A fact for JSON."""
+    """Convert a fact to a JSON-serializable dict."""
     if fact is None:
         return None
     kind, *values = fact.line.split(_SEPARATOR)
@@ -93,7 +93,7 @@ def fact_document(fact: FactLine | None) -> dict[str, Any] | None:
 
 
 def window_of(first: Sequence[Checkpoint], second: Sequence[Checkpoint]) -> Window | None:
-    """The window in which two traces start to differ, by their checkpoints; None when they are equal."""
+    """Use checkpoint hashes to find the event range where two traces diverge; None if they are equal."""
     if first[-1].chain == second[-1].chain and first[-1].number == second[-1].number:
         return None
     chains = {checkpoint.number: checkpoint.chain for checkpoint in second}
@@ -141,7 +141,7 @@ def _by_event(facts: Iterable[FactLine], window: Window) -> dict[int, list[str]]
 
 
 def first_fact(first: Iterable[FactLine], second: Iterable[FactLine]) -> FactDivergence | None:
-    """The first canonical fact that differs; None when all are equal."""
+    """Return the first digest-relevant fact that differs between two runs; None if all are equal."""
     for instant, other in zip_longest(_instants(first), _instants(second)):
         if instant is None or other is None:
             return FactDivergence(instant[0] if instant else None, other[0] if other else None)

@@ -1,4 +1,4 @@
-"""Lists the runs of a results folder and loads them for exact replay, which recovers unstored details."""
+"""Lists the runs of a results folder and loads them for replay, to recover details that were not stored."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> lis
 
 
 def check_repeated(results: Results, run: Made, digest: str) -> None:
-    """Raise EnvironmentFailure if the repetition of a run has another digest."""
+    """Raise EnvironmentFailure if a replay's ``digest`` differs from that of the stored run."""
     if digest != run.digest:
         raise EnvironmentFailure(
             f"{results.directory} cannot be repeated: its digest was {run.digest}, now it is {digest}; the "

@@ -1,4 +1,4 @@
-"""``feitian verify``: repeats the runs of a results folder and compares digests, metrics and answers."""
+"""``feitian verify``: replays the runs of a results folder; compares digests, metrics and query results."""
 
 from __future__ import annotations
 
@@ -52,9 +52,9 @@ class Verification:
 
 @replaying()
 def verify(directory: str | Path, listener: Listener | None = None) -> Verification:
-    """Repeat all finished runs of a results folder in this process.
+    """Replay all finished runs of a results folder in this process, and compare them with the stored results.
 
-    Raises ScenarioProblems if its scenario names code or outside files, unless the level is ``Trust.ALL``.
+    Raises ScenarioProblems if its scenario names code or outside files, unless the trust level is ``Trust.ALL``.
     """
     results = Results(directory)
     manifest = results.manifest

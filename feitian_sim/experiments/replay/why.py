@@ -1,6 +1,6 @@
-"""``feitian why``: the chain of causes of what happened in a finished run, back to its root.
+"""``feitian why``: traces an event in a finished run back to its root cause.
 
-Runs repeat exactly. So the run is repeated with its causes recorded, and ordinary runs pay nothing for them.
+Runs are deterministic, so causes are recorded in a replay, and ordinary runs have no recording overhead.
 """
 
 from __future__ import annotations

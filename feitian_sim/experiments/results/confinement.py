@@ -55,7 +55,7 @@ def confined(root: Path, *names: str) -> Path:
 
 
 def child(root: Path, name: str) -> Path:
-    """The same as :func:`confined`, for a name that must be directly in ``root``."""
+    """Like :func:`confined`, but ``name`` must be a direct child of ``root``."""
     if "/" in name:
         raise EnvironmentFailure(f"{name!r} is not a plain name of a file or folder in {root}: it must have no '/'")
     return confined(root, name)

@@ -13,9 +13,9 @@ _DRAWN = ("figures", "report.html")
 
 
 def keep_drawings(folder: Building, summary: dict[str, Any]) -> None:
-    """Keep the figures and the page if they were drawn from this summary, including its digest; otherwise remove them.
+    """Keep existing figures and the HTML report if they were made from an identical summary; otherwise remove them.
 
-    Called before the summary is written: a sweep that is resumed has its earlier summary in the same folder.
+    Call this before writing the summary: a resumed sweep has its earlier summary in the same folder.
     """
     for before in (folder.path, folder.final):
         if _summary_of(before) == json.loads(json.dumps(summary)):

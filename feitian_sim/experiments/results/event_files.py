@@ -23,7 +23,7 @@ CHECKPOINTS, FACTS, LINES = "events.parquet", "event-facts.parquet", "event-line
 
 
 def recorder_for(what: str) -> EventRecorder | None:
-    """Return the event recorder for a mode: "" (None), ``checkpoints``, or ``lines`` (every event too)."""
+    """Return an event recorder for a mode: "" (none), ``checkpoints``, or ``lines`` (also every event)."""
     assert what in ("", "checkpoints", "lines"), what
     return EventRecorder(end=None if what == "lines" else 0) if what else None
 
@@ -87,12 +87,12 @@ class StoredEvents:
 
     @property
     def has_lines(self) -> bool:
-        """Whether all event lines are stored."""
+        """Whether the trace stores every event, not only checkpoints."""
         return (self.folder / LINES).is_file()
 
     @cached_property
     def checkpoints(self) -> tuple[Checkpoint, ...]:
-        """The checkpoints in order; the last one closes the trace."""
+        """The trace's hash checkpoints in order; the last one marks the end of the run."""
         columns = _columns(self.folder / CHECKPOINTS)
         return tuple(
             Checkpoint(*row) for row in zip(columns["number"], columns["time_ns"], columns["chain"], strict=True)
@@ -100,12 +100,12 @@ class StoredEvents:
 
     @cached_property
     def facts(self) -> tuple[FactLine, ...]:
-        """Every canonical fact in the order in which they were emitted."""
+        """All canonical facts (those included in the digest), in the order in which they were emitted."""
         columns = _columns(self.folder / FACTS)
         return tuple(FactLine(*row) for row in zip(columns["number"], columns["time_ns"], columns["line"], strict=True))
 
     def lines(self, first: int, end: int) -> Sequence[EventLine]:
-        """The stored lines of events ``first`` to ``end`` (exclusive)."""
+        """Return the stored events numbered from ``first`` up to ``end`` (exclusive)."""
         import pyarrow.parquet as pq
 
         wanted = [("number", ">=", first), ("number", "<", end)]

@@ -36,14 +36,14 @@ class LoadRequests(NamedTuple):
 
 
 class FactLookup:
-    """Looks up facts in one run's folder. Methods raise ScenarioError if nothing matches."""
+    """Finds facts in one run's folder. Methods raise ScenarioError if nothing matches."""
 
     def __init__(self, run_folder: Path) -> None:
         self._folder = run_folder / "facts"
         self._read: dict[str, dict[str, Column]] = {}
 
     def fact(self, name: str) -> RecordedFact:
-        """The fact called ``kind:row``."""
+        """Find a fact by its name, which has the form ``kind:row``."""
         kind, _, row = name.partition(":")
         if kind not in self._kinds:
             raise ScenarioError(f"no fact of kind {kind!r} happened{suggestion(kind, list(self._kinds))}")
@@ -53,7 +53,7 @@ class FactLookup:
         return RecordedFact(kind, int(row))
 
     def request(self, name: str) -> RecordedFact:
-        """The request called ``load:row``, or ``row`` where only one load has requests."""
+        """Find a request by its name: ``load:row``, or just ``row`` if that is unambiguous."""
         load, _, row = name.rpartition(":")
         loads = self.requests()
         named = [entry for entry in loads if entry.load == load] if load else loads
@@ -80,7 +80,7 @@ class FactLookup:
         return found
 
     def examples(self) -> list[tuple[str, str]]:
-        """Example queries: the slowest and the first failed request of each load, and the longest job."""
+        """Suggest ``feitian why`` options: each load's slowest and first failed request, and the longest job."""
         found = []
         for load, kind, rows in self.requests():
             columns = self._columns(kind)

@@ -14,7 +14,7 @@ from feitian_sim.kernel import EnvironmentFailure
 
 
 class FolderLock:
-    """The lock, held from :meth:`acquire` to :meth:`release`; its file is removed afterwards."""
+    """File lock on a results folder, held from :meth:`acquire` until :meth:`release` removes its file."""
 
     def __init__(self, path: Path) -> None:
         self._path = path

@@ -73,7 +73,7 @@ class Results:
 
     @property
     def digest(self) -> str:
-        """Digest of the canonical facts, of all runs in order."""
+        """Combined digest of the canonical facts of all runs, in run order."""
         return str(self.manifest.get("digest", ""))
 
     @property
@@ -121,7 +121,7 @@ class Results:
         return tuple(sorted({path.stem for folder in self.run_folders for path in folder.glob("facts/*.parquet")}))
 
     def table(self, kind: str) -> pd.DataFrame:
-        """All facts of one kind, run after run. Raises KeyError for a kind that no run has."""
+        """Return one DataFrame with all runs' facts of one kind. Raises KeyError if no run has that kind."""
         import pandas as pd
 
         self._kept.check_folder()
@@ -137,7 +137,7 @@ class Results:
         return pd.concat(frames, ignore_index=True)
 
     def tables(self, run: int = 0) -> Tables:
-        """The facts of one run in the form that metrics use."""
+        """Return one run's facts as ``Tables``, the input format of metric functions."""
         folder = self.run_folders[run]
         self._kept.check_folder()
         about = _json(folder / "summary.json")

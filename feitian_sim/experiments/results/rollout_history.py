@@ -114,7 +114,7 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
 
 
 def open_gate(tables: Tables) -> OpenGate | None:
-    """The gate at which the run ended, if one waits for the operator."""
+    """Return the rollout gate that was waiting for operator approval when the run ended, or None."""
     waits = fact_rows(tables, "dayu.gate_waits")
     if not waits:
         return None
@@ -128,7 +128,7 @@ def open_gate(tables: Tables) -> OpenGate | None:
 
 
 def gates_evaluated(tables: Tables) -> int:
-    """Number of gates that were evaluated."""
+    """Return the number of rollout health gates that were evaluated."""
     return len({(row["rollout"], row["place"]) for row in fact_rows(tables, "dayu.gate_judged")})
 
 
@@ -160,7 +160,7 @@ def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, 
 
 
 class _Machines:
-    """Versions on the machines of a run over time, and when the machines were offline."""
+    """Tracks the versions installed on each machine over time, and when each machine was offline."""
 
     def __init__(self, tables: Tables) -> None:
         # By role, packages included.

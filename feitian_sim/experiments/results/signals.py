@@ -1,8 +1,7 @@
 """Signal handling: Ctrl-C and SIGTERM end a run at once, except while a folder is moved into place.
 
-Both are raised as KeyboardInterrupt, which no handler in this package swallows; :class:`Terminated` is the one for
-SIGTERM. A process of a model may still swallow an exception, so the signal is also remembered and checked between
-events.
+Both are raised as KeyboardInterrupt (SIGTERM as its subclass :class:`Terminated`), which no handler in this package
+swallows. A simulated process may still swallow an exception, so the signal is also remembered and checked between events.
 """
 
 from __future__ import annotations

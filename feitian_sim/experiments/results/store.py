@@ -77,7 +77,7 @@ class Building:
         return self.interrupted
 
     def abandon(self, *, keeping: bool = False) -> None:
-        """Remove the hidden folder, or with ``keeping`` only if it has no finished run."""
+        """Remove the hidden working folder, unless ``keeping`` is set and it contains a finished run."""
         if not (keeping and any(self.path.rglob("DONE"))):
             remove(self._root, self.path.name)
 

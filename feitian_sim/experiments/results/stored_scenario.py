@@ -31,10 +31,10 @@ def input_dirs(folder: Path, recorded: Sequence[Path]) -> tuple[Path, ...]:
 def load_stored(
     path: Path, points: Iterable[Sequence[str]], seed: int | None, recorded: Sequence[Path], inputs: Iterable[str]
 ) -> list[Loaded]:
-    """Load the scenario at ``path`` in a results folder once for the settings of each point.
+    """Load the scenario stored at ``path`` in a results folder, once for each list of overrides in ``points``.
 
-    ``recorded`` and ``inputs`` are the data folders and the input files that the folder says the original run had.
-    Raises ScenarioProblems with the problems of all points, including everything that needs ``--trust``.
+    ``recorded`` and ``inputs`` are the original run's data folders and input files, as claimed by the folder. Raises
+    ScenarioProblems with the problems of all points, including everything that needs ``--trust``.
     """
     folders = input_dirs(path.parent, recorded)
     problems = list(_only_in_recorded(path, data_dirs(folders), recorded, inputs))

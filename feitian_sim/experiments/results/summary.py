@@ -72,7 +72,7 @@ class Summary:
 
 
 def evaluated(expectations: Sequence[Expectation], records: Sequence[RunRecord]) -> tuple[Verdict, ...]:
-    """Evaluate each expectation on every run."""
+    """Evaluate each of the scenario's expectations on every run."""
     return tuple(_verdict(expectation, records) for expectation in expectations)
 
 
@@ -117,12 +117,12 @@ def definitions_of(metrics: Sequence[Metric]) -> dict[str, str]:
 
 
 def estimates(records: Sequence[RunRecord], units: Mapping[str, str]) -> tuple[Estimate, ...]:
-    """Every metric over the runs."""
+    """Return each metric's mean and confidence interval over the runs."""
     return tuple(over_runs([record.metrics for record in records], units))
 
 
 def metric_row(estimate: Estimate) -> dict[str, Any]:
-    """Metric as an entry of a JSON document."""
+    """Convert a metric's estimate to a JSON-serializable dict."""
     low_high = None if estimate.interval is None else [plain(bound) for bound in estimate.interval]
     return {
         "name": estimate.name,
@@ -142,7 +142,7 @@ def measured(row: Mapping[str, Any]) -> float | None:
 
 
 def expectation_row(verdict: Verdict) -> dict[str, Any]:
-    """Expectation as an entry of a JSON document."""
+    """Convert an expectation's verdict to a JSON-serializable dict."""
     return {
         "text": verdict.text,
         "metric": verdict.metric,

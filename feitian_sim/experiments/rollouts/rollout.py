@@ -74,7 +74,7 @@ class Kept(BaseModel):
 
     @property
     def is_steered(self) -> bool:
-        """Whether a fresh run would lose state: operator answers, operator commands or an open gate."""
+        """Whether a fresh run would lose state: operator answers, operator commands or a pending approval."""
         return bool(self.answers or self.orders or self.gate)
 
     @property
@@ -132,11 +132,11 @@ def apply(
     request: bool,
     seen: str | None = None,
 ) -> Steered:
-    """Run the scenario with its rollouts; with ``request``, stop at the first gate without an answer.
+    """Run the scenario with its rollouts; with ``request``, stop at the first approval gate without an answer.
 
-    ``answers`` are appended to the answers saved in the folder. Nothing is simulated if a gate is open and there is no
-    new answer. ``seen`` is the digest of the run that the operator was looking at; the answers are rejected if the
-    rollout has advanced since.
+    ``answers`` are appended to the answers saved in the folder. Nothing is simulated if a gate is waiting and there is no
+    new answer. ``seen`` is the digest of the run that the operator was shown; the answers are rejected if the rollout has
+    advanced since.
     """
     loaded = source.load()
     folder = _folder(source, loaded)
@@ -167,7 +167,7 @@ def taken_up(source: Source, render: Render | None, listener: Listener | None) -
 
 
 def offered_answers(kept: Kept) -> dict[Answer, str]:
-    """Map each answer that applies now to the reason it would be rejected, or to "" if it is allowed."""
+    """Return the operator's current choices, each mapped to why it is blocked, or to "" if it is allowed."""
     last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
     if last is None:
         return {}
@@ -195,7 +195,7 @@ def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
 
 
 def roll_back(source: Source, render: Render | None, listener: Listener | None) -> Steered:
-    """Answer the open gate with a rollback, or request one after the end of the run."""
+    """Roll back at the pending approval gate; if there is none, extend the run with a rollback command."""
     folder, kept = (found := kept_at(source)).folder, found.kept
     if source.file.is_dir():
         raise EnvironmentFailure(f"{source.file} is a folder: name the scenario's file, which is run again")
@@ -225,7 +225,7 @@ def _started(loaded: Loaded, request: bool) -> Kept:
 
 
 def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listener: Listener | None) -> Steered:
-    """Replay the run with all answers and commands of the operator, and store where it ends."""
+    """Replay the run with all the operator's answers and commands, and save the resulting rollout state."""
     reported = [*kept.orders]
     if kept.ask:
         reported += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
@@ -258,7 +258,7 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
 
 
 def _with_answers(kept: Kept, answers: Sequence[Answer]) -> Kept:
-    """Add answers. Raises EnvironmentFailure for a rollback of a version that cannot be rolled back."""
+    """Append operator answers. Raises EnvironmentFailure for a rollback of an irreversible release."""
     if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_rollback(kept, kept.rollouts[-1])):
         raise EnvironmentFailure(f"{reason}: answer go, pause or stop")
     return kept.model_copy(update={"answers": (*kept.answers, *answers)})
@@ -276,7 +276,7 @@ def _no_rollback(kept: Kept, rollout: RolloutHistory) -> str:
 
 
 def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
-    """Add a command at the end of the run, and extend the run by the time that the command should take."""
+    """Schedule an operator command at the run's end, and extend the run by its expected duration."""
     last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
     loaded = source.load(kept.orders)
     scenario = loaded.scenario

@@ -1,8 +1,8 @@
 """Executors of a study's tasks: this process, local processes, or Dask workers. All give the same result files.
 
-Locally each job has a process of its own under ``concurrent.futures``. So when a process is killed, its run is known,
-and only that run is started again. A run whose process is killed twice is given up. Dask's workers, on this machine or
-any other that sees the results folder, are used through the same Executor interface.
+Locally, each parallel job has its own ``concurrent.futures`` process, so a killed process identifies the one run to
+restart. A run whose process is killed twice is given up. Dask workers are used through the same Executor interface; they
+can be on any machine that can access the results folder.
 """
 
 from __future__ import annotations
@@ -170,7 +170,7 @@ class _Worker(ForkServerProcess):
 
 
 class _Context(ForkServerContext):
-    """Forks workers from a server without threads: a direct fork of this process, which has threads, might deadlock."""
+    """Starts workers from a single-threaded fork server: forking this multithreaded process might deadlock."""
 
     Process = _Worker
 
@@ -226,7 +226,7 @@ def _result(future: Future[Outcome]) -> Outcome:
 def _of_same_code(future: Future[Outcome]) -> Outcome:
     """Return a Dask task's outcome.
 
-    Raises EnvironmentFailure if the worker lacks this package or has a different version.
+    Raises EnvironmentFailure if the worker does not have this package or has a different version.
     """
     try:
         return future.result()

@@ -1,8 +1,8 @@
-"""``feitian run``: runs one scenario in this process and writes one results folder. Runs are substreams of one seed.
+"""``feitian run``: runs one scenario in this process and writes one results folder.
 
-Each finished run is written at once, its ``DONE`` file last. When all runs are finished, the summary, the figures and
-the manifest follow, and the complete folder moves into place. An interruption keeps the finished runs in a separate
-folder, marked as interrupted.
+Runs use random substreams of one seed. Each finished run is written at once, its ``DONE`` file last. After the last run,
+the summary, the figures and the manifest are written, and the complete folder moves into place. An interruption keeps the
+finished runs in a separate folder, marked as interrupted.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ class Experiment:
 
     @property
     def events(self) -> int:
-        """Events of all runs."""
+        """Total number of simulation events in all runs."""
         return sum(record.events for record in self.records)
 
 

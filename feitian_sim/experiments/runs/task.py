@@ -1,4 +1,4 @@
-"""Task: one run of a study, which any process can execute; its results are files.
+"""Task: one run of a sweep or comparison, which any process can execute; its results are files.
 
 A process needs only the task and the files that it names. So a worker in another process or on another machine does the
 same as the parent would. The result of a run is read back from its folder.
@@ -25,9 +25,9 @@ Outcome = RunRecord | str
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """Run number ``run`` of a scenario at one point of a study; ``folder`` is the folder of that point.
+    """One simulation run (number ``run``) for one parameter combination of a sweep, stored under ``folder``.
 
-    ``run_hash`` is the hash of the scenario as the parent read it; the run fails if a file has changed since.
+    ``run_hash`` is the hash of the scenario as the parent process read it; the run fails if a file has changed since.
     """
 
     path: Path
@@ -63,7 +63,7 @@ def tried(task: Task) -> Outcome:
 
 
 def tried_by(code: str, task: Task) -> Outcome:
-    """As :func:`tried`, in a worker that another program started. Raises EnvironmentFailure if its code differs."""
+    """Run a task on a Dask worker. Raises EnvironmentFailure if the worker's source hash is not ``code``."""
     if source_hash() != code:
         raise EnvironmentFailure(other_code(f"it runs {Path(__file__).parents[1]}"))
     return tried(task)
@@ -81,7 +81,7 @@ def other_code(found: str) -> str:
 def _loaded(
     path: Path, overrides: tuple[str, ...], seed: int | None, runs: int | None, data: tuple[Path, ...], run_hash: str
 ) -> Loaded:
-    """The scenario, read once for all the runs of a point in one process; ``run_hash`` identifies its contents."""
+    """Load a scenario, cached per process. Raises ValueError if its contents do not match ``run_hash``."""
     loaded = load(path, overrides, seed, runs, data)
     if loaded.run_hash != run_hash:
         raise ValueError(f"{path}, or a file that it names, is missing or has changed since the study began")

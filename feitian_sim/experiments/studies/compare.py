@@ -1,7 +1,7 @@
-"""Comparison of variants of one scenario with a baseline under the same random draws, or of two results.
+"""Compares scenario variants with a baseline on the same random numbers, or compares stored results.
 
-A comparison is a study like a sweep. With a wanted precision, runs are added until the interval of the chosen metric is
-narrow enough for every variant; finished runs are kept.
+A comparison is executed like a sweep. With a target precision, runs are added until the chosen metric's confidence
+interval is narrow enough for every variant; finished runs are kept.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ RUNS = 5
 
 @dataclass(frozen=True, slots=True)
 class Precision:
-    """A target precision: runs are added until the interval of ``metric`` is within ``ratio`` of the mean.
+    """Target precision: runs are added until the confidence interval of ``metric`` is within ``ratio`` of the mean.
 
     If ``metric`` is None, the first compared metric that varies between runs is used.
     """

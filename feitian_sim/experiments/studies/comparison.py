@@ -76,7 +76,7 @@ class Comparison:
 
     @cached_property
     def shown_first(self) -> tuple[str, ...]:
-        """The values that ``show`` names."""
+        """The names of the metric values that ``show`` selects for display first."""
         return value_names(self.show, self._table)
 
     @cached_property
@@ -168,7 +168,7 @@ class Comparison:
         return found is not None and found.is_certain and sign * found.value > 0
 
     def best(self, goal: Goal) -> tuple[str, ...]:
-        """The variant that meets the expectations and beats every other one; empty if there is none."""
+        """Return the variant that meets the expectations and beats all others on this metric; empty if none."""
         finished = [label for label in self.labels if self.runs[label]]
         return tuple(
             label
@@ -179,12 +179,12 @@ class Comparison:
         )
 
     def lost(self, label: str) -> tuple[int, int, float, float] | None:
-        """The number of runs with any loss, the number of runs, and the 95 % interval of that share (Wilson)."""
+        """Return (runs that lost data, all runs, low, high); low and high are the 95 % Wilson interval."""
         lost = [values[_LOST] > 0 for values in self.runs[label].values() if _LOST in values]
         return (sum(lost), len(lost), *wilson(sum(lost), len(lost))) if lost else None
 
     def document(self, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
-        """The content of comparison.json; ``only_goals`` leaves out the other metrics, whose intervals take time."""
+        """Return the content of comparison.json; ``only_goals`` saves time by omitting non-headline metrics."""
         answer, goals = answer_of(self), [goal.metric for goal in self.goals]
         return {
             "schema_version": SCHEMA_VERSION,

@@ -1,8 +1,8 @@
 """Summarizes a comparison: which variants meet the expectations, which to choose, and the trade-offs.
 
-Goals (the compared metrics) are taken in order of importance. At each goal, candidates that another candidate beats
-significantly drop out. The goals in which the remaining candidate is worse are reported as its price. Every number in a
-sentence is a mean that the table also shows.
+The compared metrics ("goals") are taken in order of importance. At each metric, variants that are significantly worse
+than another remaining variant drop out. The metrics in which the winner is worse are reported as its trade-offs. Every
+number in a sentence is a mean that the table also shows.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ class Answer:
 
 @dataclass(frozen=True, slots=True)
 class _Gap:
-    """A goal in which a variant differs significantly from ``rivals``, best rival first."""
+    """A metric in which a variant differs significantly from other variants (``rivals``, best first)."""
 
     goal: Goal
     rivals: tuple[str, ...]
@@ -108,7 +108,7 @@ def _miss(name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
 
 
 def _narrowed(comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str]) -> list[str]:
-    """Eliminate candidates that another candidate beats, goal by goal, and return the survivors."""
+    """Eliminate variants that are significantly worse, metric by metric, and return the survivors."""
     remaining = list(candidates)
     for margin in _MARGINS:
         for goal in goals:
@@ -133,7 +133,7 @@ def _leads(comparison: Comparison, goal: Goal, winner: str, loser: str, margin: 
 
 
 def _gaps(comparison: Comparison, goals: Sequence[Goal], label: str, others: Sequence[str], *, ahead: bool) -> list[_Gap]:
-    """The goals in which a variant is ahead of, or behind, any of the others; substantial differences first."""
+    """Return the metrics where a variant leads (if ``ahead``) or trails any other; large differences first."""
     gaps: dict[Goal, _Gap] = {}
     for margin in _MARGINS:
         for goal in goals:
@@ -174,7 +174,7 @@ def _choice(
 
 
 def _listed(comparison: Comparison, label: str, gaps: Sequence[_Gap]) -> str:
-    """Format each gap as text, such as ``time at risk (3 min against 12 min with random)``."""
+    """Format each metric difference, such as ``time at risk (3 min against 12 min with random)``."""
     texts = []
     for gap in gaps:
         unit, rival = comparison.units.get(gap.goal.metric, ""), gap.rivals[0]

@@ -1,4 +1,4 @@
-"""The table of a comparison as text, from the content of comparison.json, for both the terminal and the page."""
+"""Formats the content of comparison.json as a table, for the terminal and the HTML report."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class TableCell:
 
 @dataclass(frozen=True, slots=True)
 class TableRow:
-    """A row with a cell for each variant; ``metric`` is the row of the document that it shows, if any."""
+    """A comparison table row with a cell per variant; ``metric`` is its comparison.json entry, if any."""
 
     label: str
     cells: tuple[TableCell, ...]
@@ -58,9 +58,9 @@ def verdict_cell(verdict: Part | None) -> TableCell:
 
 
 def main_rows(document: Part, room: int) -> list[TableRow]:
-    """The expectations and the most important goals, in about ``room`` rows.
+    """Return about ``room`` table rows with the expectations and the most important metrics.
 
-    Expectations that a variant misses, and values that the answer cites, are never left out.
+    Expectations that a variant misses, and metrics that the recommendation cites, are never left out.
     """
     by_name = {row["name"]: row for row in document["metrics"]}
     goals = {name: metric_rows(by_name[name], document) for name in document["goals"]}
@@ -79,7 +79,7 @@ def main_rows(document: Part, room: int) -> list[TableRow]:
 
 
 def is_significant(row: Part) -> bool:
-    """Whether any variant differs significantly from the baseline, or has a value that the baseline lacks."""
+    """Whether any variant differs significantly from the baseline, or has a value missing in the baseline."""
     differences = [cell.get("difference") for cell in row["variants"].values()]
     return differences.count(None) > 1 or any(found["significant"] for found in differences if found)
 

@@ -1,10 +1,9 @@
-"""Paired differences between a variant and the baseline, run by run, under the same random draws.
+"""Paired differences between a variant and the baseline, run by run, on the same random numbers.
 
-Run n of every variant draws the same failures, the same load and the same jitter (common random numbers), so a
-difference is taken run by run, and what the runs have in common cancels. Intervals hold for all variants at once:
-Dunnett's procedure (JASA 50, 1955) on the paired differences, which have the baseline in common and so correlate by one
-half. Quantiles and largest values, whose mean over runs is skewed, have BCa bootstrap intervals (Efron, JASA 82, 1987),
-with Bonferroni's correction for several variants.
+Run n of every variant gets the same failures, load and jitter (common random numbers), so shared noise cancels in the
+difference. Confidence intervals hold for all variants at once, by Dunnett's procedure (JASA 50, 1955): the paired
+differences share the baseline, so their correlation is one half. Quantiles and maxima are skewed, so they get BCa
+bootstrap intervals (Efron, JASA 82, 1987), with Bonferroni's correction for several variants.
 """
 
 from __future__ import annotations
@@ -78,7 +77,7 @@ def difference(name: str, ours: Sequence[float], baseline: Sequence[float], vari
 
 
 def bootstrapped(name: str, values: Sequence[float], confidence: float) -> tuple[float, float] | None:
-    """BCa interval of the mean; None where the values are too similar. The draws depend only on ``name``."""
+    """Return the mean's BCa bootstrap interval, seeded by ``name``; None if the values are too similar."""
     import warnings
 
     from scipy.stats import bootstrap

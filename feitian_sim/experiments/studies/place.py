@@ -1,7 +1,7 @@
-"""``feitian place``: surveys the data layouts that placement policies give, without simulating.
+"""``feitian place``: measures the data layouts that placement policies produce, without simulating.
 
-Every variant places the same dataset on the same machines, with the draws of run 0 of the scenario's seed: the layout is
-the one that a run would start with.
+Every variant places the same dataset on the same machines, using the random numbers of run 0. So the layout is the one
+that a run would start with.
 """
 
 from __future__ import annotations
@@ -80,7 +80,7 @@ def placed(
 
 
 def ineffective_axes(axes: Axes) -> list[str]:
-    """A warning for each axis that cannot change a layout or its survey."""
+    """Return a warning for each swept setting that affects neither the data layout nor its measurement."""
     paths = {key: key.replace("[", ".") + "." for key in axes}
     return [
         f"{key} has no effect in `feitian place`, which simulates nothing: use `feitian compare` or `feitian durability`"
@@ -133,7 +133,7 @@ def survey_of(loaded: Loaded) -> Survey:
 
 
 def warnings_of(found: Survey) -> tuple[str, ...]:
-    """Warnings that a planner needs before relying on a layout."""
+    """Return warnings about a data layout: too few spare racks, or data loss if one rack fails."""
     words = []
     if found.spare_racks <= 0:
         words.append(

@@ -16,7 +16,7 @@ from feitian_sim.experiments.studies.sweep import unfinished
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """State (``running``, ``stopped``, ``incomplete`` or ``finished``) and counts of runs; times in seconds."""
+    """Progress of a sweep or comparison; ``state`` is running, stopped, incomplete or finished."""
 
     name: str
     state: str

@@ -1,7 +1,7 @@
-"""Study: the plan of one scenario at all points of its axes, each with all its runs.
+"""Study: the plan of a sweep or comparison, with all runs for every parameter combination ("point").
 
 The plan is written to ``plan.json`` before the first run, so that a killed study can be resumed from its folder alone.
-All points use the same random draws: there is one seed, and ``runs`` are its substreams (common random numbers).
+All points use common random numbers: there is one seed, and ``runs`` are its substreams.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ _FOLDER_LENGTH_MAX = 80
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """A sweep point: one value for each axis, in the syntax of ``--set``."""
+    """One parameter combination of a sweep: a value for each swept key, in the syntax of ``--set``."""
 
     values: tuple[tuple[str, str], ...]
 
@@ -66,7 +66,7 @@ class Point:
 
 @dataclass(frozen=True, slots=True)
 class Study:
-    """A scenario, its axes and its options. ``seed`` and ``runs`` are None where the file's own values are used."""
+    """Plan of a sweep or comparison. ``seed`` and ``runs`` are None if the scenario file's values apply."""
 
     kind: Kind
     path: Path
@@ -96,23 +96,23 @@ class Study:
 
     @property
     def run_count(self) -> int:
-        """Runs of each point."""
+        """Number of runs per parameter combination."""
         return self.base.scenario.runs
 
     @property
     def todo(self) -> list[tuple[Point, int]]:
-        """Every run, by point, then by number."""
+        """All (parameter combination, run number) pairs, ordered by combination and then by run."""
         return [(point, run) for point in self.points for run in range(self.run_count)]
 
     @property
     def folder_name(self) -> str:
-        """The results folder's name, which changes with the seed, the axes or any point's input files."""
+        """The results folder's name; it changes with the seed, the swept values or any input file."""
         decides = (self.base.config_hash, list(self.axes.items()), self.hashes, self.baseline, self.until)
         over = blake2b(repr(decides).encode(), digest_size=4).hexdigest()
         return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{self.kind}"
 
     def tasks(self, folder: Path) -> dict[int, Task]:
-        """The tasks under a results folder, numbered in order."""
+        """Return one task per run, keyed by sequence number, each writing its results under ``folder``."""
         hashes = dict(zip(self.points, self.hashes, strict=True))
         return {
             number: Task(
@@ -213,10 +213,10 @@ def study_of(
 
 @replaying()
 def planned(folder: Path) -> Study:
-    """The study whose plan is in a folder, loaded from the copy of its scenario there.
+    """Load the sweep or comparison planned in ``folder``, using the scenario copy stored there.
 
-    The original file, which the plan names, is used instead only at ``Trust.ALL``. Raises EnvironmentFailure when the
-    scenario has changed, and ScenarioProblems when it needs ``--trust``.
+    At trust level ``Trust.ALL``, the original scenario file is used instead. Raises EnvironmentFailure if the scenario
+    has changed, and ScenarioProblems if it needs ``--trust``.
     """
     plan = read_plan(folder)
     axes = {key: tuple(values) for key, values in plan["axes"].items()}
@@ -305,7 +305,7 @@ def _position(points: Sequence[Point], label: str | None) -> int:
 
 
 def said(value: Any) -> str:
-    """A value of an axis in the form of ``--set``."""
+    """Format a swept value in the syntax of ``--set``."""
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, dict):

@@ -1,8 +1,7 @@
-"""``feitian sweep``: runs one scenario at all combinations of the values on its axes.
+"""``feitian sweep``: runs one scenario with every combination of the swept parameter values.
 
-Every run is a task of its own, in this process or in others, with the same results. A failed run does not stop the
-others: it is listed, and the sweep reports it at the end. Finished runs are kept whatever happens to the sweep, and
-:func:`resume` continues from them.
+Every run is a separate task, and gives the same results in any process. A failed run does not stop the others; the sweep
+reports it at the end. Finished runs are kept whatever happens to the sweep, and :func:`resume` continues from them.
 """
 
 from __future__ import annotations
@@ -86,7 +85,7 @@ class Failed:
 
 @dataclass(frozen=True, slots=True)
 class Broken:
-    """An expectation that did not hold in a run; ``declared``: the entry of ``expected_failures`` that covers it."""
+    """An expectation that failed in a run; ``declared``: its ``expected_failures`` entry, if any."""
 
     point: Point
     run: int
@@ -96,7 +95,7 @@ class Broken:
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """The results of the runs, by point, then by run; the digest is over the finished ones."""
+    """A sweep's finished and failed runs, in task order; ``digest`` covers the finished runs."""
 
     records: tuple[tuple[Point, RunRecord], ...]
     failed: tuple[Failed, ...]
@@ -104,7 +103,7 @@ class Found:
 
     @property
     def by_point(self) -> dict[Point, list[RunRecord]]:
-        """The finished runs of each point that has any."""
+        """The finished runs, grouped by parameter combination."""
         by_point: dict[Point, list[RunRecord]] = {}
         for point, record in self.records:
             by_point.setdefault(point, []).append(record)
@@ -385,7 +384,7 @@ def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
 
 
 def compared(study: Study, found: Found) -> Comparison:
-    """The comparison of a study's finished runs."""
+    """Build the variant comparison from a study's finished runs."""
     labelled = [(point.label, record) for point, record in found.records]
     labels = [point.label for point in study.points]
     units = summaries.units_of(tuple(library()))
@@ -399,7 +398,7 @@ def compared(study: Study, found: Found) -> Comparison:
 
 
 def verdicts_of(study: Study, found: Found) -> dict[Point, tuple[summaries.Verdict, ...]]:
-    """The result of each expectation at each point that has finished runs."""
+    """Return the expectation verdicts for each parameter combination that has finished runs."""
     return {point: summaries.evaluated(study.base.expectations, records) for point, records in found.by_point.items()}
 
 

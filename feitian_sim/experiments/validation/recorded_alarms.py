@@ -81,7 +81,7 @@ def _samples(file: Path) -> tuple[list[datetime], list[float]]:
 
 
 def _windows(labels: Path, name: str) -> list[tuple[datetime, datetime]]:
-    """The first and the last instant of each fault."""
+    """Return the start and end time of each labelled fault in the series ``name``."""
     with open_text(labels) as text:
         try:
             by_series = {key: windows for key, windows in json.load(text).items() if key.endswith(name)}

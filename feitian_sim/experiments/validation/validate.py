@@ -70,7 +70,7 @@ class Validated:
 
     @property
     def as_expected(self) -> bool:
-        """Whether the value is within its tolerance or its known gap; true if it was not simulated."""
+        """Whether the value is within its tolerance or its accepted known deviation; true if not simulated."""
         if self.left_out is not None or self.not_expressed is not None:
             return True
         if self.accepted is None:
@@ -213,7 +213,7 @@ def _estimated(loaded: Loaded, validation: ValidationConfig, data: tuple[Path, .
 
 
 def _rounding(published: Published, reference: float) -> float:
-    """Half a unit of the last digit of the published number, in the unit of the metric."""
+    """Return the published number's rounding error (0.05 for "1.2"), in the unit of the metric."""
     number = re.match(r"[0-9.]+", published.published)
     if number is None or not float(number[0]):
         return 0.0
@@ -320,7 +320,7 @@ def _oracle(loaded: Loaded, table: TableOracle) -> dict[str, float]:
 
 
 def _largest_difference(tables: Tables, table: TableOracle, oracle: dict[str, float]) -> float:
-    """Return the largest difference between simulated and published rows; infinite if either lacks a row."""
+    """Return the largest difference between simulated and published rows; infinite if a row is unmatched."""
     columns = tables.columns(table.fact)
     if not columns:
         return math.inf

@@ -1,17 +1,17 @@
-"""Borderline calls of an attacker: real capabilities, used at the limits of what they permit.
+"""Boundary value tests by an attacker: real capabilities, used at the limits of what they permit.
 
-This is boundary value testing. A series is a few calls to one server. It presents a capability more than once, so the
-server checks it both on a cache miss and on a hit.
+Each test is a short series of calls to one server. It presents a capability more than once, so the server checks it both
+on a cache miss and on a hit.
 
-- Time: calls just before and just after a capability becomes valid or expires, by the clock of the server and with the
-  tolerance between clocks. Servers whose clocks are wrong are preferred.
-- Revocation: calls before and after a capability, the one above it, or its subject is revoked.
-- Scope: a capability with every permission but one, or for every path next to the one that is used.
-- Delegation: a link that differs from a valid one in one respect.
-- Form: a chain that is too long, or a pattern that is not valid.
+- Time: calls just before and after a capability becomes valid or expires, by the server's clock and allowing for the
+  tolerated clock skew. Servers whose clocks are wrong are preferred.
+- Revocation: calls before and after a capability, its parent capability, or the parent's subject is revoked.
+- Scope: a capability with every permission but one, or for paths that almost match the requested path.
+- Delegation: a delegation chain with one link that is invalid in one respect.
+- Form: a delegation chain that is too long, or an invalid resource pattern.
 
-Calls of the first two kinds may be allowed. They change nothing, and invariants ZG6 and ZG7 check their verdicts. The
-others must be denied, and each is a fact like the other attempts (:mod:`.attack`).
+Time and revocation calls may be allowed. They change nothing, and invariants ZG6 and ZG7 check their verdicts. The others
+must be denied, and each is recorded as a fact, like other attack attempts (:mod:`.attack`).
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ Series = list[tuple[int, Capability]]
 
 @dataclass(eq=False)
 class AttackerCredentials:
-    """Credentials of one attempt: a claimed subject, a key, and one capability, shown for every request."""
+    """Credentials for one attack attempt: a claimed subject, a key, and one capability for all requests."""
 
     subject: str
     key: KeyPair
@@ -77,7 +77,7 @@ class AttackerCredentials:
     is_single: bool = True
 
     def fitting(self, _need: Need, _message: Any) -> Capability | None:
-        """The one capability, whatever the request needs."""
+        """Return the attacker's single capability, regardless of what the request needs."""
         return self.capability
 
 
@@ -115,7 +115,7 @@ class BorderlineCalls:
         self._harmless = [request for kind in self._requests for request in kind if request.is_harmless]
 
     def start(self, number: int, ended: Ended) -> None:
-        """Make one series of calls."""
+        """Run one boundary-value test: a short series of calls of a randomly chosen kind."""
         kind = self._draw.choice([kind for kind, weight in _WEIGHTS.items() for _ in range(weight)])
         lender = f"{self._me}-{number}"
         if kind in ("expiry", "beginning", "revocation"):
@@ -199,7 +199,7 @@ class BorderlineCalls:
     # Calls
 
     def _run(self, number: int, request: _Request, series: Series, attempt: str, ended: Ended) -> None:
-        """Make the calls in ``series`` from a new process. ``attempt`` names their kind if they must be denied."""
+        """Make the calls from a new process. ``attempt`` labels calls that must be denied; otherwise it is ""."""
         context, key, left = self._context, self._issuer.key_of(self._me), len(series)
         owner = self._sim.owner(f"load.{self._name}.borderline.{number}")
         machine = context.datacenter.machine(self._config.machine)

@@ -28,7 +28,7 @@ ATTEMPTS: tuple[Attempt, ...] = Attempt.__args__  # type: ignore[attr-defined]
 
 
 class AttackLoad(Load):
-    """A compromised machine calls Nuwa, Pangu and the authority with one narrow capability and stolen ones."""
+    """A compromised machine calls Nuwa, Pangu and the capability authority without valid authorisation."""
 
     kind: Literal["attack"]
     machine: str = Field(default="r0/m0", description="The compromised machine; default r0/m0.")

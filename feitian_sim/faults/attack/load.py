@@ -1,9 +1,9 @@
 """Attack load: a compromised machine tries to use capabilities that it has no right to.
 
-Each attempt is a real call through Kuafu, with a real capability made for it, to a server of Nuwa, Pangu or the authority
-that serves others at the same time. The attacker has the key of its own user, who may read one directory, and all
-capabilities that have passed its machine, including those of a privileged user, but not the keys to them. Each attempt is
-a fact with the reason for its denial; an attempt that succeeded counts as unauthorised. Calls at the limits of real
+Each attempt is a real Kuafu RPC, with a capability crafted for it, to a live server of Nuwa, Pangu or the capability
+authority. The attacker has the key of its own user, who may read one directory. It also has every capability that has
+passed through its machine, including a privileged user's, but not the matching keys. Each attempt is recorded as a fact
+with the reason for its denial; a successful attempt counts as unauthorised access. Boundary value tests of real
 capabilities are in :mod:`.borderline_calls`.
 """
 

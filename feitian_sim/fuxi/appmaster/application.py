@@ -47,7 +47,7 @@ class ApplicationHost:
 
 
 class ApplicationKind(Protocol):
-    """The interface to the masters of one kind of application."""
+    """The interface for starting and validating applications of one kind, such as jobs or services."""
 
     def start(self, host: ApplicationHost) -> None:
         """Start the master in a new process, either fresh or from the state of the previous attempt."""

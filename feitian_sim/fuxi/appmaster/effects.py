@@ -13,7 +13,8 @@ Place = TypeVar("Place", int, str)
 class WorkerEffects(Generic[Place]):
     """The actions on workers and their resource units that an application master has decided to take.
 
-    Keys are (machine, task or role), or just the machine. Task or role ``n`` is unit ``n + 1`` of the application.
+    Keys are (machine, task or role), or just the machine. Task or role ``n`` uses the application's resource unit ``n +
+    1``.
     """
 
     #: Workers to start.

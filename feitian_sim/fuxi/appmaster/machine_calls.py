@@ -12,7 +12,7 @@ from feitian_sim.kuafu import CallError
 
 
 class MachineCalls:
-    """Sends and retries the calls from one attempt of an application master to the machines."""
+    """Sends and retries the calls from one application master process to the machines."""
 
     def __init__(self, host: ApplicationHost) -> None:
         self._host = host

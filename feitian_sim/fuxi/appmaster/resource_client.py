@@ -1,14 +1,14 @@
-"""An application master's client of the FuxiMaster: registers, requests and receives units, across failovers.
+"""An application master's client of the FuxiMaster: requests and receives resource units, across failovers.
 
-The client keeps the application's requests as totals and sends changes. All changes of one instant go in one message, and
-only one message is in flight; later changes go in the next. An unanswered message is retried with the same number. A new
-FuxiMaster, or one that has missed a message, gets the full state. Grants are numbered too, so an application that has
-missed one re-registers and gets the full state.
+The client stores requests as totals and sends deltas. Only one message is in flight at a time; changes made meanwhile are
+batched into the next. An unanswered message is retried with the same sequence number. A new FuxiMaster, or one that has
+missed a message, gets the full state. Grants are numbered too, so an application that has missed one re-registers and
+gets the full state.
 
-``wanted`` is the number requested minus the number granted. A cancelled request can cross its grant on the network: both
-sides then count -1. The client corrects that to 0 at once. The application then has one unit more than it wants, and
-returns it (:meth:`ResourceClient.return_unused`). ``holdings`` are the units that the application counts as its own. The
-Tubos know which of them really run, and return allowances that no process uses.
+``wanted`` is the number requested minus the number granted. If a cancellation and a grant cross on the network, both
+sides count -1. The client corrects that to 0 at once, and the application returns the surplus unit
+(:meth:`ResourceClient.return_unused`). ``holdings`` are the units that the application believes it holds. The Tubos know
+which units really run a process, and return the unused ones.
 """
 
 from __future__ import annotations
@@ -53,9 +53,9 @@ class AppEvents(Protocol):
         ...
 
     def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
-        """Handle soft preemption: stop ``count`` workers as their instances finish, and return their units.
+        """Handle soft preemption: stop ``count`` workers as their task instances finish, and return their resources.
 
-        The FuxiMaster asks for this when other applications have less than their fair share. There is no deadline. A
+        The FuxiMaster requests this when other applications have less than their fair share. There is no deadline. A
         negative count reduces an earlier request.
         """
         ...
@@ -69,11 +69,11 @@ class AppEvents(Protocol):
         ...
 
     def enabled(self, machine: str) -> None:
-        """Handle a re-enabled machine: units may be granted on it again."""
+        """Handle a re-enabled machine: resources may be granted on it again."""
         ...
 
     def restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
-        """Receive, at first registration, the FuxiMaster's record of the units that an earlier attempt held."""
+        """Receive, at first registration, the resource units held by this application's previous master."""
         ...
 
 
@@ -97,7 +97,7 @@ class _Unit:
         self.avoid_sent = True
 
     def change(self, delta: int, preferences: Iterable[Preference], avoid: tuple[str, ...] | None) -> None:
-        """Change the request."""
+        """Add ``delta`` to the requested count, and update the placement preferences and avoided machines."""
         self.wanted += delta
         self.changed_wanted += delta
         for preference in preferences:
@@ -133,7 +133,7 @@ class _Unit:
 
 
 class ResourceClient:
-    """The FuxiMaster client for one attempt of an application master.
+    """The FuxiMaster client of one application master process.
 
     It handles :class:`Granted` messages on the endpoint until its process ends.
     """
@@ -184,21 +184,21 @@ class ResourceClient:
 
     @property
     def registered(self) -> bool:
-        """Whether the present FuxiMaster knows this attempt."""
+        """Whether this application master is registered with the current FuxiMaster."""
         return self._registered
 
     @property
     def holdings(self) -> Mapping[tuple[int, str], int]:
-        """Units that the application counts as its own, by unit and machine."""
+        """The number of resource units that the application believes it holds, keyed by (unit id, machine)."""
         return self._holdings
 
     @property
     def disabled(self) -> tuple[str, ...]:
-        """Machines on which no units are granted."""
+        """Machines that the FuxiMaster has disabled, and on which it grants no resources."""
         return tuple(self._disabled)
 
     def wanted(self, unit: int) -> int:
-        """The number of units that are requested and not granted."""
+        """Return how many resource units of type ``unit`` are requested but not yet granted."""
         known = self._units.get(unit)
         return known.wanted if known is not None else 0
 
@@ -212,10 +212,10 @@ class ResourceClient:
         preferences: Iterable[Preference] = (),
         avoid: tuple[str, ...] | None = None,
     ) -> None:
-        """Change the number of wanted units by ``delta``. The total may fall below the number already granted.
+        """Change the number of requested resource units by ``delta``. The total may fall below the number granted.
 
         ``vector`` and ``priority`` define the unit at its first use and are ignored later. ``preferences`` adjusts how
-        many of the wanted units are preferred on each machine or rack. ``avoid`` is the full list of machines on which
+        many of the requested units are preferred on each machine or rack. ``avoid`` is the full list of machines on which
         the application wants no more grants; pass it whenever the list changes.
         """
         known = self._units.get(unit)
@@ -228,9 +228,9 @@ class ResourceClient:
         self._flush_soon()
 
     def given_back(self, unit: int, machine: str, count: int) -> None:
-        """Remove from ``holdings`` the units whose workers have exited or were stopped by the application.
+        """Remove from ``holdings`` the resource units whose workers have exited or were stopped.
 
-        Call this for workers that the application asked the Tubo to stop, and for workers that the Tubo reports as gone.
+        Call this for workers that the application stops through the Tubo, and for workers that the Tubo reports as gone.
         Do not call it for revoked units: they are already subtracted when :meth:`AppEvents.taken_back` is called.
         """
         left = self._holdings.get((unit, machine), 0) - count
@@ -240,7 +240,7 @@ class ResourceClient:
             self._holdings.pop((unit, machine), None)
 
     def return_unused(self, unit: int, machine: str, count: int) -> None:
-        """Return granted units for which no worker was started; the message is retried until the Tubo answers."""
+        """Return granted resource units for which no worker was started; retry until the Tubo answers."""
         self.given_back(unit, machine, count)
         self._send_until_answered(tubo_at(machine), StopWorkers(self._app, self._attempt, (), ((unit, count),)))
 

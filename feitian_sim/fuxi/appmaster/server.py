@@ -1,8 +1,9 @@
 """The process of an application master: the driver code shared by JobMasters and ServiceMasters.
 
-A subclass creates the pure core, executes its decisions and keeps its state in Nuwa. This class registers with the
-FuxiMaster, passes events on to the core, and recovers the workers of an earlier attempt: it queries each machine on which
-the application holds units for its workers. Recovery ends when all have answered or are lost, or after a timeout.
+A subclass creates the pure state machine (``core``), executes its decisions and stores its state in Nuwa. This class
+registers with the FuxiMaster and forwards events to the state machine. After a restart, it recovers the workers by
+querying each machine on which the application holds resources. Recovery ends when all have answered or are lost, or on a
+timeout.
 """
 
 from __future__ import annotations
@@ -25,9 +26,9 @@ from feitian_sim.kuafu import IncomingCall
 
 
 class AppMasterServer(ABC):
-    """One attempt of an application master; it receives the FuxiMaster's decisions as ``AppEvents``.
+    """One incarnation of an application master; it receives the FuxiMaster's decisions as ``AppEvents``.
 
-    ``clock`` supplies the time for the core (the pure decision logic). After ``adopt_ns``, recovery finishes without
+    ``clock`` supplies the time for the pure state machine (``core``). After ``adopt_ns``, recovery finishes without
     waiting for the machines that have not answered.
     """
 
@@ -63,22 +64,22 @@ class AppMasterServer(ABC):
         self.link.on_registered.append(self._reconcile_workers)
 
     def kill(self) -> None:
-        """Kill this process. The master calls this itself when a later attempt may have replaced it."""
+        """Kill this process. The master calls this itself when a successor may have replaced it."""
         self._owner.kill()
 
     # What a subclass does
 
     @abstractmethod
     def _advance(self) -> None:
-        """Create the core once all its inputs are known."""
+        """Create the state machine (``core``) once all its inputs are known."""
 
     @abstractmethod
     def _act(self) -> None:
-        """Execute the core's decisions."""
+        """Execute the state machine's decisions."""
 
     @abstractmethod
     def _adopt(self, machine: str, reply: WorkersAre) -> None:
-        """Tell the core about the workers from an earlier attempt that still run on ``machine``."""
+        """Notify the state machine of the previous master's workers that still run on ``machine``."""
 
     @abstractmethod
     def _emit_started(self) -> None:
@@ -89,18 +90,18 @@ class AppMasterServer(ABC):
         """Query all machines for their workers: exits during a FuxiMaster outage are not reported."""
 
     def _place(self, machine: str) -> Any:
-        """Convert a machine name to the identifier that the core uses."""
+        """Convert a machine name to the identifier that the state machine uses."""
         return machine
 
     def _machine(self, place: Any) -> str:
-        """Convert the core's identifier for a machine to the machine's name."""
+        """Convert the state machine's identifier for a machine to the machine's name."""
         name: str = place
         return name
 
     # Recovery
 
     def _recover_workers(self) -> None:
-        """Start recovery: ask each machine on which an earlier attempt held units to list its workers."""
+        """Start recovery: list the workers on each machine where the previous master held resources."""
         assert self._held is not None, "the master has registered"
         self._requested = dict.fromkeys(machine for _, machine in self._held)
         for machine in list(self._requested):
@@ -128,20 +129,20 @@ class AppMasterServer(ABC):
     # From the FuxiMaster
 
     def restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
-        """Record the units that an earlier attempt held, and continue startup."""
+        """Record the resource units that the previous master held, and continue startup."""
         self._held = dict(holdings)
         self._advance()
 
     def granted(self, unit: int, machine: str, count: int) -> None:
-        """Tell the core that ``count`` more units were granted on ``machine``."""
+        """Notify the state machine that ``count`` more resource units were granted on ``machine``."""
         self.update_core("granted", unit - 1, self._place(machine), count)
 
     def taken_back(self, unit: int, machine: str, count: int) -> None:
-        """Tell the core that ``count`` units were revoked on ``machine``."""
+        """Notify the state machine that ``count`` resource units were revoked on ``machine``."""
         self.update_core("taken_back", unit - 1, self._place(machine), count)
 
     def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
-        """Ask the core to release ``count`` units on ``machine`` without losing work."""
+        """Have the state machine release ``count`` resource units on ``machine`` without losing work."""
         if self.core is None:
             # The workers of an earlier attempt are not known yet.
             self._owner.call_later(self._host.config.retry, self.reclaim_requested, unit, machine, count)
@@ -149,7 +150,7 @@ class AppMasterServer(ABC):
         self.update_core("reclaim_requested", unit - 1, self._place(machine), count)
 
     def lost(self, machine: str) -> None:
-        """Handle a machine that is down or unreachable: drop its units and calls, and tell the core."""
+        """Handle a down or unreachable machine: drop its resources and calls, and notify the state machine."""
         if self._held is not None:
             self._held = {key: count for key, count in self._held.items() if key[1] != machine}
         self.calls.lost(machine)
@@ -159,11 +160,11 @@ class AppMasterServer(ABC):
             self._finish_if_all_answered()
 
     def disabled(self, machine: str) -> None:
-        """Tell the core that no new units will be granted on ``machine``."""
+        """Notify the state machine that no new resources will be granted on ``machine``."""
         self.update_core("disabled", self._place(machine))
 
     def enabled(self, machine: str) -> None:
-        """Tell the core that a disabled machine may be used again."""
+        """Notify the state machine that a disabled machine may be used again."""
         self.update_core("enabled", self._place(machine))
 
     # From Tubos and workers
@@ -183,7 +184,7 @@ class AppMasterServer(ABC):
     # The core
 
     def update_core(self, method: str, *args: Any) -> None:
-        """Call the core's ``method`` with ``args`` and the current time, then execute the resulting decisions.
+        """Call the state machine's ``method`` with ``args`` and the current time, then execute its decisions.
 
         Does nothing if the application has ended.
         """
@@ -192,7 +193,7 @@ class AppMasterServer(ABC):
             self._act()
 
     def _return_units(self, effects: WorkerEffects[Any]) -> None:
-        """Stop workers, and report the free units to the FuxiMaster."""
+        """Stop the workers listed in ``effects``, and release their resource units."""
         for (place, number), workers in effects.stops.items():
             machine = self._machine(place)
             self.calls.stop(machine, workers)
@@ -205,7 +206,7 @@ class AppMasterServer(ABC):
             self.link.return_unused(number + 1, self._machine(place), count)
 
     def _wake_at(self, check_ns: int | None) -> None:
-        """Schedule the core to wake no later than ``check_ns`` on its clock; do nothing if that is None."""
+        """Schedule the state machine to wake by ``check_ns`` on the monotonic clock; do nothing if None."""
         if check_ns is None or (self._check is not None and self._check.active and 0 <= self._check_ns <= check_ns):
             return
         if self._check is not None:

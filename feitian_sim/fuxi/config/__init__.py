@@ -1,4 +1,4 @@
-"""The ``fuxi`` section of the scenario: masters, resources of machines, starts of processes, disabled machines."""
+"""The scenario's ``fuxi`` section: masters, machine resources, process startup and machine blacklisting."""
 
 from __future__ import annotations
 
@@ -100,7 +100,7 @@ class ResourcesConfig(StrictModel):
 
 
 class MasterProcessConfig(StrictModel):
-    """The process of an application master."""
+    """The resources, priority, restart limit and startup time of an application master process."""
 
     cores: float = Field(default=0.5, gt=0, description="Cores (count); default 0.5. Source: as a worker of VLDB 2014.")
     memory: Size = Field(
@@ -229,7 +229,7 @@ class FuxiBeatConfig(StrictModel):
 
 
 class FuxiConfig(StrictModel):
-    """Resources, jobs and services of the cell."""
+    """Configuration of Fuxi, the resource manager, and of the jobs and services that run on it."""
 
     masters: int = Field(
         default=2,

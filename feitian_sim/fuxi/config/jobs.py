@@ -29,7 +29,7 @@ class BackupConfig(StrictModel):
 
 
 class BlacklistConfig(StrictModel):
-    """The numbers of failures on a machine that make an instance, a task or a job avoid it (F9)."""
+    """How many failures on a machine make a task or a job blacklist it (F9)."""
 
     task_after: int = Field(
         default=3,
@@ -86,7 +86,7 @@ class ShuffleConfig(StrictModel):
 
 
 class JobConfig(StrictModel):
-    """Jobs and their masters."""
+    """Configuration of batch jobs and their JobMasters."""
 
     snapshot_every: Duration = Field(
         default=written("5s"),

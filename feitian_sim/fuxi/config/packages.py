@@ -1,4 +1,4 @@
-"""The part of ``fuxi`` about the files of packages."""
+"""Configuration of Fuxi's software packages, the binaries that workers need."""
 
 from __future__ import annotations
 

@@ -35,7 +35,7 @@ class DisabledMachinesReturn(EventualInvariant):
         self._returns[fact.machine] = self._returns.get(fact.machine, 0) + 1
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Yield an open obligation for each machine in the healthy core that is still disabled."""
+        """Yield an unmet liveness obligation for each healthy machine that is still disabled."""
         self.evaluated += 1
         for machine in self.core.among(self._status.disabled):
             yield Open((machine, self._returns.get(machine)), f"{machine} is disabled", self._status.back_after_ns)

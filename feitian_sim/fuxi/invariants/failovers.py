@@ -70,7 +70,7 @@ class HealthyProcessesContinue(Invariant):
 
     @on("operations.ordered")
     def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
-        """Mark a machine as drained: its masters may be moved, even if it is returned before the drain starts."""
+        """Treat a machine as drained from the operator's request on; its application masters may then be moved."""
         if fact.action != "add":
             self._drained[fact.machine] = None
 
@@ -111,7 +111,7 @@ class HealthyProcessesContinue(Invariant):
 
     @on("fuxi.master_ordered")
     def _ordered(self, now_ns: int, fact: trace_facts.MasterOrdered) -> None:
-        """Flag live masters that the FuxiMaster already knew about when it ordered another for the application."""
+        """Flag an application master as duplicated if the FuxiMaster starts another while knowing it is alive."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
             if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt and name[0] not in self._drained:

@@ -1,4 +1,4 @@
-"""Invariants of Fuxi's jobs: order of tasks, single commits, restarts, ends (FX4-6, 10j, 11)."""
+"""Invariants of Fuxi's jobs: task order, exactly-once commits, restarts, completion (FX4-6, 10j, 11)."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class JobSeen:
         return instance in self.committed.get(task, ())
 
     def first_open(self, task: int) -> int | None:
-        """An incomplete predecessor of this task; None if there is none."""
+        """Return a task that ``task`` depends on and that is not fully committed yet, or None."""
         for before in self.after.get(task, ()):
             if len(self.committed.get(before, ())) < self.instances[before]:
                 return before
@@ -52,7 +52,7 @@ class JobSeen:
 
 
 class CommittedOnce(Invariant):
-    """FX5: exactly one result is committed for an instance, across all its backups and retries."""
+    """FX5: exactly one result is committed for a task instance, across all its backups and retries."""
 
     id = "FX5"
     name = "fuxi.instances-commit-once"
@@ -122,7 +122,7 @@ class CommittedOnce(Invariant):
 
 
 class InputsFirst(Invariant):
-    """FX4: no instance is assigned before all tasks that it depends on are committed."""
+    """FX4: no task instance is assigned to a worker before all tasks that it depends on are committed."""
 
     id = "FX4"
     name = "fuxi.dependency-order"
@@ -201,7 +201,7 @@ class DoneStaysDone(Invariant):
 
 
 class BadMachinesAreAvoided(Invariant):
-    """FX10j: a job assigns no instance to a blacklisted machine. Each new JobMaster's blacklist starts empty."""
+    """FX10j: a job assigns no work to a blacklisted machine. Each new JobMaster's blacklist starts empty."""
 
     id = "FX10j"
     name = "fuxi.blacklist-respected"
@@ -233,7 +233,7 @@ class BadMachinesAreAvoided(Invariant):
 
 
 class OnlyFailuresCount(Invariant):
-    """FX20: attempts that were preempted, outrun or lost with a machine do not count as a job's failures."""
+    """FX20: attempts that were preempted, beaten by a backup, or lost with their machine are not failures."""
 
     id = "FX20"
     name = "fuxi.only-failures-count"

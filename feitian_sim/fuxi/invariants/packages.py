@@ -34,7 +34,7 @@ class WholeBeforeUse(Invariant):
         self._disks: dict[str, dict[str, None]] = {}
 
     def has(self, machine: str, package: str, piece: int) -> bool:
-        """Return whether ``piece`` of ``package`` is stored on a disk of ``machine``."""
+        """Return whether block number ``piece`` of ``package`` is stored on a disk of ``machine``."""
         return any(piece in self._pieces.get((disk, package), ()) for disk in self._disks.get(machine, ()))
 
     @on("fuxi.piece_stored")
@@ -73,7 +73,7 @@ class WholeBeforeUse(Invariant):
 
 
 class OnlyWhatOneHas(Invariant):
-    """FX16: a machine sends only package pieces that it stores, or it would corrupt the receiver's copy."""
+    """FX16: a machine sends only package blocks that it stores; otherwise it would corrupt the receiver's copy."""
 
     id = "FX16"
     name = "fuxi.peers-send-stored-pieces"

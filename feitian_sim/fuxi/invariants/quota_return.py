@@ -1,4 +1,4 @@
-"""Invariant of borrowed quota: a group gets its guaranteed minimum back from the borrowers (FX2g)."""
+"""Invariant FX2g: a quota group gets its guaranteed minimum back from the groups that borrowed it."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Amounts = tuple[int, ...]
 
 @dataclass(frozen=True, slots=True)
 class _Group:
-    """A group's accounting: resources it keeps, further resources reserved for it, and its guaranteed minimum."""
+    """A quota group's accounting: resources it keeps, resources reserved for it, and its guaranteed minimum."""
 
     stays: Amounts
     claimed: Amounts
@@ -25,21 +25,21 @@ class _Group:
 
     @property
     def borrowed(self) -> Amounts:
-        """The group's usage above its minimum; it borrows nothing if no amount is positive."""
+        """The quota group's usage minus its minimum, per resource; a positive amount is borrowed."""
         return tuple(has - sure for has, sure in zip(self.stays, self.minimum, strict=True))
 
     def is_owed(self, vector: Amounts) -> bool:
-        """Return whether the group would stay within its guaranteed minimum with one more unit of ``vector``."""
+        """Return whether the quota group would stay within its guaranteed minimum if granted ``vector`` more."""
         places = zip(vector, self.stays, self.claimed, self.minimum, strict=True)
         return all(not more or has + kept + more <= sure for more, has, kept, sure in places)
 
 
 class BorrowedIsGivenBack(Invariant):
-    """FX2g: a group below its minimum gets room from borrowing groups within one FuxiMaster interval.
+    """FX2g: a quota group below its minimum reclaims borrowed resources within one adjustment interval.
 
-    The borrowers are preempted and the freed resources are reserved. A machine qualifies if the borrowers' resources
-    there, plus those that are free or being released, fit one more unit, and if the borrowers would stay above their own
-    minimum. The FuxiMaster may reclaim more than that, but never less.
+    The FuxiMaster preempts the borrowers and reserves the freed resources. It must do so if the request fits on some
+    machine, counting the borrowers' resources there and those that are free or being released, and if the borrowers would
+    stay above their own minimum. It may reclaim more than that, but never less.
     """
 
     id = "FX2g"

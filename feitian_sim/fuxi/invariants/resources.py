@@ -100,7 +100,7 @@ class QuotaIsKept(Invariant):
 
 
 class TheLeastGoesFirst(Invariant):
-    """FX3: a group's lowest-priority processes are preempted first, and masters are never preempted."""
+    """FX3: a quota group's lowest-priority processes are preempted first; application masters never are."""
 
     id = "FX3"
     name = "fuxi.preemption-order"
@@ -289,6 +289,6 @@ class ProcessesAreWatched(Invariant):
             self.violate(now_ns, f"{text} {(now_ns - due_ns) / 1e9:.2f} s after its Tubo had found it")
 
     def at_end(self, now_ns: int) -> None:
-        """Check the processes that are still running."""
+        """Report memory-overusing processes that should have been killed by the end of the run."""
         for name, due_ns in self._over.items():
             self._late(now_ns, name, due_ns)

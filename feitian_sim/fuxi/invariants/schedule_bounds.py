@@ -1,8 +1,7 @@
-"""Lower bounds of every schedule: a job's critical path, and work over capacity (FX13, FX14).
+"""Lower bounds of every schedule: a job's critical path, and total work divided by capacity (FX13, FX14).
 
-These are Graham's two bounds on list schedules (SIAM J. Appl. Math. 17, 1969). An instance takes at least its drawn
-compute time, since no machine is faster than a healthy one; starts, reads and writes come on top. So there is no
-tolerance.
+These are Graham's two bounds on list schedules (SIAM J. Appl. Math. 17, 1969). The checks need no tolerance: a task
+instance takes at least its sampled compute time, since faults only slow machines down, and startup and IO add to it.
 """
 
 from __future__ import annotations
@@ -63,7 +62,7 @@ class JobTimes:
         return max(map(self.ends_ns, self.tasks), default=0)
 
     def work(self) -> tuple[int, ...]:
-        """Resources times compute time, summed over all instances, in each dimension."""
+        """Return resources times compute time, summed over all task instances, for each resource type."""
         parts = [[amount * sum(task.times_ns.values()) for amount in task.vector] for task in self.tasks.values()]
         return tuple(map(sum, zip(*parts, strict=True)))
 
@@ -130,7 +129,8 @@ class NoFasterThanItsChain(Invariant):
 class NoFasterThanTheMachines(Invariant):
     """FX14: no set of jobs finishes faster than the total capacity of the machines allows.
 
-    Checked whenever a job ends: for each finished job, over all finished jobs that started no earlier.
+    Whenever a job ends, the bound is checked for each window from a finished job's start until now, using the finished
+    jobs that started in that window.
     """
 
     id = "FX14"

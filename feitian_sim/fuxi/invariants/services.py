@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def _can_recover(core: Core) -> bool:
-    """Return whether the healthy core can run a service: it needs the masters, and racks for new replicas."""
+    """Return whether the healthy machines can run a service: it needs masters, and racks for new replicas."""
     has_room = "pangu.master" not in core.roles or core.has_racks(core.replicas)
     return not core.is_missing_data and core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
 
@@ -64,7 +64,7 @@ class PartitionsAreServed(EventualInvariant):
         self._bounds.pop(fact.app, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The keys that no worker serves."""
+        """Yield an unmet liveness obligation for each key range that no worker serves."""
         for app, bounds in self._bounds.items() if _can_recover(self.core) else ():
             loaded = self._loaded.get(app, {}).values()
             served = [partition for partition in loaded if self._until_ns.get((app, partition.worker), 0) > now_ns]
@@ -122,7 +122,7 @@ class WorkersAreReplaced(EventualInvariant):
         self._overdue.pop((fact.app, fact.unit), None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The roles with missing workers."""
+        """Yield an unmet liveness obligation for each service role that is missing workers."""
         self._overdue.clear()
         for role, wanted in self._wanted.items() if _can_recover(self.core) else ():
             self.evaluated += 1
@@ -141,7 +141,7 @@ class WorkersAreReplaced(EventualInvariant):
 
 
 class RequestsAreAnswered(Invariant):
-    """FX7r: new requests to a service are answered once the core is healthy (the counterpart of NW15)."""
+    """FX7r: new requests to a service are answered once the faults have healed (the counterpart of NW15)."""
 
     id = "FX7r"
     name = "fuxi.services-available"
@@ -174,5 +174,5 @@ class RequestsAreAnswered(Invariant):
             self.violate(now_ns, f"a request of {fact.load} has waited {waited_ns / 1e9:.1f} s in a healthy core")
 
     def settled(self, now_ns: int) -> bool:
-        """Return whether every requested key range has answered a request sent after the core healed."""
+        """Return whether every requested key range has answered a request sent after the faults healed."""
         return bool(self._is_served) and all(self._is_served.values())

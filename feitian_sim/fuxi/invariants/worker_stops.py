@@ -12,7 +12,10 @@ if TYPE_CHECKING:
 
 
 class StoppedWorkersStayAway(Invariant):
-    """FX8s: a stop wins against a start, in whichever order they arrive. A machine forgets its stops when it crashes."""
+    """FX8s: a stopped worker never starts, even if its start command arrives after the stop command.
+
+    A machine forgets its stop commands when it crashes.
+    """
 
     id = "FX8s"
     name = "fuxi.stopped-workers-stay-stopped"

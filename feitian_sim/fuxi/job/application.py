@@ -67,10 +67,10 @@ class JobApplication:
 
 
 class QueueSampling:
-    """Samples how many jobs and instances wait and run (``fuxi.queue``), without side effects.
+    """Samples the numbers of waiting and running jobs and task instances (``fuxi.queue``), without side effects.
 
-    At the end of the run, unfinished jobs emit their progress as known to their last ready JobMaster, even if that has
-    died since and its successor is still starting.
+    At the end of the run, it emits each unfinished job's progress as known to the last JobMaster that completed startup,
+    even if that JobMaster has since died.
     """
 
     def __init__(self, sim: Simulation, servers: Mapping[str, JobServer]) -> None:

@@ -55,10 +55,10 @@ class Blacklist:
         return True
 
     def may_run(self, task: int, instance: int, machine: int) -> bool:
-        """Return whether an instance may run on a machine.
+        """Return whether a task instance may run on a machine.
 
-        An instance avoids machines on which it has failed, unless it and its task together already avoid at least half of
-        all machines.
+        An instance avoids machines on which it has failed. This rule is waived if the instance's and the task's
+        blacklists together cover at least half of all machines.
         """
         avoided = self._by_instance.get((task, instance), {})
         return machine not in avoided or 2 * len({*avoided, *self.of(task)}) >= self._machines
@@ -69,7 +69,7 @@ class Blacklist:
 
     @property
     def is_empty(self) -> bool:
-        """Whether nothing has failed anywhere."""
+        """Whether the job has recorded no failures and has blacklisted no machine."""
         return not self._failed and not self.job
 
     def avoids(self, task: int, machine: int) -> bool:

@@ -1,8 +1,8 @@
-"""Programs that run on real data: an instance's output and compute time follow from what it actually read.
+"""Task programs that process real data: output and compute time depend on the content actually read.
 
-The content of an output is stored with the output, on the disk of its machine or in its file in Pangu. So an output that
-is lost, written twice or read from the wrong place shows in the job's result. The JobMaster plans with the estimates that
-every program provides (:class:`~.program.TaskProgram`). Transfers, disks and cores get the real amounts.
+Each output's content is stored with it, on a local disk or in its Pangu file. So an output that is lost, written twice or
+read from the wrong place changes the job's result. The JobMaster plans with the estimates that every program provides
+(:class:`~.program.TaskProgram`), but transfers, disks and CPUs are charged the real amounts.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class Content(Protocol):
 
 @record
 class DataOutput:
-    """The result of an instance: its compute time on a healthy core, and its output.
+    """The result of a task instance: its compute time on a CPU that is not slowed down, and its output.
 
     ``files`` lists the files to write if the task writes to Pangu, as (file name suffix, content) pairs. If it is empty,
     one file holds all of the content.
@@ -52,7 +52,7 @@ class DataOutput:
 
 @runtime_checkable
 class DataProgram(Protocol):
-    """A :class:`~.program.TaskProgram` whose instances run on data."""
+    """A :class:`~.program.TaskProgram` that processes real data instead of only simulating its size."""
 
     def run(
         self,
@@ -94,10 +94,10 @@ class DataRead:
 
 @record
 class DataWork:
-    """The program and inputs that an instance needs to run on real data.
+    """The program and inputs that a task instance needs to run on real data.
 
-    ``reads`` has one entry per offer of upstream outputs. ``contents`` maps the paths of the cell's files to their
-    content.
+    ``reads`` has one entry per upstream task whose local output is read. ``contents`` maps the paths of the cell's files
+    to their content.
     """
 
     program: DataProgram

@@ -148,7 +148,7 @@ class InputConfig(StrictModel):
 
 
 class OutputConfig(StrictModel):
-    """The output of an instance: a ratio of its input plus a constant number of bytes."""
+    """A task instance's output: where it goes, and its size (``ratio`` times the input, plus ``bytes``)."""
 
     to: Literal["local", "pangu"] = Field(
         default="local",

@@ -12,7 +12,7 @@ Piece = tuple[int, int, int]
 
 
 class Want(NamedTuple):
-    """Request ``delta`` more (or fewer) workers for a task; ``preferences``: changes by machine."""
+    """A request for ``delta`` more (or fewer) workers for a task, with changes to its preferred machines."""
 
     task: int
     delta: int
@@ -38,7 +38,7 @@ class Order(NamedTuple):
 
 
 class Attempt(NamedTuple):
-    """A finished attempt of an instance.
+    """A finished attempt to run a task instance.
 
     ``held_ns`` is how long it was assigned to its worker, as measured by the JobMaster; -1 if unknown. ``output`` is the
     output reported in its result.
@@ -79,5 +79,5 @@ class Effects(WorkerEffects[int]):
 
     @property
     def changes_workers(self) -> bool:
-        """Whether workers start or stop, or units are requested or given back."""
+        """Whether these decisions start or stop any worker, or request or release any resources."""
         return bool(self.starts or self.stops or self.revoked or self.gone or self.unused or self.wants)

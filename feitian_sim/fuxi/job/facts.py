@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("fuxi.job_started")
 class JobStarted(Fact):
-    """A JobMaster is ready to run its job: from scratch, or as a later attempt from its predecessor's state."""
+    """A JobMaster is ready to run its job, from scratch or from its predecessor's state after a restart."""
 
     job: str
     attempt: int
@@ -46,8 +46,8 @@ class JobEnded(Fact):
     """A JobMaster reports that its job has ended.
 
     ``worker_start_ns`` is the mean time from a worker's start command until it is ready. ``instance_overhead_ns`` is the
-    mean of an instance's time as measured by the JobMaster minus its time on the worker. ``critical_ns`` is the longest
-    path through the graph, where each task takes as long as its longest instance computes.
+    mean difference between a task instance's duration as seen by the JobMaster and by the worker. ``critical_ns`` is the
+    critical path of the task graph, using each task's longest instance compute time.
     """
 
     job: str
@@ -74,10 +74,10 @@ class JobEnded(Fact):
 
 @fact("fuxi.job_decisions", canonical=False)
 class JobDecisions(Fact):
-    """The number of instances that a finished job's JobMaster scheduled, and the time it spent deciding.
+    """The number of task instances that a finished job's JobMaster scheduled, and the time it spent deciding.
 
     Decision time runs from when the JobMaster learns of free workers until all of them have instances, including the wait
-    for a CPU core. Events at different instants are decided on different cores.
+    for a CPU core. Separate events may be handled in parallel on different CPU cores.
     """
 
     job: str
@@ -114,7 +114,7 @@ class JobOpen(Fact):
 
 @fact("fuxi.instance_open", canonical=False)
 class InstanceOpen(Fact):
-    """At the end of a run: an attempt of an instance that still runs."""
+    """A task instance attempt that is still running when the simulation ends."""
 
     job: str
     task: str
@@ -127,9 +127,9 @@ class InstanceOpen(Fact):
 
 @fact("fuxi.instance_ended", canonical=False)
 class InstanceEnded(Fact):
-    """An attempt of an instance has ended.
+    """An attempt to run a task instance has ended.
 
-    ``reason`` says why it did not succeed; ``raced`` means that the other attempt finished first.
+    ``reason`` says why it did not succeed; ``raced`` means that a duplicate attempt, such as a backup, finished first.
     """
 
     job: str
@@ -157,9 +157,9 @@ class InstancePhases(Fact):
 
 @fact("fuxi.task_phases", canonical=False)
 class TaskPhases(Fact):
-    """The read, compute and write times of a task's instances; emitted when the task or the run ends.
+    """The total read, compute and write times of a task's instances; emitted when the task or the run ends.
 
-    Only instances whose end was reported to this attempt of the JobMaster count, including those that lost a race.
+    Only results reported to this JobMaster incarnation count, including those of attempts beaten by a duplicate.
     """
 
     job: str
@@ -172,7 +172,7 @@ class TaskPhases(Fact):
 
 @fact("fuxi.instance_committed", canonical=False, detail=True)
 class InstanceCommitted(Fact):
-    """This attempt of an instance is committed to the job's snapshot. ``incarnation``: the attempt of the JobMaster."""
+    """A task instance's result is committed to the job's snapshot. ``incarnation`` identifies the JobMaster."""
 
     app: str
     task: str
@@ -194,7 +194,7 @@ class OutputLost(Fact):
 
 @fact("fuxi.task_planned", canonical=False, detail=True)
 class TaskPlanned(Fact):
-    """A JobMaster attempt has planned a task.
+    """A JobMaster incarnation has planned a task.
 
     ``after`` lists the tasks that must finish first, and ``along`` the tasks whose output it streams; both are
     comma-separated task numbers. ``vector`` is the resources of one worker.
@@ -213,9 +213,9 @@ class TaskPlanned(Fact):
 
 @fact("fuxi.instance_drawn", canonical=False, detail=True)
 class InstanceDrawn(Fact):
-    """The compute time that a JobMaster attempt drew for an instance, assuming a healthy machine.
+    """The compute time that a JobMaster sampled for a task instance, assuming a healthy machine.
 
-    Emitted after the plan of the instance's task.
+    Emitted after the task's ``fuxi.task_planned`` fact.
     """
 
     app: str
@@ -251,7 +251,7 @@ class InstanceOrdered(Fact):
 
 @fact("fuxi.machine_avoided", canonical=False, detail=True)
 class MachineAvoided(Fact):
-    """An attempt of a JobMaster has put a machine on its job's blacklist."""
+    """A JobMaster has put a machine on its job's blacklist."""
 
     app: str
     incarnation: int

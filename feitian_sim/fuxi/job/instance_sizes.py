@@ -1,7 +1,7 @@
-"""The input size, compute time and output size of each instance, calculated before any instance runs.
+"""The input size, compute time and output size of each task instance, calculated before any instance runs.
 
-The sizes are arrays indexed by instance number. They follow from the plan, the splits of the input files and the job's
-own random streams, so they are the same for every attempt of a JobMaster and every attempt of an instance.
+The sizes are arrays indexed by instance number. They depend only on the plan, the input splits and the job's own random
+streams, so they stay the same across JobMaster restarts and instance retries.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ def _lengths(dealt: Sequence[Sequence[Split]], count: int) -> Ints:
 
 
 def taken(edge: EdgePlan, output_bytes: Ints, consumers: int) -> Ints:
-    """The bytes that each consumer reads over an edge."""
+    """Return the bytes that each instance of the consuming task reads from the upstream task on ``edge``."""
     total = int(output_bytes.sum())
     if edge.pattern == "none" or not total:
         return np.zeros(consumers, dtype=np.int64)
@@ -96,7 +96,7 @@ def sources_of(edge: EdgePlan, consumer: int, producers: int, consumers: int) ->
 
 
 def _dealt(parts: Sequence[Split], count: int) -> tuple[tuple[Split, ...], ...]:
-    """The splits divided into consecutive groups, one for each instance."""
+    """Divide the input splits into ``count`` consecutive ranges, one for each task instance."""
     if not parts:
         return ()
     edges = [number * len(parts) // count for number in range(count + 1)]
@@ -127,7 +127,7 @@ def _amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: St
 def _requested(
     plan: JobPlan, task: TaskPlan, offered: Ints, dealt: tuple[tuple[Split, ...], ...], takes: Sequence[Ints]
 ) -> TaskSizes:
-    """Ask the user's program for each instance's read size, compute time and output size."""
+    """Call the user's program to get each task instance's read size, compute time and output size."""
     program = task.program
     assert program is not None, f"{task.name} has no program"
     before = [plan.tasks[edge.source].name for edge in task.edges]

@@ -50,12 +50,12 @@ class InstanceTable:
 
     @property
     def waiting(self) -> int:
-        """The number of instances without a worker."""
+        """The number of task instances that are waiting for a worker."""
         return self.by_state[WAITING]
 
     @property
     def running(self) -> int:
-        """The number of instances with a worker."""
+        """The number of task instances that are assigned to a worker."""
         return self.by_state[RUNNING]
 
     @property
@@ -65,7 +65,7 @@ class InstanceTable:
 
     @property
     def committed(self) -> int:
-        """The number of instances in the snapshot."""
+        """The number of task instances whose result is committed to the job's snapshot."""
         return self.by_state[COMMITTED]
 
     def has_result_of(self, instance: int, attempt: int) -> bool:

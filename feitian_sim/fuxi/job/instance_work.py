@@ -1,14 +1,14 @@
-"""The work of an instance on its worker: read input, compute, write output. Each phase is measured.
+"""The work of a task instance on its worker: read input, compute, write output. Each phase is measured.
 
-Input comes from parts of files in Pangu, from outputs in Pangu of earlier tasks, and from producers' machines
-(:mod:`.shuffle`): at once behind a barrier, in rounds along a stream. Output goes to a local disk, or into a Pangu file
-named after instance and attempt, so that two attempts never write the same file. The snapshot records which file is
-valid. An instance that sorts (:mod:`.external_sort`) merges its input before it computes; that counts as reading. The
-phases do not overlap. A program that runs on data (:mod:`.data_program`) receives the content that its instance has read,
-and determines the compute time and the output.
+Input comes from Pangu files, including earlier tasks' outputs, and from producers' machines (:mod:`.shuffle`): all at
+once on a barrier edge, incrementally on a stream edge. Output goes to a local disk, or into a Pangu file named after
+instance and attempt, so that two attempts never write the same file. The snapshot records which file is valid. An
+instance that sorts (:mod:`.external_sort`) merges its input before it computes; that counts as reading. The phases do not
+overlap. A program that runs on real data (:mod:`.data_program`) receives the content that its instance has read, and
+determines the compute time and the output.
 
 A consumer that cannot fetch an output reports it, keeps what it has read, and fetches the output once it has been
-recomputed (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.3). Behind a barrier it releases its worker instead if
+recomputed (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.3). On a barrier edge, it releases its worker instead if
 the producers cannot get one.
 """
 
@@ -35,7 +35,7 @@ from feitian_sim.kernel import SimulatedError, record
 
 @record
 class InstanceOutput:
-    """The report of a successful instance."""
+    """The output size and the read, compute and write times that a successful task instance reports."""
 
     output_bytes: int
     read_ns: int
@@ -45,7 +45,7 @@ class InstanceOutput:
 
 @record
 class TaskInput:
-    """The input and output that all instances of a task share; made once by the JobMaster."""
+    """The input and output settings that all instances of a task share; created once by the JobMaster."""
 
     app: str
     instances: int
@@ -62,7 +62,7 @@ class TaskInput:
 
 @record
 class InstanceWork:
-    """The work for one attempt of an instance. Running it does not modify this object."""
+    """The work for one attempt of a task instance. Running it does not modify this object."""
 
     piece: Piece
     task: TaskInput
@@ -90,7 +90,7 @@ class InstanceWork:
 
 
 class _Run:
-    """A running instance."""
+    """A running task instance, which reads, sorts, computes and writes in turn."""
 
     __slots__ = (
         "_computed_ns",
@@ -124,7 +124,7 @@ class _Run:
         self._files: tuple[tuple[str, Content], ...] = ()
 
     def start(self) -> None:
-        """Read the input in Pangu first."""
+        """Start reading input: Pangu files first, then the local outputs of upstream tasks."""
         if self._work.splits:
             self._context.owner.process(self._read_files())
         else:
@@ -154,7 +154,7 @@ class _Run:
             self._request_outputs(number)
 
     def _request_outputs(self, number: int) -> None:
-        """Query the master for the outputs that this instance does not have yet."""
+        """Query the JobMaster for the upstream outputs that this task instance has not fetched yet."""
         task, (task_number, instance, _) = self._work.task, self._work.piece
         self._context.endpoint.call(
             self._context.master,
@@ -196,7 +196,7 @@ class _Run:
             self._pull_offer(offer, pulled)
 
     def _pull_content(self, offer: Offer, read: DataRead, done: Callable[[tuple[int, ...]], object]) -> None:
-        """Fetch the offered outputs with their content, using the real size of this instance's part of each."""
+        """Fetch this task instance's part of each upstream output in ``offer``, with its real content and size."""
         before = self._parts(offer, read)
         sizes = [1 if part is None else max(1, part.size_bytes) for part in before]
         real = Offer(offer.app, offer.task, offer.instances, offer.machines, np.array(sizes, dtype=np.int64))
@@ -215,14 +215,14 @@ class _Run:
         self._pull_offer(real, pulled)
 
     def _parts(self, offer: Offer, read: DataRead) -> list[Content | None]:
-        """This instance's part of each offered output; None for an output that no longer exists."""
+        """Return this task instance's part of each upstream output in ``offer``; None where the output is gone."""
         outputs = self._work.task.shuffles.outputs
         places = zip(offer.machines.tolist(), offer.instances.tolist(), strict=True)
         found = [outputs.content_of(offer.app, machine, offer.task, instance) for machine, instance in places]
         return [None if content is None else content.part(read.pattern, read.number, read.parts) for content in found]
 
     def _pull_offer(self, offer: Offer, pulled: Callable[[tuple[int, ...]], object]) -> None:
-        """Fetch this instance's part of each output; a part costs one disk access, or several if the task sorts."""
+        """Fetch this instance's part of each upstream output; each costs one disk seek, or more if the task sorts."""
         task, instance = self._work.task, self._work.piece[1]
         parts = Parts(instance, 0, 1) if task.sort is None else Parts(instance, task.sort.part_bytes, task.sort.moves)
         task.shuffles.pull(self._context.machine, self._context.owner, offer, task.instances, pulled, parts)
@@ -323,6 +323,6 @@ def _bit_mask(positions: Ints) -> int:
 
 
 def output_file(path: str, piece: Piece) -> str:
-    """The file in Pangu that an attempt of an instance writes."""
+    """Return the path of the Pangu output file for one attempt of a task instance."""
     _, instance, attempt = piece
     return f"{path}/part-{instance:06d}.{attempt}"

@@ -39,7 +39,7 @@ from feitian_sim.kernel import Simulation
 
 
 class JobRecorder:
-    """Emits the facts for one attempt of a job's JobMaster."""
+    """Emits the facts for one incarnation of a job's JobMaster."""
 
     def __init__(self, sim: Simulation, app: str, core: JobMaster, machines: Sequence[Machine]) -> None:
         self._sim = sim
@@ -104,7 +104,7 @@ class JobRecorder:
                 self._start_ns += self._sim.now - requested_ns
 
     def _add_phases(self, number: int, instance: int, held_ns: int, output: InstanceOutput) -> None:
-        """Add the times of a successful attempt to those of its task."""
+        """Add a successful attempt's read, compute and write times to its task's totals."""
         read_ns, compute_ns, write_ns = output.read_ns, output.compute_ns, output.write_ns
         sums = self._phases[number]
         sums[0] += 1
@@ -187,7 +187,7 @@ class JobRecorder:
         )
 
     def _compute_ns(self, task: TaskMaster) -> Ints:
-        """Compute times of a task's instances; for instances that ran on data, the measured time if known."""
+        """Return the compute time of each of a task's instances: measured if it ran on real data, else planned."""
         measured = self._computed.get(task.number)
         if not measured:
             return task.sizes.compute_ns

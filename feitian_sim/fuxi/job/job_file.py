@@ -1,4 +1,4 @@
-"""Reads a job from a YAML or JSON file: a graph of tasks, or one of the usual shapes. Errors name file and line."""
+"""Reads a job from a YAML or JSON file: a task graph or a MapReduce variant. Errors name file and line."""
 
 from __future__ import annotations
 

@@ -29,9 +29,9 @@ INPUT_LOST = "input-lost"
 
 
 class JobMaster:
-    """One attempt of one job's master.
+    """The pure scheduling state machine of one JobMaster incarnation.
 
-    ``racks``: the rack of each machine of the cell. ``delays``: whether instances wait for machines with their input.
+    ``racks``: the rack of each machine. ``delays``: whether task instances wait for machines that hold their input.
     """
 
     def __init__(
@@ -79,7 +79,7 @@ class JobMaster:
 
     @property
     def is_held(self) -> bool:
-        """Whether workers of an earlier attempt are still being recovered."""
+        """Whether scheduling is paused while the previous JobMaster's workers are being recovered."""
         return self.pool.is_held
 
     # Startup
@@ -92,14 +92,14 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def restore(self, snapshot: Snapshot | None, holdings: Mapping[tuple[int, int], int]) -> None:
-        """Restore a later attempt's state from the snapshot and the FuxiMaster's unit counts per (task, machine)."""
+        """Restore state after a restart, from the snapshot and the granted worker counts per (task, machine)."""
         self._holdings = dict(holdings)
         self.pool.is_held = True
         if snapshot is not None:
             self.commits.restore(snapshot)
 
     def adopt(self, machine: int, states: Iterable[WorkerState], kept: Iterable[Result], now_ns: int) -> None:
-        """Adopt an earlier attempt's workers on ``machine``, and their results that are not in the snapshot."""
+        """Adopt the previous JobMaster's workers on ``machine``, and their results that are not in the snapshot."""
         for state in states:
             self._adopt(machine, state, now_ns)
         self.results(machine, kept, now_ns)
@@ -147,7 +147,7 @@ class JobMaster:
     # From the FuxiMaster
 
     def granted(self, number: int, machine: int, count: int, now_ns: int) -> None:
-        """Handle ``count`` units granted to task ``number``: start the workers needed, and return the surplus."""
+        """Handle a grant of ``count`` workers to task ``number``: start those needed, and return the surplus."""
         task = self.tasks[number]
         task.granted(machine, count)
         room = 0 if self.is_over else max(0, task.needed() - len(task.workers))
@@ -160,7 +160,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def taken_back(self, number: int, machine: int, count: int, now_ns: int) -> None:
-        """Handle revoked units of task ``number``: stop idle workers first, then the most recently assigned."""
+        """Stop ``count`` revoked workers of task ``number``: idle ones first, then the most recently assigned."""
         there = [worker for worker in self.pool.on(machine) if worker.task == number]
         there.sort(key=lambda worker: (worker.instance != NONE, worker.ready, -worker.given_ns, -worker.number))
         for worker in there[:count]:
@@ -170,7 +170,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def reclaim_requested(self, number: int, machine: int, count: int, now_ns: int) -> None:
-        """Release ``count`` units of task ``number`` as instances finish, so others can reach their fair share."""
+        """Release ``count`` workers of task ``number`` as they finish, so other jobs can get their fair share."""
         self.pool.reclaim(machine, number, count)
         self.pool.settle(now_ns)
 
@@ -198,7 +198,7 @@ class JobMaster:
         self._open(now_ns)
 
     def disabled(self, machine: int, now_ns: int) -> None:
-        """Start nothing new on a machine."""
+        """Handle a disabled machine: assign nothing new there, and stop its workers once they are idle."""
         self.pool.closed[machine] = None
         for worker in self.pool.on(machine):
             self.pool.end_soon(worker)
@@ -242,7 +242,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def handed_back(self, unbegun: Iterable[tuple[int, Piece]], now_ns: int) -> None:
-        """Requeue the instances that workers returned unstarted from their batches.
+        """Requeue task instances that workers received in a batch and returned without starting them.
 
         Call :meth:`results` for the same report next.
         """

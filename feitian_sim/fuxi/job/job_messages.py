@@ -13,7 +13,7 @@ from feitian_sim.fuxi.messages import per_item
 
 @dataclass(frozen=True, slots=True)
 class AskOutputs:
-    """Instance to JobMaster: request the outputs on an edge that the instance has not fetched yet.
+    """Task instance to JobMaster: request the outputs of an upstream task that it has not fetched yet.
 
     ``have`` is a bitmap of the producers whose output it has fetched. ``gone`` lists the machines on which an expected
     output was missing.
@@ -34,7 +34,7 @@ class AskOutputs:
 
 @dataclass(frozen=True, slots=True)
 class OutputsAre:
-    """JobMaster to instance: an offer of new outputs. ``is_all`` means that no further outputs will follow.
+    """JobMaster to task instance: the upstream outputs now available. ``is_all`` means no more will follow.
 
     ``must_release`` means that the producers of the missing outputs are waiting for workers, so the instance must end and
     release its worker.

@@ -1,7 +1,7 @@
-"""The driver of a JobMaster attempt: registers, maintains the snapshot, and executes the core's decisions.
+"""The JobMaster process: registers, maintains the snapshot, and executes its state machine's decisions.
 
-Startup has three concurrent steps: it registers with the FuxiMaster, looks up the job's input files in Pangu, and, as a
-later attempt, takes over the snapshot. A later attempt then recovers the workers that still run.
+Startup has three concurrent steps: it registers with the FuxiMaster, locates the job's input files in Pangu, and, after a
+restart, takes over the snapshot. A restarted JobMaster then recovers the workers that still run.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from feitian_sim.kuafu import IncomingCall
 
 
 class JobServer(AppMasterServer):
-    """One attempt of one job's master. Its core identifies machines by index."""
+    """One incarnation of a job's JobMaster process. Its state machine identifies machines by index."""
 
     calls: WorkerCalls
     core: JobMaster | None
@@ -72,7 +72,7 @@ class JobServer(AppMasterServer):
     # Startup
 
     def start(self) -> None:
-        """Look up the inputs and open the snapshot; the registration is already in progress."""
+        """Locate the input files and open the snapshot; FuxiMaster registration is already in progress."""
         self._owner.process(self._lookup())
         self._file.open(self._opened)
 
@@ -190,7 +190,7 @@ class JobServer(AppMasterServer):
         self._reported(Report(call, message.machine, workers), "results", message.results)
 
     def _reported(self, report: Report, method: str, *args: Any) -> None:
-        """Pass a report from workers to the core's ``method``, and reply with the workers' next instances."""
+        """Pass a worker report to the state machine's ``method``, and reply with the workers' next task instances."""
         self._report = report
         self.update_core(method, self._place(report.machine), *args)
         if self._report is not None:

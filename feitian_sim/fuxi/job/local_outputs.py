@@ -19,7 +19,7 @@ _Output = tuple[Deposit, int, Content | None]
 
 
 class LocalOutputs:
-    """The outputs on all machines of a cell."""
+    """Tracks the intermediate task outputs stored on the local disks of all machines in the cell."""
 
     def __init__(self, datacenter: DataCenter) -> None:
         self._machines = datacenter.machines

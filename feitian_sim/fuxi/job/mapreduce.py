@@ -1,4 +1,4 @@
-"""MapReduce and Map-Reduce-Merge as jobs (F7): the usual shapes, without writing their edges by hand.
+"""Builds the task graphs of MapReduce and Map-Reduce-Merge jobs (F7), so users need not write the edges.
 
 MapReduce (Dean and Ghemawat, OSDI 2004): maps read splits and write partitions to local disks; reduces pull their
 partition from every map. Map-Reduce-Merge (Yang et al., SIGMOD 2007) adds a task that joins the outputs of two

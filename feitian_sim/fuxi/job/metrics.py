@@ -1,7 +1,8 @@
 """Metrics of jobs: their duration, their overhead, and the decisions of their JobMasters.
 
-A job that had not ended when the run did counts with the time until then (:class:`Durations`). The FuxiMaster's facts say
-when a job was submitted; loads report the jobs for which they wait, also those that no FuxiMaster has answered.
+A job that is unfinished at the end of the run counts with its duration so far (:class:`Durations`). Submission times come
+from the FuxiMaster's facts. Load generators also report their outstanding jobs, even those that no FuxiMaster has
+answered.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ def open_jobs(tables: Tables) -> dict[str, float]:
 
 
 def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
-    """Return the start time of each job that a load still awaits; ``steady`` keeps only ongoing loads."""
+    """Return the start times of the load generators' outstanding jobs; ``steady`` skips loads that have ended."""
     jobs = rows(tables.columns("run.unfinished"), ends_as=_ENDED)
     if not jobs:
         return {}
@@ -51,7 +52,8 @@ def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
 def _with_open(tables: Tables, ended: Column | None, so_far: Mapping[str, float]) -> Durations | None:
     """Combine the final values of finished jobs with ``so_far``, the partial values of unfinished jobs.
 
-    If no job has finished, the jobs of an ongoing load may never finish either, so their values are lower bounds too.
+    Partial values are lower bounds. Jobs of a load that keeps submitting are listed separately, since some are always in
+    flight; that exception does not apply if no job has finished at all.
     """
     if ended is None and not so_far:
         return None
@@ -140,7 +142,7 @@ def _mean(column: str, weight: str, *, with_open: bool = True) -> Callable[[Tabl
 
 
 def _worker_start(tables: Tables) -> Measured:
-    """Mean start time of workers. Workers that are still starting count once they have taken longer than the mean."""
+    """Return the mean worker startup time, including still-starting workers if they would raise the mean."""
     mean, still = _mean("worker_start_s", "workers")(tables), tables.columns(_OPEN)
     starting = float(np.sum(still["starting"])) if still else 0.0
     if not starting:
@@ -186,7 +188,7 @@ def _summed(column: str) -> Callable[[Tables], float | None]:
 
 
 def _work(total: Callable[[Tables], float | None]) -> Callable[[Tables], Measured]:
-    """Wrap the metric ``total`` to be a lower bound while a job is unfinished, unless its load is ongoing."""
+    """Wrap the metric ``total`` to report a lower bound if a load that stopped submitting has unfinished jobs."""
 
     def measured(tables: Tables) -> Measured:
         found, steady = total(tables), _waited_for(tables, steady=True)
@@ -215,7 +217,7 @@ def _near(*columns: str) -> Callable[[Tables], Measured]:
 
 
 def _phase(column: str) -> Callable[[Tables], Measured]:
-    """Share of one phase in all the time that instances spent on their workers."""
+    """Return a metric for the fraction of task instance time spent in one phase (read, compute or write)."""
 
     def measured(tables: Tables) -> Measured:
         columns = tables.settled(_PHASES)

@@ -114,8 +114,8 @@ class PendingInstances:
     def preferences(self, maximum: int, every_replica: bool = False) -> dict[int, int]:
         """Return how many workers to prefer on each machine, for the first ``maximum`` waiting instances.
 
-        Preferences are spread evenly over the machines that hold the input. With ``every_replica``, the other machines
-        that hold an instance's input are added after the first choices.
+        Each instance prefers one machine that stores its input, chosen to spread the load. With ``every_replica``, the
+        other machines that store its input are added after these first choices.
         """
         wanted: dict[int, int] = {}
         others: list[int] = []

@@ -1,9 +1,8 @@
 """Deadlock avoidance on pipelined edges: waiting consumers must not starve their producers of machines.
 
-Consumers along a stream hold workers while they wait for output. If producers must run again, and their own consumers
-hold all machines, the job would never continue. So when a producer has waited for workers until a timeout, the same
-number of its consumers' workers is stopped, the youngest first. No more consumers start until the producer has its
-workers.
+Streaming consumers occupy workers while they wait for output. If producers must run again while their consumers occupy
+all machines, the job deadlocks. So when a producer's request for workers times out, as many consumer workers as it needs
+are stopped, the youngest first. No more consumers start until the producer has its workers.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from feitian_sim.fuxi.job.task_master import TaskMaster, Worker
 
 
 class PipelinedEdges:
-    """The pipelined edges of one job."""
+    """Detects producer tasks that are starved of workers by their own streaming consumers, in one job."""
 
     def __init__(self, tasks: Sequence[TaskMaster], timeout_ns: int) -> None:
         self._tasks = tasks

@@ -87,7 +87,8 @@ class JobPlan:
     def noted(self) -> list[int]:
         """Return, per task, how many integers the snapshot stores for each instance (0 or 1).
 
-        The integer is the machine that holds the instance's output, or the number of its valid attempt.
+        The integer is the machine that stores the instance's output, or the number of the attempt that wrote its Pangu
+        file.
         """
         read = {edge.source for task in self.tasks for edge in task.edges if edge.pattern != "none"}
         return [1 if task.output_path or number in read else 0 for number, task in enumerate(self.tasks)]
@@ -107,7 +108,7 @@ def plan_of(
 ) -> JobPlan:
     """Build the plan for ``job`` on a cell whose machines have the capacities in ``machines``.
 
-    ``files(pattern)`` tells whether Pangu will have a matching file; pass None if that is not known yet. ``programs``
+    ``files(pattern)`` returns whether Pangu will have a matching file; pass None if that is not known yet. ``programs``
     maps references to user-defined programs. Raises :class:`ScenarioError` naming the task.
     """
     order = order_of({name: tuple(task.after) for name, task in job.tasks.items()})

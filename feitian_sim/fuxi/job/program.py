@@ -1,11 +1,11 @@
 """The programming framework: user-defined tasks and jobs, named as ``file.py:Class``.
 
-A task's program determines how long each instance computes and how much it writes, and optionally how much of its files
-the instance reads and whether an attempt fails. It receives the input that the instance is offered. A job's program
-describes whole jobs, one for each number, as a YAML file would. Both must be pure and deterministic: a failed instance
-runs again, a straggler has a backup, and a restarted JobMaster calls them again.
+A task program receives a description of an instance's input. It determines how long the instance computes and how much it
+writes, and optionally how much it reads and whether an attempt fails. A job program generates whole job descriptions,
+like those in a YAML file. Both must be pure and deterministic, because retries, backup instances and JobMaster restarts
+call them again.
 
-A return value is used as it is, or rejected with the location of the method: nothing is silently rounded or truncated.
+An invalid return value is rejected with the method's file and line; nothing is silently rounded or truncated.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ class TaskProgram(Protocol):
     """Says how long an instance computes and how much it writes. See :class:`ReadsPart` and :class:`MayFail` for more."""
 
     def compute_ns(self, instance: InstanceSight) -> int:
-        """Computing time on a healthy core."""
+        """Return the task instance's compute time on a CPU that is not slowed down."""
         ...
 
     def output_bytes(self, instance: InstanceSight) -> int:
@@ -86,7 +86,7 @@ class JobSight:
 
 @runtime_checkable
 class JobProgram(Protocol):
-    """Describes the jobs of a load."""
+    """A user-defined class that generates the job descriptions for a load generator."""
 
     def describe(self, job: JobSight) -> Mapping[str, Any]:
         """Return a job as a mapping in job-file format: ``{"tasks": ...}``, or another kind with its own keys."""

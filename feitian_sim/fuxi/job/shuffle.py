@@ -1,19 +1,18 @@
-"""The shuffle: consumers pull outputs from producers' local disks, in single transfers or in bundles.
+"""The shuffle: consumers pull outputs from producers' local disks, in single transfers or in merged flows.
 
-A consumer has a few transfers at a time, each from one producer's disk through both NICs and the links between the racks.
-If the number of producers' machines times consumers is large, that would be a million transfers. Then consumers of one
-rack that start within a window share *bundles*: one flow for each rack that has output for them (DESIGN rule 5). A bundle
-has the bytes of the transfers that it replaces, crosses the same links between the racks, has the weight of the transfers
-that would be in flight, and is limited by the NICs of the receiving machines. All NICs of a rack's machines are one link
-with the sum of their capacities, and so are the disks; bundles of different consumers share these links.
+A consumer runs a few transfers at a time, each from one producer's disk through both NICs and the inter-rack links. A
+large shuffle would need a million transfers, so consumers in one rack that start within a time window share *bundles*:
+one network flow per source rack (DESIGN rule 5). A bundle carries the bytes of the transfers that it replaces over the
+same inter-rack links. It gets their combined bandwidth share, limited by the receivers' NICs. A rack's NICs are modelled
+as one link with their total capacity, and so are its disks; all bundles share these links.
 
-Each consumer reads its part of every output separately, so the producer's disk seeks for each part (:class:`Parts`), at
-the cost of queue depth 1.
+Each consumer reads its part of every output separately, so the producer's disk seeks for each part (:class:`Parts`).
+Seeks are costed at queue depth 1.
 
 Bundles are less exact in four ways. Machines of a rack count as equally loaded, so one slow disk or NIC slows no
-transfer. Other traffic on a single NIC or disk has no effect. A bundle has the latency of its path once, not once for
-each of the transfers in a row. Consumers of one batch get their last byte together, and each waits up to a window at the
-start. With many small transfers these differences even out; a test compares both forms on 100 machines.
+transfer. Other traffic on a single NIC or disk has no effect. A bundle pays its path latency once, not per transfer.
+Consumers that share bundles finish together, and each waits up to one window at the start. With many small transfers
+these differences even out; a test compares both forms on 100 machines.
 """
 
 from __future__ import annotations
@@ -89,12 +88,12 @@ class Parts:
     moves: int
 
     def moves_for(self, offer: Offer, size_bytes: int) -> int:
-        """Disk seeks needed to read ``size_bytes`` of an offer."""
+        """Return the number of disk seeks needed to read ``size_bytes`` of the outputs in ``offer``."""
         return self.moves * -(-size_bytes // (self.size_bytes or offer.mean_bytes))
 
 
 class Shuffles:
-    """The shuffles of one cell."""
+    """Runs the shuffle transfers of all jobs in the cell."""
 
     def __init__(self, datacenter: DataCenter, outputs: LocalOutputs, config: ShuffleConfig) -> None:
         self._datacenter = datacenter
@@ -106,7 +105,7 @@ class Shuffles:
 
     @property
     def bundles(self) -> int:
-        """Bundles started so far."""
+        """The number of bundles (merged rack-to-rack shuffle flows) started so far."""
         return self._bundles.started
 
     def pull(
@@ -127,7 +126,7 @@ class Shuffles:
             self.transfers += len(sources)
 
     def _lost(self, offer: Offer) -> tuple[int, ...]:
-        """Machines that do not have the offered outputs any more."""
+        """Return the machines that no longer store all of their outputs listed in ``offer``."""
         return tuple(
             machine
             for machine, _ in offer.by_machine()
@@ -137,7 +136,7 @@ class Shuffles:
 
 
 class _Pull:
-    """One consumer's transfers, machine by machine, a few at a time."""
+    """Fetches one consumer's shuffle input from the producers' machines, a few transfers at a time."""
 
     __slots__ = (
         "_active", "_datacenter", "_done", "_lost", "_machine", "_offer", "_owner", "_parts", "_shuffles", "_tries",
@@ -200,7 +199,7 @@ class _Pull:
         )
 
     def _disk(self, index: int) -> Disk | None:
-        """Pick one disk to represent all disks of machine ``index`` that hold the offered outputs."""
+        """Pick one disk to represent all disks of machine ``index`` that store the outputs being fetched."""
         offer, outputs = self._offer, self._shuffles.outputs
         there = offer.of(index)
         if self._parts is None:
@@ -243,7 +242,7 @@ class _Pull:
 
 
 class _Batch:
-    """Consumers of one rack that share bundles."""
+    """The shuffle consumers in one rack whose fetches are merged into shared rack-to-rack flows."""
 
     __slots__ = ("callbacks", "left", "machines", "moves", "total_bytes")
 
@@ -271,7 +270,7 @@ class Bundles:
         self.started = 0
 
     def pull(self, machine: Machine, owner: Owner, offer: Offer, done: Callable[[], object], parts: Parts | None) -> None:
-        """Add a consumer to its rack's next bundles."""
+        """Add a consumer's fetch to its rack's next merged flows, which start when the batching window ends."""
         batch = self._gathering.get(machine.rack)
         if batch is None:
             batch = self._gathering[machine.rack] = _Batch()
@@ -321,7 +320,7 @@ class Bundles:
         )
 
     def _position(self, batch: _Batch, source: int, weight: float) -> None:
-        """Simulate the seeks on a rack's disks for the parts that are read there."""
+        """Simulate the disk seeks that a batch of shuffle consumers causes in rack ``source``."""
         moves = batch.moves.get(source, 0)
         disks = [disk for machine in self._datacenter.racks[source].machines for disk in machine.disks]
         # Each disk has the same share of the parts. One disk of each model represents all of them.

@@ -22,7 +22,7 @@ _MOVED = ("exists", "bad-version", "no-node")
 
 
 class SnapshotFile:
-    """A job's snapshot file in Nuwa, as accessed by one JobMaster attempt.
+    """A job's snapshot file in Nuwa, as accessed by one JobMaster incarnation.
 
     ``client(number)`` creates the client for session ``number``. Failed Nuwa operations are retried after ``retry_ns``.
     """
@@ -54,7 +54,7 @@ class SnapshotFile:
         client.open(then)
 
     def claim(self, then: Callable[[Snapshot | None], object]) -> None:
-        """Take over the file and fence earlier attempts. Calls ``then`` with their snapshot, or None."""
+        """Take over the file and fence earlier JobMasters. Calls ``then`` with their snapshot, or None."""
 
         def found(before: Snapshot | None) -> None:
             tasks = before.tasks if before is not None else ()
@@ -76,7 +76,7 @@ class SnapshotFile:
         self._read(found)
 
     def _read(self, then: Callable[[Snapshot | None], object]) -> None:
-        """Read the stored snapshot; if a later attempt wrote it, this attempt has been replaced."""
+        """Read the stored snapshot; if a newer JobMaster wrote it, report that this one has been replaced."""
 
         def answered(answer: Answer) -> None:
             if answer.error == "no-node":
@@ -93,7 +93,7 @@ class SnapshotFile:
         self._file.read(answered)
 
     def write(self, snapshot: Snapshot, then: Callable[[], object]) -> None:
-        """Make a snapshot durable, then call ``then``, unless this attempt has been replaced."""
+        """Make a snapshot durable, then call ``then``, unless this JobMaster has been replaced."""
 
         def done(answer: Answer) -> None:
             if answer.ok:

@@ -24,7 +24,7 @@ _LARGEST_BATCH = 100
 
 
 class Worker:
-    """A worker as its JobMaster knows it."""
+    """The JobMaster's record of one worker and its assigned task instances."""
 
     __slots__ = ("ahead", "attempt", "given_ns", "instance", "machine", "number", "ready", "task", "works")
 
@@ -126,7 +126,7 @@ class TaskMaster:
         return min(wanted, self.plan.workers) if self.plan.workers else wanted
 
     def granted(self, machine: int, count: int) -> None:
-        """Subtract granted units from the request."""
+        """Subtract ``count`` granted workers from the pending request and from the preference for ``machine``."""
         # A cancelled request can cross its grant; the resource client corrects that in the same way.
         self.requested = max(0, self.requested - count)
         left = self.preferred.get(machine, 0) - count
@@ -188,7 +188,7 @@ class TaskMaster:
     # together the workers get half of what waits, and then half of the rest, so that all end at nearly the same time.
 
     def fill_batch(self, worker: Worker, now_ns: int) -> dict[int, int]:
-        """Fill the batch of a worker that has just been assigned an instance; returns the added attempts."""
+        """Queue more task instances behind the one just assigned to ``worker``; return {instance: attempt}."""
         table, waiting = self.table, self.waiting
         if table.finished < len(self.workers) or waiting.has_places or self.is_streamed:
             return {}
@@ -290,9 +290,9 @@ class TaskMaster:
         return avoid
 
     def _is_of_use(self, machine: int) -> bool:
-        """Return whether a waiting instance may run on ``machine``; also true if no instance is waiting.
+        """Return whether a waiting task instance may run on ``machine``; also true if none is waiting.
 
-        A backup does not run on the machine of its original.
+        A backup attempt may not run on the same machine as the original attempt.
         """
         if not len(self.waiting) and not self.late:
             return True
@@ -311,5 +311,5 @@ class TaskMaster:
 
     @property
     def may_have_stragglers(self) -> bool:
-        """Whether there can be stragglers."""
+        """Whether backups are enabled and enough of the task's instances have finished to detect stragglers."""
         return self._backup and self.ready and may_have_stragglers(self.table, self._config.backup)

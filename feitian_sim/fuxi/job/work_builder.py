@@ -67,7 +67,7 @@ class WorkBuilder:
         return (*barriers, *(place for place, edge in edges if edge.stream))
 
     def work(self, order: Order) -> InstanceWork:
-        """Build the work for the instance attempt that ``order`` assigns."""
+        """Build the work description for the task instance attempt assigned by ``order``."""
         _, _, number, instance, attempt, _ = order
         task = self._core.tasks[number]
         sizes = task.sizes
@@ -95,7 +95,7 @@ class WorkBuilder:
     def _behind_barriers(
         self, number: int, instance: int
     ) -> tuple[tuple[Split, ...], tuple[Offer, ...], tuple[DataRead, ...]]:
-        """Return an instance's inputs from finished tasks: Pangu splits, local-output offers, and the part of each."""
+        """Return a task instance's inputs from finished tasks: (Pangu splits, local outputs, parts to read)."""
         task = self._core.tasks[number]
         files: tuple[Split, ...] = ()
         offers: tuple[Offer, ...] = ()
@@ -149,7 +149,7 @@ class WorkBuilder:
     # Streams
 
     def answer(self, request: AskOutputs) -> OutputsAre:
-        """The new outputs for an instance that reads along a stream, or that waits for lost outputs."""
+        """Return the upstream outputs newly available to an instance that streams or waits for recomputed input."""
         task = self._core.tasks[request.task]
         edge = task.plan.edges[request.edge]
         source = self._core.tasks[edge.source]
@@ -165,7 +165,7 @@ class WorkBuilder:
         return OutputsAre(offer, is_all, must_release=is_blocked and not edge.stream)
 
     def _offer(self, number: int, place: int, instance: int, have: int) -> Offer:
-        """Return an offer of the committed outputs on edge ``place`` that are not in the bitmap ``have``."""
+        """Return the committed upstream outputs on edge number ``place``, except those in the bitmap ``have``."""
         task = self._core.tasks[number]
         edge = task.plan.edges[place]
         source = self._core.tasks[edge.source]

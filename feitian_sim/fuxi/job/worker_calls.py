@@ -34,7 +34,7 @@ class Report(NamedTuple):
 
 
 class WorkerCalls(MachineCalls):
-    """Sends the calls from one JobMaster attempt to its workers and their machines."""
+    """Sends the calls from one JobMaster process to its workers and their machines."""
 
     def __init__(self, host: ApplicationHost, config: JobConfig) -> None:
         super().__init__(host)
@@ -61,7 +61,7 @@ class WorkerCalls(MachineCalls):
             self._host.endpoint.call(workers_at(machine), message, self._host.config.call, nothing, nothing)
 
     def recall(self, machine: str, workers: Sequence[int]) -> None:
-        """Tell ``workers`` to end their batches early and return the unstarted instances."""
+        """Instruct ``workers`` to return the task instances that they have queued but not started."""
         self._call(machine, workers_at(machine), Recall(self._app, self._attempt, tuple(workers)))
 
     def lost(self, machine: str) -> None:
@@ -105,10 +105,10 @@ class WorkerCalls(MachineCalls):
             self._call_workers(self._host.datacenter.machines[machine].name, list(workers))
 
     def answer(self, report: Report) -> None:
-        """Reply to a report with the instances currently assigned to its workers.
+        """Reply to a worker report with the task instances currently assigned to those workers.
 
-        The instances may have been assigned after an earlier report, because workers report again if a reply is lost. In
-        that case the workers also miss the notice to discard results, and keep them until they exit, which does no harm.
+        Workers report again if a reply is lost, so the reply may repeat earlier assignments. The notice to discard
+        results is not repeated; the workers then keep those results until they exit, which does no harm.
         """
         report.call.reply(self._next_work(report.machine, report.workers))
 

@@ -16,7 +16,7 @@ _SLACK = 8
 
 
 class WorkerPool:
-    """The workers of one attempt of a JobMaster, and the decisions about them."""
+    """The workers of one JobMaster incarnation; decides which to start, stop and assign work to."""
 
     def __init__(self, tasks: Sequence[TaskMaster], config: JobConfig, attempt: int, delays: bool) -> None:
         self._tasks = tasks
@@ -45,7 +45,7 @@ class WorkerPool:
             self.effects.ended = ok, reason
 
     def started_here(self, number: int) -> bool:
-        """Whether this attempt of the JobMaster started a worker."""
+        """Return whether worker ``number`` was started by this JobMaster rather than by a predecessor."""
         return number >= self._attempt * WORKERS_PER_ATTEMPT
 
     def on(self, machine: int) -> list[Worker]:
@@ -71,7 +71,7 @@ class WorkerPool:
             self.effects.starts.setdefault((machine, task.number), []).append(self._last)
 
     def feed(self, worker: Worker, now_ns: int) -> bool:
-        """Assign an instance to an idle worker, or mark it idle or stop it. Return whether one was assigned."""
+        """Give a free worker its next task instance and return True, or else idle or stop it and return False."""
         task = self._tasks[worker.task]
         if (worker.machine, worker.task) in self.to_return or (self._delays and self._is_misplaced(worker, task)):
             self.stop(worker)
@@ -114,7 +114,7 @@ class WorkerPool:
             self._change_request(task, 0, less, None)
 
     def stop(self, worker: Worker) -> None:
-        """Stop a worker, and give its unit back."""
+        """Stop a worker and release its resources."""
         self.released(worker)
         self.forget(worker)
         self._tasks[worker.task].drop(worker)
@@ -122,7 +122,7 @@ class WorkerPool:
         self.touched[worker.task] = None
 
     def reclaim(self, machine: int, task: int, count: int) -> None:
-        """Adjust by ``count`` the workers of ``task`` to release: idle ones now, busy ones after their instance."""
+        """Schedule ``count`` more workers of ``task`` for release: idle ones now, busy ones when they finish."""
         self._expect(machine, task, count)
         for worker in self.on(machine):
             if worker.task == task and (machine, task) in self.to_return:
@@ -136,7 +136,7 @@ class WorkerPool:
             self.effects.recalls.setdefault(worker.machine, []).append(worker.number)
 
     def released(self, worker: Worker) -> None:
-        """Count a worker's freed unit toward the units that must be returned on its machine."""
+        """Count an exiting worker toward those that the FuxiMaster wants released on its machine."""
         self._expect(worker.machine, worker.task, -1)
 
     def _expect(self, machine: int, task: int, count: int) -> None:

@@ -18,7 +18,7 @@ def _as_tuple(value: Any) -> Any:
 
 
 class FuxiJobsLoad(PacedLoad):
-    """Jobs submitted at random or constant intervals (open), or with a constant number running (closed)."""
+    """Jobs submitted at random or fixed intervals (open loop), or with a fixed number running (closed loop)."""
 
     kind: Literal["fuxi-jobs"]
     jobs: tuple[Choice, ...] = Field(

@@ -1,4 +1,4 @@
-"""Users' own classes that Fuxi's loads name; see ``LoadKind.classes``."""
+"""Finds the user-defined classes that Fuxi's loads refer to; see ``LoadKind.classes``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Facts reported by loads of jobs: the use of each row of a trace, and the result of every submitted job."""
+"""Facts from job load generators: how trace rows were used, and the result of every submitted job."""
 
 from __future__ import annotations
 
@@ -56,10 +56,10 @@ class JobRefused(Fact):
 
 @fact("fuxi.load_account")
 class LoadAccount(Fact):
-    """Totals of a load of jobs at the end of a run: ``started`` is the sum of all other counts except ``lost``.
+    """A load generator's job counts at the end of a run; ``started`` is the sum of the others except ``lost``.
 
-    ``asking``: not yet answered; ``rejected``: by the FuxiMaster; ``running``: accepted and not ended. ``lost``:
-    accepted, but unknown to the active FuxiMaster.
+    ``asking``: submitted but not yet answered; ``rejected``: by the FuxiMaster; ``running``: accepted and not ended.
+    ``lost``: accepted, but unknown to the active FuxiMaster.
     """
 
     load: str
@@ -74,7 +74,7 @@ class LoadAccount(Fact):
 
 @fact("fuxi.service_request", canonical=False)
 class ServiceRequest(Fact):
-    """A request of a load to a service has ended. ``place``: the initial partition that its key belongs to."""
+    """A client request to a service has ended. ``place`` is the initial partition that its key belongs to."""
 
     load: str
     place: int
@@ -86,9 +86,9 @@ class ServiceRequest(Fact):
 
 @fact("fuxi.service_account")
 class ServiceAccount(Fact):
-    """Totals of a load of requests at the end of a run: ``started`` = ``answered`` + ``failed`` + ``open``.
+    """A service load's request counts at the end of a run: ``started`` = ``answered`` + ``failed`` + ``open``.
 
-    ``retries``: repeated requests; ``reads``: reads of the partition table.
+    ``open``: requests still in flight; ``retries``: repeated requests; ``reads``: reads of the partition table.
     """
 
     load: str

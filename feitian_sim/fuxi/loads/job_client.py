@@ -41,7 +41,7 @@ class JobTaker(Protocol):
 
     @property
     def config(self) -> FuxiConfig:
-        """Its configuration."""
+        """The cell's Fuxi configuration."""
         ...
 
     def client(self, machine: Machine, user: str) -> JobClient:

@@ -114,10 +114,9 @@ class PaperJob(_Shape):
 class SortJob(_Shape):
     """A job that sorts files in Pangu.
 
-    To simulate a published sort on fewer machines, keep the per-machine data, maps, reduces, workers and share of the
-    links between racks unchanged. Only the parts that reduces read would then be too large, so set ``sort.part`` to their
-    real size: the output of a map divided by the real number of reduces, as in
-    ``scenarios/validation/hadoop-graysort.yaml``.
+    To simulate a published sort on fewer machines, keep the per-machine data, maps, reduces, workers and inter-rack
+    bandwidth unchanged. Each reduce would then read too large a part of each map's output, so set ``sort.part`` to the
+    real size: a map's output divided by the real number of reduces. See ``scenarios/validation/hadoop-graysort.yaml``.
     """
 
     kind: Literal["sort"]
@@ -157,7 +156,7 @@ class SortJob(_Shape):
         return (value,) if isinstance(value, str) else value
 
     def job(self, name: str, times: Stream) -> JobDescription:
-        """Build a job called ``name``, without using a random draw."""
+        """Build a sort job called ``name``; the random stream ``times`` is not used."""
         common = {**self._worker(name), "normal_runtime": f"{self.normal_runtime}ns", "sort": self.sort}
         tasks = {
             "map": {

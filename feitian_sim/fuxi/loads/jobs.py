@@ -131,7 +131,7 @@ class Submissions:
             self._sim.emit(Unfinished(AppEnded.kind, app, self._name, since_ns, 1))
 
     def check(self) -> list[str]:
-        """Inconsistencies in the totals."""
+        """Return an error message for each inconsistency in the job counts, including jobs the FuxiMaster lost."""
         problems = []
         if self._requesting < 0:
             problems.append(f"load {self._name}: more jobs were answered than the {self._count} submitted")

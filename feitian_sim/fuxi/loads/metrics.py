@@ -1,4 +1,4 @@
-"""Metrics of loads of jobs and of requests to services: rows of traces, and counts of what was submitted."""
+"""Metrics of Fuxi's load generators: trace rows used, jobs submitted, and service requests."""
 
 from __future__ import annotations
 

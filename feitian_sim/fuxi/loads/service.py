@@ -1,7 +1,7 @@
-"""Load of requests to a Fuxi service: open or closed, each for one key, retried until its owner answers.
+"""Open- or closed-loop load on a Fuxi service. Each request is for one key, retried until its owner answers.
 
-Client processes share the requests; each caches a partition table and reloads it when it is stale. A request needs no
-SimPy process: a choice of the key, a few callbacks, one fact at its end.
+Requests are spread over client processes; each caches the partition table and reloads it when it is stale. For speed,
+requests use callbacks instead of SimPy processes, and each emits one fact when it ends.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from feitian_sim.workloads.popularity import Chooser
 
 
 class FuxiService:
-    """One load: a service and its clients."""
+    """A load generator that submits a service to Fuxi and sends client requests to it."""
 
     def __init__(self, config: FuxiServiceLoad, name: str) -> None:
         self.config = config

@@ -37,7 +37,7 @@ class MachineSize:
 
 @dataclass(frozen=True, slots=True)
 class TraceArrival:
-    """A job of a trace, and its arrival after the load's start."""
+    """A trace job's plan and its arrival time, relative to the start of the load."""
 
     after_ns: int
     plan: JobPlan
@@ -132,7 +132,7 @@ def _task(
 
 
 def _vector(task: TraceTask, config: FuxiTraceLoad, size: MachineSize) -> Vector:
-    """Return the resource vector of one instance. Raises KeyError if the cell lacks the GPUs that it needs."""
+    """Return one task instance's resource vector. Raises KeyError if the cell has no suitable GPUs."""
     share_ppm = task.memory_ppm or round(config.memory * WHOLE_MACHINE_PPM)
     memory = task.memory_bytes or size.memory_bytes * share_ppm // WHOLE_MACHINE_PPM
     return size.dimensions.vector(

@@ -1,9 +1,9 @@
 """The FuxiMaster component that manages application life cycles: submitted, started, registered, ended.
 
-An application is identified by the name that its client gave it, so submission is idempotent. Its master is a process
-like any other: unit 0 of the application, granted by the scheduler. When the master ends before the application does,
-another is started as the next attempt. Attempt numbers are monotonic, also across FuxiMaster failovers, so that a process
-that knows of a later attempt can reject an earlier one.
+The client chooses an application's name, so submission is idempotent. The application master is scheduled like any other
+process, as the application's resource unit 0. If it exits before the application ends, another is started with a higher
+attempt number. Attempt numbers increase even across FuxiMaster failovers, so a process that knows of a later attempt can
+reject an earlier one.
 """
 
 from __future__ import annotations
@@ -183,8 +183,8 @@ class Applications:
     def _has_master(self, app: AppState, attempt: int, machine: int, now_ns: int) -> None:
         """Record ``attempt`` on ``machine`` as the application's master, and cancel any request for another.
 
-        An earlier attempt on another machine is stopped. Such an attempt survives when a partitioned FuxiMaster has
-        started the new one, and it would withhold the application's lock from all its successors.
+        An earlier master on another machine is stopped. It can still be running if a partitioned FuxiMaster started its
+        successor, and it would otherwise never release the application's lock.
         """
         context = self._context
         if app.requested:
@@ -248,7 +248,7 @@ class Applications:
             app.state = "starting"
 
     def order_master_end(self, machine: MachineState, order: EndMaster) -> None:
-        """Send a Tubo the command to end a master that has a successor; retried until it is answered."""
+        """Command a Tubo to stop a superseded application master; retried until it is answered."""
         if machine.standing == "up":
             self._context.do(Send("end-master", tubo_at(machine.name), order, machine.index, order.app))
 

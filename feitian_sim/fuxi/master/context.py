@@ -1,8 +1,8 @@
 """The state shared by the FuxiMaster's components, and the conversion of scheduler moves to messages.
 
-A move is a grant or revocation decided by the scheduler. Each move goes into two outboxes: that of the machine's Tubo,
-which learns the processes it may run, and that of the application master, which learns the units it holds. The outboxes
-are flushed once per instant, by :meth:`MasterContext.messages`.
+A move is a grant or revocation decided by the scheduler. Each move goes into two outboxes. The machine's Tubo learns
+which processes it may run, and the application master learns which resources it holds. :meth:`MasterContext.messages`
+flushes the outboxes once per simulated timestamp.
 """
 
 from __future__ import annotations
@@ -149,12 +149,12 @@ class MachineState:
 
     @property
     def disabled(self) -> bool:
-        """Whether it is on the blacklist: nothing is granted on it."""
+        """Whether the machine is on the cluster's blacklist, so that no resources are granted on it."""
         return self.disabled_ns >= 0
 
     @property
     def drained(self) -> bool:
-        """Whether the operator has drained it, and not returned it."""
+        """Whether the operator has marked the machine for draining and has not returned it to service."""
         return self.reason == DRAINED
 
 
@@ -210,7 +210,7 @@ class MasterContext:
     # Moves
 
     def apply(self, moves: Iterable[Move], now_ns: int) -> None:
-        """Put the moves of the scheduler into the outboxes of the Tubos and application masters concerned."""
+        """Queue the scheduler's grants and revocations for the Tubos and application masters concerned."""
         for move in moves:
             app = self.apps.get(move.app)
             machine = self.machines[move.machine]
@@ -261,7 +261,7 @@ class MasterContext:
     # Holdings from the time of another FuxiMaster
 
     def claimed(self, app: AppState, machine: MachineState, now_ns: int) -> None:
-        """Verify an application's claim to hold units on a machine, and report them lost if the claim is false."""
+        """Verify an application's claim to hold resources on a machine; if false, notify it that they are lost."""
         if machine.standing == "unknown":
             app.claims[machine.index] = None
             return
@@ -271,7 +271,7 @@ class MasterContext:
             self.notify_lost(app, machine, now_ns)
 
     def notify_lost(self, app: AppState, machine: MachineState, now_ns: int) -> None:
-        """Notify an application that its units on a machine are lost.
+        """Notify an application that its resources on a machine are lost.
 
         Grants on that machine that were not yet sent are dropped and requested again, since the application is still
         waiting for them.
@@ -285,7 +285,7 @@ class MasterContext:
         self.notify_app(app.name)
 
     def settle_claims(self, machine: MachineState, now_ns: int) -> None:
-        """Verify the applications' pending claims on a machine that has now reported or been declared lost."""
+        """Verify the resources that applications claim on a machine, now that it has reported or been lost."""
         for app in self.apps.values():
             if machine.index in app.claims:
                 self.claimed(app, machine, now_ns)
@@ -330,7 +330,7 @@ class MasterContext:
         return any(fits(vector, machine.capacity) for machine in self.machines)
 
     def holdings(self, app: str) -> list[tuple[int, MachineState, int]]:
-        """Return the application's holdings as (unit, machine, count), excluding its master."""
+        """Return the application's granted worker resources as (resource unit id, machine, count)."""
         held = self.scheduler.holdings(app)
         return [(unit, self.machines[machine], count) for (unit, machine), count in held.items() if unit]
 

@@ -1,12 +1,13 @@
 """The FuxiMaster component that drains machines: it moves work off them at the operator's request.
 
-A drained machine is disabled (:mod:`.machine_blacklist`) until the operator returns it. So it gets no new work, services
-move their partitions away, and jobs start no more instances there. Application masters are replaced at once by new ones
-elsewhere. After the timeout ``drain`` the units that jobs still hold there are revoked: their instances run again
-elsewhere, which is not a failure. A service keeps its units until its partitions have moved.
+A drained machine is disabled (:mod:`.machine_blacklist`) until the operator returns it to service. So it gets no new
+work, services move their partitions away, and jobs start no more task instances there. Application masters are replaced
+at once by new ones elsewhere. After the ``drain`` timeout, jobs' remaining workers there are revoked; their task
+instances run again elsewhere, which does not count as a failure. A service keeps its workers until its partitions have
+moved.
 
-The output of finished instances stays on the machine's disks. If the machine is switched off while a job still needs that
-output, the JobMaster reruns those instances, as after a loss.
+The output of finished task instances stays on the machine's disks. If the machine is switched off while a job still needs
+that output, the JobMaster reruns those instances, as if the machine had failed.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _NAMED = 3
 
 
 class Drains:
-    """The drains of one FuxiMaster."""
+    """Tracks the machines that one FuxiMaster is draining."""
 
     def __init__(self, context: MasterContext, applications: Applications) -> None:
         self._context = context

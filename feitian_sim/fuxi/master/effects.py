@@ -13,7 +13,7 @@ Stream = Literal["allow", "start", "end-master", "end-app", "grant"]
 
 @record
 class Reply:
-    """Answer the request with this ticket."""
+    """Effect: reply to the pending request whose id is ``ticket``."""
 
     ticket: int
     message: Any
@@ -21,7 +21,7 @@ class Reply:
 
 @record
 class Reject:
-    """Reject the request with this ticket, with a reason."""
+    """Effect: reject the pending request whose id is ``ticket``, with a reason."""
 
     ticket: int
     reason: str
@@ -31,7 +31,8 @@ class Reject:
 class Send:
     """Send a message; the reply is delivered to ``Master.answered``, or None if there is no reply.
 
-    ``machine`` is the index of the Tubo's machine. ``app`` is the application concerned, empty for allowances.
+    ``machine`` is the index of the Tubo's machine. ``app`` is the application concerned; it is empty for ``Allow``
+    messages.
     """
 
     stream: Stream
@@ -43,7 +44,7 @@ class Send:
 
 @record
 class Keep:
-    """Write a record of hard state; ``Master.kept(record)`` is called when it is written."""
+    """Effect: persist a record in Nuwa; ``Master.kept(record)`` is called once it is durable."""
 
     record: HardRecord
 

@@ -48,9 +48,9 @@ HardRecord = AppRecord | EndRecord | DisabledRecord
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """The hard state that a new FuxiMaster reads: open applications, outcomes of ended ones, disabled machines.
+    """The durable state that a new FuxiMaster reads: unfinished applications, outcomes, disabled machines.
 
-    ``numbers``: submissions so far.
+    ``numbers``: the number of submissions so far.
     """
 
     numbers: int = 0

@@ -1,9 +1,9 @@
-"""The FuxiMaster's hard state in Nuwa: one file for each application, and its recovery by a new FuxiMaster.
+"""The FuxiMaster's hard (durable) state in Nuwa, one file per application, and its recovery after failover.
 
-``/fuxi/epoch`` holds the number of terms so far. The elected FuxiMaster increments it by compare-and-set, so if two both
-believe they are the leader only one succeeds, and a larger epoch is always the newer one. Later records are written in
-the session that won the election; an expired session cannot write. A description is a Python object of the application's
-kind: its file has the right size, and the object represents the bytes (:class:`DescriptionStore`).
+``/fuxi/epoch`` counts leadership terms. The elected FuxiMaster increments it by compare-and-set, so if two both believe
+they are the leader only one succeeds, and a larger epoch is always the newer one. Later records are written in the
+session that won the election; an expired session cannot write. Application descriptions are not serialised: the file is
+padded to the right size, and the Python object is stored in :class:`DescriptionStore`.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ def _app_bytes(record: AppRecord) -> bytes:
 
 
 class Writer:
-    """Writes records of hard state."""
+    """Writes the FuxiMaster's durable records to Nuwa."""
 
     def __init__(self, client: NuwaClient, shelf: DescriptionStore) -> None:
         self._client = client

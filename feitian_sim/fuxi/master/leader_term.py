@@ -1,8 +1,8 @@
-"""The term of the elected FuxiMaster, until it dies or is deposed; drives the core (:mod:`.master`).
+"""One leadership term of a FuxiMaster; drives its state machine (:mod:`.master`) until it dies or is deposed.
 
-It executes the core's decisions. A request waits for one of a few threads and takes CPU time, unless its caller has timed
-out by then. Messages that the core wants to send at one instant are batched and sent at its end, so that a machine or an
-application gets one message for all of them. Hard state is written before a request is answered.
+A request waits for one of a few threads and takes CPU time, unless its caller has timed out by then. Outgoing messages
+with the same simulated timestamp are batched into one per machine or application. Durable state is written before a
+request is answered.
 """
 
 from __future__ import annotations
@@ -194,7 +194,7 @@ class LeaderTerm:
     # Effects
 
     def run(self, effects: list[Effect]) -> None:
-        """Execute the core's effects, in order."""
+        """Execute the effects returned by the state machine, in order."""
         for effect in effects:
             match effect:
                 case Reply() | Reject():
@@ -288,7 +288,7 @@ class LeaderTerm:
         self.run(self.core.reclaim(self._sim.now))
 
     def elide(self, index: int, elided: bool) -> None:
-        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
+        """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
         self.core.elide(index, elided)
         if not elided:
             self._arm_wake()

@@ -1,10 +1,10 @@
 """The FuxiMaster component that keeps the blacklist of disabled machines and reviews it periodically.
 
-A machine is bad when several applications have recently put it on their own blacklists, or when its Tubo's health score
-is low. The worst bad machines are disabled, up to a share of the cluster; if more look bad, the cause is elsewhere. A
-machine disabled for its health is enabled when its health recovers. A machine disabled because of applications' reports
-is enabled after a delay. A drained machine is also disabled, without counting toward that share, until the operator
-returns it.
+A machine is bad when several applications have recently blacklisted it, or when its Tubo's health score is low. The worst
+bad machines are disabled, up to a fraction of the cluster; if more seem bad, the cause is probably elsewhere. A machine
+disabled for its health is enabled when its health recovers. A machine disabled because of applications' reports is
+enabled after a delay. A drained machine is also disabled, without counting toward that limit, until the operator returns
+it to service.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """The FuxiMaster component that tracks machines: registration, Tubo reports, loss and return.
 
-A Tubo's Hello lists the full state of its machine. The scheduler's counts are reconciled with it, including allowances
-that were sent to the Tubo but not yet applied. A machine that was lost is used again once it is empty, since its
-processes were declared lost.
+A Tubo's Hello lists the full state of its machine. The scheduler's counts are reconciled with it, allowing for grants
+that were sent to the Tubo but not yet applied. A machine that was declared lost is used again only after all its old
+processes have exited.
 """
 
 from __future__ import annotations
@@ -116,7 +116,7 @@ class Machines:
             app.units[running.unit] = UnitState(running.vector, 0)
 
     def _agree(self, machine: MachineState, message: Hello, now_ns: int) -> None:
-        """Reconcile the scheduler's counts with a Tubo's report and the allowances in flight to it."""
+        """Reconcile the scheduler's process counts with a Tubo's report, allowing for grants still in flight."""
         context = self._context
         if message.epoch == context.epoch:
             machine.allow.acknowledge_up_to(message.received)
@@ -219,7 +219,7 @@ class Machines:
             self._applications.master_ended(mastered_app.name, mastered_app.attempt, "machine-lost", now_ns)
 
     def elide(self, index: int, elided: bool) -> None:
-        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
+        """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
         self._detector.elide(index, elided)
 
     def next_check_ns(self, now_ns: int) -> int | None:

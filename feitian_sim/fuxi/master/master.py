@@ -1,12 +1,12 @@
-"""The FuxiMaster's core: every decision about applications, machines and resources, without clock, disk or network.
+"""The FuxiMaster's pure state machine: all decisions about applications, machines and resources, with no IO.
 
-Requests, answers to its own messages, and the current time come in; effects come out
-(:mod:`feitian_sim.fuxi.master.effects`). The scheduler decides which application gets what. The roles here are
+Its inputs are requests, replies to its own messages, and the current time; its outputs are effects
+(:mod:`feitian_sim.fuxi.master.effects`). The scheduler decides which application gets what. Other components track
 applications, their resource requests, machines and the blacklist.
 
-After a failover, the new FuxiMaster starts with the hard state and grants nothing. It rebuilds its state from the Tubos
-that send Hello and the application masters that register, while workers keep running. When all have reported, or the
-rebuild times out, it starts the missing application masters and grants again.
+After a failover, the new FuxiMaster starts with the hard (durable) state and grants nothing. It rebuilds its state from
+the Tubos that send Hello and the application masters that register, while workers keep running. When all have reported,
+or the rebuild times out, it starts the missing application masters and grants again.
 """
 
 from __future__ import annotations
@@ -143,7 +143,7 @@ class Master:
         return self.context.take()
 
     def kept(self, record: HardRecord, now_ns: int) -> list[Effect]:
-        """Handle the successful write of a hard-state record."""
+        """Handle a record that has become durable in Nuwa, and return the resulting effects."""
         match record:
             case AppRecord():
                 self.applications.submitted(record, now_ns)
@@ -155,7 +155,7 @@ class Master:
         return self.context.take()
 
     def not_kept(self, record: HardRecord, reason: str) -> list[Effect]:
-        """Handle a hard-state record that can never be written, by rejecting the submission."""
+        """Reject a submission whose record can never be written to Nuwa."""
         assert isinstance(record, AppRecord), f"{record} was refused: {reason}"
         self.applications.not_submitted(record, reason)
         return self.context.take()
@@ -200,7 +200,7 @@ class Master:
     # Timers
 
     def wake(self, now_ns: int) -> list[Effect]:
-        """Check for silent machines, and end the rebuild when it times out."""
+        """Check for machines with missed heartbeats, and end the post-failover state rebuild if it timed out."""
         self.machines.check(now_ns)
         self.drains.check(now_ns)
         if not self.settled:
@@ -217,12 +217,12 @@ class Master:
 
     @property
     def next_wait_ns(self) -> int | None:
-        """The time at which :meth:`waited` is to be called; None: not known yet."""
+        """The next locality-delay or drain timeout, when :meth:`waited` must be called; None if there is none."""
         wait_ns, over_ns = self.context.scheduler.next_wait_ns, self.drains.next_over_ns
         return over_ns if wait_ns is None else wait_ns if over_ns is None else min(wait_ns, over_ns)
 
     def waited(self, now_ns: int) -> list[Effect]:
-        """Handle expired waits: requests stop waiting for machines with their data, and drains evict jobs."""
+        """Handle timeouts: relax the locality of waiting requests, and evict jobs from draining machines."""
         self.context.apply(self.context.scheduler.waited(now_ns), now_ns)
         self.drains.check(now_ns)
         return self.context.take()
@@ -233,7 +233,7 @@ class Master:
         return self.context.scheduler.reclaims
 
     def reclaim(self, now_ns: int) -> list[Effect]:
-        """The periodic fairness check: request units back from applications above their fair share."""
+        """Run the periodic fairness check: request resources back from applications above their fair share."""
         if self.settled:
             self.context.apply(self.context.scheduler.reclaim(now_ns), now_ns)
         return self.context.take()
@@ -246,11 +246,11 @@ class Master:
         return self._rebuilt_by_ns if check_ns is None else min(check_ns, self._rebuilt_by_ns)
 
     def messages(self) -> list[Effect]:
-        """Return the messages that can be sent now; call once, after all events of the current instant."""
+        """Return the messages that can be sent now; call once, after all events with the current timestamp."""
         return self.context.messages()
 
     def elide(self, index: int, elided: bool) -> None:
-        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
+        """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
         self.machines.elide(index, elided)
 
     def record_contact(self, index: int, at_ns: int) -> None:

@@ -1,7 +1,7 @@
 """The FuxiMaster's outboxes: numbered messages to a Tubo or application master, one at a time. Pure.
 
-Changes added while a message is unanswered go into the next message. Increases and decreases are not netted: a grant that
-is revoked before it was sent must still be sent, since the process that holds it returns it by name.
+Changes added while a message is unanswered go into the next message. A grant and its revocation do not cancel out in the
+outbox: both are sent, because the receiver must explicitly return the grant.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ class AllowBox:
 
     @property
     def settled(self) -> int:
-        """The last sequence number that was applied or is void: no message up to it may be applied any more."""
+        """The highest sequence number that is applied or cancelled; the Tubo must ignore messages up to it."""
         return self._seq if self.in_flight is None else self._seq - 1
 
     def record_contact(self, message: Allow) -> bool:
@@ -99,17 +99,17 @@ class GrantBox:
         self.in_flight: Granted | None = None
 
     def add(self, unit: int, machine: str, count: int) -> None:
-        """Queue a grant of ``count`` units on ``machine``, or a revocation if ``count`` is negative."""
+        """Queue a grant of ``count`` resource units on ``machine``, or a revocation if ``count`` is negative."""
         box = self._more if count > 0 else self._less
         key = (unit, machine)
         box[key] = box.get(key, 0) + count
 
     def query(self, unit: int, machine: str, count: int) -> None:
-        """Queue a request to return ``count`` units on ``machine`` as their current instances finish."""
+        """Queue a request to return ``count`` resource units on ``machine`` as their task instances finish."""
         self._requested[unit, machine] = self._requested.get((unit, machine), 0) + count
 
     def lost(self, machine: str) -> dict[int, int]:
-        """Queue a notice that ``machine`` is lost and drop its unsent changes. Return the dropped grants by unit."""
+        """Queue a notice that ``machine`` is lost; drop its unsent changes and return the dropped grant counts."""
         dropped = {unit: count for (unit, there), count in self._more.items() if there == machine}
         for box in (self._more, self._less, self._requested):
             for key in [key for key in box if key[1] == machine]:
@@ -144,7 +144,7 @@ class GrantBox:
 
     @property
     def settled(self) -> int:
-        """The last sequence number that was received or is void; messages up to it must be ignored from now on."""
+        """The highest sequence number that is received or cancelled; the receiver must ignore messages up to it."""
         return self._seq if self.in_flight is None else self._seq - 1
 
     def record_contact(self, message: Granted | None) -> bool:
@@ -160,7 +160,7 @@ class GrantBox:
             self.in_flight = None
 
     def coming(self) -> dict[int, int]:
-        """Return, for each unit, the number of grants that the application master has not received yet."""
+        """Return, per resource unit, the number of grants that the application master has not received yet."""
         found: dict[int, int] = {}
         reported = self.in_flight.grants if self.in_flight is not None else ()
         for grant in reported:

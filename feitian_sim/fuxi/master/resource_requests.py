@@ -1,8 +1,8 @@
 """The FuxiMaster component that tracks resource requests: registered in full, then changed by deltas.
 
-Each unit has a balance, the number requested minus the number granted, which may be negative. The application's resource
-client keeps the same balance. While it is positive, the scheduler has something to grant. When an application master
-re-registers, grants that it has not received yet are subtracted from its reported demand.
+Each resource unit has a balance: the number requested minus the number granted, which may be negative. The application's
+resource client keeps the same balance. While it is positive, the scheduler has something to grant. When an application
+master re-registers, grants that it has not received yet are subtracted from its reported demand.
 """
 
 from __future__ import annotations
@@ -69,14 +69,14 @@ class ResourceRequests:
         context.notify_app(app.name)
 
     def _check_claims(self, app: AppState, message: Register, now_ns: int) -> None:
-        """Verify the holdings that an application got from an earlier FuxiMaster, since some may be gone."""
+        """Verify the resources that an application was granted by an earlier FuxiMaster; some may be gone."""
         for name in dict.fromkeys(holding.machine for holding in message.holdings):
             index = self._context.index.get(name)
             if index is not None:
                 self._context.claimed(app, self._context.machines[index], now_ns)
 
     def _define(self, app: AppState, demands: tuple[UnitDemand, ...]) -> str:
-        """Record newly defined units. Return an error message if one can never be granted, otherwise ""."""
+        """Record newly defined resource units. Return an error if one can never be granted, otherwise ""."""
         for demand in demands:
             unit = app.units.get(demand.unit)
             if unit is not None:

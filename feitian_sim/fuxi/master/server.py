@@ -50,8 +50,8 @@ REQUESTS: dict[type, Need] = {
 class FuxiMasterContext:
     """The context that the FuxiMasters of a cell share.
 
-    ``core_of(recovered, epoch, now)`` creates a decision core; ``on_turn()`` is called when a term has started or ended,
-    ``on_change()`` after each change of a term's state.
+    ``core_of(recovered, epoch, now)`` creates the state machine for a leadership term. ``on_turn()`` is called when a
+    term starts or ends, and ``on_change()`` after each change of a term's state.
     """
 
     kuafu: Kuafu
@@ -90,7 +90,7 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         return sum([wanted for _, _, wanted, _ in self.term.core.context.scheduler.waiting()])
 
     def elected(self) -> None:
-        """Recover the hard state, then serve."""
+        """Handle winning the election: recover the durable state from Nuwa, then start serving."""
         if self._sim.now:
             self._recovery = StateRecovery(self.client, self._parts.shelf, self._recovered, self._not_recovered)
         else:

@@ -1,4 +1,4 @@
-"""The active FuxiMaster as the simulation sees it, and the elided heartbeats that it receives."""
+"""Tracks which FuxiMaster is active, and reports elided (not simulated) heartbeats to it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class ActiveMaster(ActiveLeader[LeaderTerm]):
         self._index = {machine.name: machine.index for machine in datacenter.machines}
 
     def elide(self, server: str, elided: bool) -> None:
-        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
+        """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
         term = self.term
         if term is not None:
             term.elide(self._index[server], elided)

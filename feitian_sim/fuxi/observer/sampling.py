@@ -1,11 +1,11 @@
-"""Samples of a cell: its utilisation by three counts, its quota groups, and the FuxiMaster's decisions.
+"""Samples a cell's resource utilisation, its quota groups, and the FuxiMaster's decisions.
 
-The counts are those of the Fuxi paper (VLDB 2014, fig. 10): what the FuxiMaster has granted, what application masters
-know that they hold, and what Tubos run as processes. They differ by messages in flight. Without a FuxiMaster the grants
-are those that the Tubos still have: the next FuxiMaster rebuilds its state from them.
+Utilisation is measured in three ways, as in the Fuxi paper (VLDB 2014, fig. 10): what the FuxiMaster has granted, what
+application masters know that they hold, and what Tubos run as processes. They differ by messages in flight. While there
+is no FuxiMaster, the Tubos' records of the grants are used; the next FuxiMaster rebuilds its state from those.
 
-The counts are updated and integrated over time at each change, from the machines and applications that have changed. So
-their time averages do not depend on ``sample_every``, and idle machines cost nothing.
+The values are updated incrementally and integrated over time at each change. So their time averages do not depend on
+``sample_every``, and idle machines cost nothing.
 """
 
 from __future__ import annotations
@@ -229,7 +229,7 @@ class Sampling:
                 self._sim.emit(QuotaSampled(name, share, group.config.minimum, wanted))
 
     def emit_open(self) -> None:
-        """At the end of the run: emit the requests that the FuxiMaster had not handled, and the units that wait."""
+        """At the end of the run, emit the FuxiMaster's queued requests and the ungranted resource demands."""
         term = self._active_master.term
         if term is not None:
             term.report_waiting()
@@ -237,7 +237,7 @@ class Sampling:
                 self._sim.emit(wanted)
 
     def show_books(self) -> None:
-        """Emit the FuxiMaster's and the Tubos' unit counts at the end of the run, for checkers to compare."""
+        """Emit the FuxiMaster's and the Tubos' grant counts at the end of the run, for checkers to compare."""
         term = self._active_master.term
         if term is None or not self._sim.facts.wants(MachineBooked):
             return
@@ -259,7 +259,7 @@ def _add(amounts: list[int], vector: Sequence[int], count: int) -> None:
 
 
 def _shares(group: Group, capacity: Vector) -> tuple[float, float]:
-    """Return a group's dominant share of the cell now, and its share if all pending requests were granted."""
+    """Return a quota group's dominant resource share now, and if all its pending requests were granted."""
     wanted = [used + more for used, more in zip(group.used, group.wanted, strict=True)]
     return _dominant(group.used, capacity), _dominant(wanted, capacity)
 

@@ -1,8 +1,8 @@
-"""Allocations: applications, their units, machines, and which unit holds how much on which machine.
+"""The scheduler's bookkeeping of applications, their resource units, machines, and grants.
 
-Every process that a machine runs is counted once in four places: on the machine, with its unit, with its quota group
-and with the party whose share the fairness policy compares. A unit that is taken back still counts as used
-(*returning*) until its Tubo reports that the processes are gone.
+Every process is counted in four places: its machine, its resource unit, its quota group, and the application, user or
+group that the fairness policy compares. A revoked grant still counts as used (*returning*) until the Tubo reports that
+its process has exited.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Move:
-    """A scheduler decision that grants (``count`` > 0) or revokes (``count`` < 0) units on a machine.
+    """A scheduler decision that grants (``count`` > 0) or revokes (``count`` < 0) resource units on a machine.
 
-    For a grant, ``since_ns`` is when the unit started waiting.
+    For a grant, ``since_ns`` is when the request started waiting.
     """
 
     app: str
@@ -48,7 +48,7 @@ class Move:
 
 
 class App:
-    """An application: its user, its quota group, and its units by number."""
+    """The scheduler's record of an application: its user, its quota group, and its resource units by number."""
 
     __slots__ = ("ended", "group", "name", "order", "party", "submitted_ns", "units", "user")
 
@@ -131,7 +131,7 @@ class Unit:
         self.entries: dict[int, Entry] = {}
 
     def want(self, count: int) -> None:
-        """Set the number of outstanding requests for this unit, and update its group's total."""
+        """Set how many more processes of this kind are requested, and update the quota group's total."""
         add(self.group.wanted, self.shape, count - self.wanted)
         self.wanted = count
 
@@ -147,16 +147,16 @@ class Unit:
         self.preferred_mask = 0
 
     def waits_since(self, now_ns: int) -> None:
-        """Record that the unit started waiting at ``now_ns``, which sets its position in the queue."""
+        """Record that this request started waiting at ``now_ns``, which sets its position in the wait queue."""
         self.since_ns = now_ns
         self.turn = (now_ns, self.app.submitted_ns, self.app.order, self.number)
 
 
 class Machine:
-    """A machine: its capacity, its free resources, and the units that it runs or that are returning.
+    """The scheduler's record of a machine: its capacity, its free resources, and the grants on it.
 
-    Invariant: ``free = capacity - everything on it``, returning units included. Reservations are subtracted only in
-    :meth:`open_free`. GPUs are also tracked individually.
+    Invariant: ``free`` is the capacity minus all grants, including revoked ones whose processes have not exited.
+    Reservations are subtracted only in :meth:`open_free`. GPUs are also tracked individually.
     """
 
     __slots__ = (
@@ -212,7 +212,7 @@ class Machine:
         return tuple(kept)
 
     def missing(self, shape: Shape, ending: Mapping[Unit, int]) -> list[int]:
-        """Return the shortfall per dimension for one more ``shape`` after the ``ending`` processes exit.
+        """Return the shortfall per resource for one more process of ``shape`` after the ``ending`` processes exit.
 
         A value of zero or less means that there is no shortfall.
         """
@@ -224,7 +224,7 @@ class Machine:
     def fit(self, shape: Shape, free: Sequence[int], *, claimed: bool = False) -> int:
         """Return how many processes of ``shape`` fit into ``free`` and onto the free GPUs.
 
-        Set ``claimed`` for a unit with a reservation on this machine; other units cannot use reserved GPUs.
+        Set ``claimed`` if the request has a reservation on this machine; other requests cannot use reserved GPUs.
         """
         count = shape.fit(free)
         if not count or self.gpu_devices is None or not shape.vector[self._gpu]:
@@ -241,7 +241,7 @@ class Machine:
             self.gpu_devices.resize(self.capacity[self._gpu] // ONE_GPU)
 
     def gpu_of(self, unit: Unit) -> int:
-        """The GPUs that a process of a unit needs (thousandths)."""
+        """Return the thousandths of a GPU that one process of ``unit`` needs."""
         return unit.shape.vector[self._gpu] if self._gpu >= 0 else 0
 
     def gpus_without(self, ending: Mapping[Unit, int]) -> GpuDevices:
@@ -252,13 +252,13 @@ class Machine:
         return self.gpu_devices.foreseen(going, coming)
 
     def ending(self) -> dict[Unit, int]:
-        """Return, per unit, the number of processes on this machine that were revoked or asked to exit."""
+        """Return, per resource unit, the number of processes here that were revoked or requested to exit."""
         here = self.index
         found = {unit: unit.returning.get(here, 0) + unit.requested.get(here, 0) for unit in self.units}
         return {unit: count for unit, count in found.items() if count}
 
     def coming(self) -> Vector:
-        """The free, unreserved resources after all returning and reclaimed processes have ended."""
+        """Return the resources that will be free and unreserved once all revoked and reclaimed processes exit."""
         return self.free_after(self.ending())
 
 
@@ -277,7 +277,7 @@ def total(counts: Mapping[int, int]) -> int:
 
 
 class Moves:
-    """Collects the grants and revocations of one scheduler call, merged by unit, machine and reason.
+    """Collects the grants and revocations of one scheduler call, merged by resource unit, machine and reason.
 
     They are kept in the order of first occurrence.
     """
@@ -288,7 +288,7 @@ class Moves:
         self._lines: dict[tuple[Unit, int, Reason], Move] = {}
 
     def add(self, unit: Unit, machine: int, count: int, reason: Reason = "granted") -> None:
-        """Record a grant of ``count`` units on ``machine``, or a revocation if ``count`` is negative."""
+        """Record a grant of ``count`` resource units on ``machine``, or a revocation if ``count`` is negative."""
         key = (unit, machine, reason)
         line = self._lines.get(key)
         if line is not None:
@@ -297,7 +297,7 @@ class Moves:
         self._lines[key] = Move(unit.app.name, unit.number, machine, count, reason, since_ns)
 
     def all(self) -> list[Move]:
-        """All moves, in order."""
+        """Return the collected grants and revocations, in order."""
         return list(self._lines.values())
 
 
@@ -345,9 +345,9 @@ class Accounting:
             self.requested.pop(unit, None)
 
     def forgo(self, unit: Unit) -> list[tuple[Machine, int]]:
-        """Cancel a unit's outstanding reclaim requests; returns their machines and counts.
+        """Withdraw all requests for ``unit`` to give back its grants; return their machines and counts.
 
-        Reservations that rely on them are cancelled, the last ones first.
+        Reservations that relied on those resources are cancelled, newest first.
         """
         expected = [(self.machines[index], count) for index, count in unit.requested.items()]
         for machine, count in expected:

@@ -88,12 +88,12 @@ class ScheduleConfig(StrictModel):
 
 
 def fairness_from(value: str | Mapping[str, Any] | FairnessPolicy) -> FairnessPolicy:
-    """Build a preemption policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
+    """Build a fairness policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
     return policy_from(value, FAIRNESS, "fairness policy")
 
 
 def machine_choice_from(value: str | Mapping[str, Any] | MachineChoice) -> MachineChoice:
-    """Build a preemption policy from an id, ``{kind: id, ...options}`` or a policy object. Raises ValueError."""
+    """Build a machine choice policy from an id, ``{kind: id, ...options}`` or an object. Raises ValueError."""
     return policy_from(value, MACHINE_CHOICES, "machine choice")
 
 

@@ -1,11 +1,11 @@
-"""Delay scheduling: a unit briefly waits for its preferred machines (Zaharia et al., EuroSys 2010).
+"""Delay scheduling: a resource request briefly waits for its preferred machines (Zaharia et al., EuroSys 2010).
 
-A unit that prefers machines at first accepts only these. Once it has waited for ``machine_wait``, it accepts their racks
-as well, and after ``rack_wait`` more every machine. When it is granted a preferred machine, its wait restarts. Meanwhile
-other units get the machines that it does not accept, even if they are behind it in the queue. A unit without preferred
-machines does not wait. A job releases a worker when the data of all waiting instances is elsewhere.
+At first the request accepts only its preferred machines. After ``machine_wait`` it accepts their racks as well, and after
+a further ``rack_wait`` any machine. The wait restarts when it is granted a preferred machine. Meanwhile other requests
+get the machines that it does not accept, even if they are behind it in the queue. A request without preferences does not
+wait. A job releases a worker when the data of all its waiting task instances is elsewhere.
 
-The machines that a unit does not accept yet are part of those that it avoids (:attr:`.allocations.Unit.avoid`).
+Machines that a request does not accept yet are added to its avoid list (:attr:`.allocations.Unit.avoid`).
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.fuxi.scheduler.free_index import machines_of
 
 
 class DelayScheduling:
-    """The delay scheduling of one cell: which machines the waiting units accept. ``racks``: the rack of each machine."""
+    """Tracks which machines each waiting resource request accepts so far. ``racks``: each machine's rack."""
 
     def __init__(self, machine_wait_ns: int, rack_wait_ns: int, racks: Sequence[int]) -> None:
         self._waits_ns = (machine_wait_ns, machine_wait_ns + rack_wait_ns)
@@ -35,7 +35,7 @@ class DelayScheduling:
         self._serial = 0
 
     def start(self, unit: Unit) -> None:
-        """Restart a unit's locality delay, when it starts waiting or is granted a preferred machine."""
+        """Restart a request's locality delay, when it starts waiting or is granted a preferred machine."""
         if self.is_on:
             unit.deadline_ns = self.now_ns
             for wait_ns in dict.fromkeys(self._waits_ns):
@@ -60,11 +60,11 @@ class DelayScheduling:
 
     @property
     def next_due_ns(self) -> int | None:
-        """The next time at which a unit's locality delay expires; None if no unit is waiting."""
+        """The next time at which a resource request's locality delay expires; None if none is pending."""
         return self._due[0][0] if self._due else None
 
     def due(self) -> list[Unit]:
-        """Return the waiting units whose locality delay has expired, so that they now accept more machines."""
+        """Return the waiting requests whose locality delay has expired, so that they now accept more machines."""
         found: dict[Unit, None] = {}
         while self._due and self._due[0][0] <= self.now_ns:
             unit = heappop(self._due)[2]

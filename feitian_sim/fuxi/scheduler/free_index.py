@@ -39,7 +39,7 @@ def next_machine(mask: int, start: int) -> int:
 
 
 class Shape:
-    """A resource vector that units request. ``needs``: the dimensions with an amount above 0, and these amounts."""
+    """The per-process resource vector of a request. ``needs``: its (dimension, amount) pairs above 0."""
 
     __slots__ = ("needs", "users", "vector")
 
@@ -74,7 +74,7 @@ class _Ladder:
         self.users: dict[int, int] = {}
 
     def need(self, amount: int, free: Sequence[Sequence[int]], dimension: int) -> None:
-        """Register a shape that needs ``amount``, and add a rung (threshold) for it if the rung limit allows."""
+        """Register a request for ``amount``, and index that threshold unless the threshold limit is reached."""
         self.users[amount] = self.users.get(amount, 0) + 1
         place = bisect_left(self.rungs, amount)
         if place < len(self.rungs) and self.rungs[place] == amount:
@@ -90,7 +90,7 @@ class _Ladder:
         self.masks.insert(place, int.from_bytes(digits, "little"))
 
     def done(self, amount: int) -> None:
-        """Unregister a shape that needed ``amount``; its rung (threshold) stays until the slot is needed."""
+        """Unregister a request for ``amount``; its threshold stays indexed until the slot is reused."""
         self.users[amount] -= 1
         if not self.users[amount]:
             del self.users[amount]
@@ -133,7 +133,7 @@ class FreeIndex:
         self.open = 0
 
     def shape(self, vector: Vector) -> Shape:
-        """Return the shared shape for ``vector`` and take a reference to it; :meth:`forget` releases it."""
+        """Return the shared :class:`Shape` for ``vector`` and add a reference; :meth:`forget` releases it."""
         shape = self._shapes.get(vector)
         if shape is None:
             shape = self._shapes[vector] = Shape(vector)
@@ -143,7 +143,7 @@ class FreeIndex:
         return shape
 
     def forget(self, shape: Shape) -> None:
-        """Release a reference to ``shape``, and remove the shape when no unit uses it."""
+        """Release a reference to ``shape``, and remove it when no resource request uses it."""
         shape.users -= 1
         if not shape.users:
             del self._shapes[shape.vector]
@@ -151,7 +151,7 @@ class FreeIndex:
                 self._ladders[dimension].done(amount)
 
     def set_capacity(self, machine: int, capacity: Vector) -> None:
-        """Set a machine's capacity, against which its free share (level) is measured."""
+        """Set a machine's capacity, from which its free fraction is computed."""
         self._capacity[machine] = capacity
 
     def capacity(self, machine: int) -> Vector:
@@ -182,7 +182,7 @@ class FreeIndex:
             self._at[machine] = level
 
     def level(self, machine: int) -> int:
-        """Return the machine's level: the bucket of its free share, from 0 (fullest) to ``LEVELS - 1``."""
+        """Return the bucket of the machine's free fraction, from 0 (fullest) to ``LEVELS - 1`` (emptiest)."""
         return self._at[machine]
 
     def with_room(self, shape: Shape) -> int:
@@ -213,7 +213,7 @@ class FreeIndex:
 
     @staticmethod
     def _level(free: Sequence[int], capacity: Vector) -> int:
-        """Compute a machine's level (bucket of free share) from its scarcest resource."""
+        """Compute a machine's free-capacity bucket from the free fraction of its scarcest resource."""
         minimum = LEVELS - 1
         for has, whole in zip(free, capacity, strict=True):
             if whole > 0:

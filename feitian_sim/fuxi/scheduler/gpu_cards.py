@@ -19,7 +19,7 @@ from feitian_sim.fuxi.resources import ONE_GPU
 
 
 class GpuDevices:
-    """The GPUs of one machine: the free share of each, and which GPUs the processes of each unit hold."""
+    """The GPUs of one machine: the free fraction of each, and the GPUs assigned to each process."""
 
     __slots__ = ("_held", "free")
 
@@ -30,7 +30,7 @@ class GpuDevices:
 
     @property
     def available(self) -> int:
-        """The maximum amount that one more process can get."""
+        """The largest GPU amount that one more process can get, in thousandths of a GPU."""
         whole = self.free.count(ONE_GPU)
         return whole * ONE_GPU if whole else max([0, *self.free])
 

@@ -21,7 +21,7 @@ from feitian_sim.kernel import Stream
 
 
 class Granting:
-    """Grants free resources to waiting units. Callers record changes first, then call :meth:`run`."""
+    """Grants free resources to waiting requests. Callers record changes first, then call :meth:`run`."""
 
     def __init__(
         self,
@@ -60,13 +60,13 @@ class Granting:
         self._machines[machine] = None
 
     def usage_decreased(self, group: Group) -> None:
-        """Mark a group that was at its quota limit for another pass, after its usage fell or its limit rose."""
+        """If a quota group was at its limit, queue it for scheduling now that it may have room again."""
         if group.capped:
             group.capped = False
             self._groups[group] = None
 
     def run(self, moves: Moves) -> None:
-        """Offer all newly freed resources to the waiting units, and record the grants in ``moves``."""
+        """Offer all newly freed resources to the waiting requests, and record the grants in ``moves``."""
         while self._machines or (self._groups and not self.held):
             if self._machines:
                 machine = next(iter(self._machines))
@@ -115,14 +115,14 @@ class Granting:
         return maximum - left
 
     def serve_all(self, moves: Moves, group: Group | None = None) -> None:
-        """Serve the waiting units, in order of precedence."""
+        """Grant free resources to the waiting requests, in scheduling order."""
         while (unit := self._tree.best_anywhere(self.index.with_room, self._accounting.totals, group)) is not None:
             if not self.serve(unit, moves, self._turn(unit)):
                 raise AssertionError(f"{unit.app.name}/{unit.number} was not placed although a machine has room")
             self._tree.settle(unit)
 
     def grant(self, unit: Unit, machine: Machine, count: int, moves: Moves) -> None:
-        """Record a grant."""
+        """Grant ``unit`` the resources for ``count`` processes on ``machine``, and record that in ``moves``."""
         self._accounting.take(unit, machine, count)
         moves.add(unit, machine.index, count)
         unit.want(unit.wanted - count)
@@ -176,7 +176,7 @@ class Granting:
         self._accounting.show(machine)
 
     def _portion(self, unit: Unit, machine: Machine, level: int) -> int:
-        """Return how many grants ``unit`` gets on ``machine`` before other units are considered again."""
+        """Return how many grants ``unit`` gets on ``machine`` before other requests are considered again."""
         count = unit.wanted
         if level == MACHINE:
             count = min(count, unit.preferred_machines[machine.index])

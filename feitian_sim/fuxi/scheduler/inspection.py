@@ -1,7 +1,7 @@
 """Inspection of the scheduler: a read-only view for checkers, and the audit of its counters.
 
-Nothing here decides anything, and no code that decides is called: only the records of what is held, waiting and
-returning are read.
+This module makes no scheduling decisions and calls no scheduling code. It only reads the records of granted, requested
+and soon-to-be-released resources.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _MASTER = 0
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """A unit with an outstanding request.
+    """A pending resource request of one application.
 
     ``room`` is how many more grants its quota allows (-1 means unlimited). ``unclaimed`` is the part of ``wanted`` that
     has no reservation.
@@ -37,7 +37,7 @@ class Waiting:
 
 
 class SchedulerView:
-    """A read-only view of one scheduler's held, requested and returning resources, as plain amounts.
+    """A read-only view of the resources that a scheduler has granted, has queued or is taking back.
 
     ``preempts`` says whether preemption is enabled.
     """
@@ -51,7 +51,7 @@ class SchedulerView:
         self.preempts = preempts
 
     def waiting(self) -> Iterator[Waiting]:
-        """All waiting units, in no particular order."""
+        """Yield all pending resource requests, in no particular order."""
         for unit in self._tree.waiting():
             room = unit.group.room(unit.shape)
             machines = self._accounting.machines if unit.avoid else ()
@@ -69,17 +69,17 @@ class SchedulerView:
             )
 
     def groups(self) -> Iterator[tuple[str, Vector, Vector, Vector]]:
-        """Yield (name, usage excluding resources being released, reserved resources, minimum) for each group."""
+        """Yield (name, usage excluding pending releases, reservations, minimum) for each quota group."""
         for group in self._groups:
             stays = tuple(used - back for used, back in zip(group.used, group.returning, strict=True))
             yield group.name, stays, vector_of(group.claimed), vector_of(group.minimum)
 
     def coming(self, machine: int) -> Vector:
-        """The resources that are free on a machine or returning there, and not reserved."""
+        """Return a machine's unreserved resources that are free or are being released."""
         return self._accounting.machines[machine].coming()
 
     def held(self, machine: int) -> dict[str, Vector]:
-        """The resources that the workers of each group hold on a machine."""
+        """Return the resources that each quota group's workers hold on a machine."""
         amounts: dict[str, list[int]] = {}
         of: Machine = self._accounting.machines[machine]
         for unit in of.units:
@@ -92,7 +92,7 @@ class SchedulerView:
 def check_accounting(
     accounting: Accounting, groups: Mapping[str, Group], apps: Mapping[str, App], tree: LocalityTree
 ) -> None:
-    """Check the invariants that hold after every event, recomputed from what each unit holds.
+    """Recompute the scheduler's counters from the individual allocations, and check its invariants.
 
     Raises AssertionError with the first count that is wrong.
     """

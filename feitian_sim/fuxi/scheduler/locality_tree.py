@@ -23,7 +23,7 @@ _Standing = tuple[int, int, float, tuple[int, int, int, int]]
 
 
 class Queue:
-    """The units that wait at one machine, one rack or the cluster."""
+    """The resource requests that wait for one machine, one rack or the whole cluster."""
 
     __slots__ = ("level", "node", "wait_queues")
 
@@ -54,7 +54,7 @@ class LocalityTree:
         self._order.epoch += 1
 
     def settle(self, unit: Unit, preferences_changed: bool = True) -> None:
-        """Put a unit into the queues where it should wait, after its count or its preferences have changed."""
+        """Update which queues a request waits in, after its count or its locality preferences have changed."""
         if not unit.wanted:
             unit.forget_preferences()
             self.leave(unit)
@@ -71,12 +71,12 @@ class LocalityTree:
                 self._enter(unit, node)
 
     def leave(self, unit: Unit) -> None:
-        """Remove a unit from all queues."""
+        """Remove a resource request from all queues."""
         for node in list(unit.entries):
             self._leave(unit, node)
 
     def served(self, unit: Unit, machine: int, count: int) -> None:
-        """Reduce a unit's preferences for a machine and its rack after a grant of ``count`` there."""
+        """Deduct ``count`` grants on ``machine`` from a request's machine and rack preferences."""
         if unit.preferred_machines:
             self._fulfil(unit, unit.preferred_machines, machine, machine, count)
         if unit.preferred_racks:
@@ -84,14 +84,14 @@ class LocalityTree:
             self._fulfil(unit, unit.preferred_racks, rack, self._machines + rack, count)
 
     def usage_decreased(self, unit: Unit) -> None:
-        """Reposition the waiting units of ``unit``'s application after its resource usage has decreased."""
+        """Reposition the waiting requests of ``unit``'s application after its resource usage has decreased."""
         if self._order.shifting:
             for other in unit.app.units.values():
                 if other.wanted and self._top in other.entries:
                     self.cluster.wait_queues[self._queue_key(other)].usage_decreased(other)
 
     def best_for(self, machine: Machine, bit: int) -> tuple[Unit, int] | None:
-        """Return the next unit to get a machine's free resources and its queue level, or None if none is eligible."""
+        """Return (request, locality level) for the next request to serve on ``machine``, or None."""
         free = machine.open_free()
         if self._several_groups:
             found = self._best_for(machine, bit, free, self._owed)
@@ -102,9 +102,9 @@ class LocalityTree:
     def best_anywhere(
         self, with_room: Callable[[Shape], int], maximum: Sequence[int], group: Group | None
     ) -> Unit | None:
-        """Return the first waiting unit that fits on some machine and needs at most ``maximum`` resources.
+        """Return the first waiting request that fits on some machine and needs at most ``maximum`` resources.
 
-        If ``group`` is given, only units of that quota group are considered.
+        If ``group`` is given, only requests of that quota group are considered.
         """
         wait_queues = [
             wait_queue for wait_queue in self.cluster.wait_queues.values() if group is None or wait_queue.group is group
@@ -124,12 +124,12 @@ class LocalityTree:
         return None
 
     def precedence(self, unit: Unit) -> tuple[object, ...]:
-        """The sort key of a waiting unit, the smallest first."""
+        """Return the sort key of a waiting request; the smallest key is served first."""
         owed = not self._several_groups or unit.group.owed(unit.shape) > 0
         return (not owed, *self._standing(unit, self.cluster.wait_queues[self._queue_key(unit)], CLUSTER))
 
     def waiting(self) -> Iterator[Unit]:
-        """All waiting units."""
+        """Yield all waiting resource requests."""
         for wait_queue in self.cluster.wait_queues.values():
             yield from wait_queue.units()
 
@@ -163,7 +163,7 @@ class LocalityTree:
 
     @staticmethod
     def _owed(group: Group, free: Sequence[int]) -> Sequence[int] | None:
-        """Return the part of ``free`` that the group can use within its minimum quota, or None if there is none."""
+        """Limit ``free`` to the group's unused guaranteed quota; return None if nothing remains."""
         within = [
             there if there < sure - used else sure - used
             for there, sure, used in zip(free, group.minimum, group.used, strict=True)

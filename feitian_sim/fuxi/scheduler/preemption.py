@@ -34,7 +34,7 @@ _AT_A_TIME = 256
 
 @dataclass(frozen=True, slots=True)
 class _Plan:
-    """The units that must end on a machine so that one more unit fits."""
+    """The processes to preempt on a machine so that one more process fits."""
 
     machine: Machine
     victims: tuple[tuple[Unit, int], ...]
@@ -51,7 +51,7 @@ class _Plan:
 
 
 class Preemption:
-    """Selects the units to preempt and marks them as being released. Keeps no state between calls."""
+    """Selects the processes to preempt and marks their resources for release. Stateless between calls."""
 
     def __init__(
         self, accounting: Accounting, tree: LocalityTree, groups: Sequence[Group], policy: PreemptionPolicy
@@ -63,7 +63,7 @@ class Preemption:
         self._reported = 0
 
     def run(self, moves: Moves) -> list[Machine]:
-        """Preempt on behalf of all entitled waiting units; return the machines with new reservations."""
+        """Preempt for every waiting request that may do so; return the machines with new reservations."""
         touched: dict[Machine, None] = {}
         searches: dict[tuple[Reason, Group, Shape, int], _Search] = {}
         places: dict[tuple[Reason, Group, int], dict[int, int]] = {}
@@ -103,7 +103,7 @@ class Preemption:
     def _displace(
         self, unit: Unit, left: int, reason: Reason, search: _Search, moves: Moves, touched: dict[Machine, None]
     ) -> None:
-        """Preempt other units and reserve their resources for up to ``left`` more processes of ``unit``."""
+        """Preempt other processes and reserve their resources for up to ``left`` more processes of ``unit``."""
         avoided: list[_Plan] = []
         while left and (before := search.cheapest(lambda machine: self._plan(unit, machine, reason))) is not None:
             if unit.avoid >> before.machine.index & 1:
@@ -128,7 +128,7 @@ class Preemption:
     def _places(
         self, unit: Unit, reason: Reason, known: dict[tuple[Reason, Group, int], dict[int, int]]
     ) -> Iterator[Machine]:
-        """Machines with units that may be displaced, those with the lowest priorities first."""
+        """Yield the machines that run preemptible processes, lowest victim priority first."""
         # With a right by quota, the priority of the unit does not matter.
         kind = (reason, unit.group, unit.priority if reason == "preempted" else 0)
         found = known.get(kind)
@@ -193,7 +193,7 @@ class Preemption:
         return _Plan(machine, tuple(victims), self._reported) if max(*short, *over) <= 0 else None
 
     def _in_order(self, unit: Unit, machine: Machine, reason: Reason) -> list[Unit]:
-        """Return the preemptible units on a machine, in preemption order."""
+        """Return the allocations on ``machine`` that ``unit`` may preempt, in preemption order."""
         ranked: list[tuple[int, tuple[float, ...], int, Unit]] = []
         for arrival, other in enumerate(machine.units):
             if machine.index in other.held and self._may_go(unit, other, reason):
@@ -203,7 +203,7 @@ class Preemption:
 
 
 class _Search:
-    """Finds the cheapest preemption plan for one kind of unit, evaluating a few hundred machines at a time."""
+    """Finds the cheapest preemption plan for one kind of request, a few hundred machines at a time."""
 
     __slots__ = ("_machines", "_plans", "exhausted")
 
@@ -240,7 +240,7 @@ def _victim(unit: Unit, machine: Machine, arrival: int) -> Victim:
 
 
 def _planned(group: Group, maximum: list[int], shape: Shape) -> int:
-    """Return how many more units of ``shape`` fit within ``maximum`` for the group.
+    """Return how many more processes of ``shape`` fit within ``maximum`` for the quota group.
 
     Resources that are being released count as free; reserved resources count as used.
     """

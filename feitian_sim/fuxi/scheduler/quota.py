@@ -48,11 +48,11 @@ class QuotaGroupConfig(StrictModel):
 
 
 class Group:
-    """The state of one quota group. Amounts are listed in the order of the cell's resource dimensions.
+    """The state of one quota group. Each amount is a list with one entry per resource dimension.
 
     ``used``: the resources that its applications hold, including those being released. ``returning``: the part of
     ``used`` that is being released. ``claimed``: resources reserved for the group, in addition to ``used``. ``wanted``:
-    resources that its units are waiting for.
+    resources that its applications are waiting for.
     """
 
     __slots__ = (
@@ -105,13 +105,13 @@ class Group:
         return not self.users or user in self.users
 
     def room(self, shape: Shape) -> int | None:
-        """Return how many more units of ``shape`` the maximum quota allows, or None if there is no limit."""
+        """Return how many more processes of ``shape`` the maximum quota allows, or None if unlimited."""
         if self.maximum is None:
             return None
         return shape.fit([maximum - used for maximum, used in zip(self.maximum, self.used, strict=True)])
 
     def owed(self, shape: Shape) -> int:
-        """Return how many more units of ``shape`` fit within the group's minimum quota."""
+        """Return how many more processes of ``shape`` fit within the group's guaranteed (minimum) quota."""
         return shape.fit([sure - used for sure, used in zip(self.minimum, self.used, strict=True)])
 
     def over_minimum(self) -> bool:
@@ -123,7 +123,7 @@ class Group:
         return [used - back - sure for used, back, sure in zip(self.used, self.returning, self.minimum, strict=True)]
 
     def over_maximum(self, shape: Shape) -> list[int]:
-        """Return by how much one more unit of ``shape`` would exceed the maximum quota; zero or less if it fits."""
+        """Return by how much one more process of ``shape`` would exceed the maximum quota; <= 0 if it fits."""
         over = [0] * len(self.used)
         if self.maximum is not None:
             for dimension, amount in shape.needs:
@@ -150,7 +150,7 @@ def groups_of(configs: Sequence[QuotaGroupConfig], dimensions: int) -> dict[str,
 
 
 def add(amounts: list[int], shape: Shape, count: int) -> None:
-    """Add the resources of ``count`` units of ``shape`` to ``amounts``; a negative count subtracts."""
+    """Add the resources of ``count`` processes of ``shape`` to ``amounts``; a negative count subtracts."""
     for dimension, amount in shape.needs:
         amounts[dimension] += amount * count
 

@@ -24,7 +24,7 @@ _MASTER = 0
 
 
 def reclaim(accounting: Accounting, policy: FairnessPolicy, waiting: Iterable[Unit], moves: Moves) -> list[Machine]:
-    """Reclaim units for all waiting parties below their fair share; returns the machines with new reservations."""
+    """Reclaim resources for requests below their fair share; return the machines with new reservations."""
     needs = [(unit, left) for unit in waiting if (left := unit.wanted - total(unit.claimed))]
     if not needs:
         return []
@@ -43,7 +43,7 @@ def reclaim(accounting: Accounting, policy: FairnessPolicy, waiting: Iterable[Un
 
 
 class _Reclaimable:
-    """The reclaimable units, in descending order of the fairness key that their party has after losing one."""
+    """The allocations that can be reclaimed for fairness, those of the best-served owners first."""
 
     def __init__(self, accounting: Accounting, policy: FairnessPolicy, moves: Moves) -> None:
         self._machines = accounting.machines
@@ -64,7 +64,7 @@ class _Reclaimable:
         self._latest = 0
 
     def key(self, unit: Unit, count: int) -> float:
-        """Return the fairness key that the unit's party would have with ``count`` more processes of ``unit``.
+        """Return the fairness key that ``unit``'s owner would have with ``count`` more of its processes.
 
         All pending reservations and reclaims are treated as completed.
         """
@@ -78,7 +78,7 @@ class _Reclaimable:
     def reclaim_one(self, unit: Unit) -> Machine | None:
         """Reclaim and reserve room for one more process of ``unit``, and return the machine.
 
-        Returns None if no party with a larger share can give up resources.
+        Returns None if no application, user or quota group with a larger share can give up resources.
         """
         minimum = self.key(unit, 1)
         aside = []
@@ -131,9 +131,9 @@ class _Reclaimable:
         return None
 
     def _needed(self, unit: Unit, first: Unit, machine: Machine, minimum: float) -> dict[Unit, int] | None:
-        """Return the units to reclaim on a machine so that one more process of ``unit`` fits, or None.
+        """Return the processes to reclaim on a machine so that one more process of ``unit`` fits, or None.
 
-        ``first`` is reclaimed before any other unit. None means that not enough can be reclaimed.
+        Processes of ``first`` are reclaimed before any others. None means that not enough can be reclaimed.
         """
         ending = machine.ending()
         short = machine.missing(unit.shape, ending)
@@ -177,10 +177,10 @@ def _relieves(giver: Unit, unit: Unit, short: Sequence[int], over: Sequence[int]
 
 
 def _staying(unit: Unit, machine: Machine) -> int:
-    """The number of a unit's processes on a machine that are held and not being reclaimed."""
+    """Return how many processes of ``unit`` on ``machine`` are granted and not being reclaimed."""
     return unit.held.get(machine.index, 0) - unit.requested.get(machine.index, 0)
 
 
 def _planned_use(party: Party) -> list[int]:
-    """Return the resource usage of a party after all pending reservations and releases have completed."""
+    """Return an application's, user's or group's usage once pending reservations and releases complete."""
     return [used + change for used, change in zip(party.used, party.changing, strict=True)]

@@ -35,7 +35,7 @@ __all__ = ["AccessDenied", "Move", "Place", "Scheduler", "UnitRejected"]
 
 
 class UnitRejected(SimulatedError):
-    """A unit definition has no resource vector or conflicts with the earlier one; the message says which."""
+    """A resource request has no valid resource vector, or conflicts with its earlier definition."""
 
 
 class Scheduler:
@@ -104,20 +104,20 @@ class Scheduler:
         return self._answer(moves)
 
     def close(self, machine: int) -> list[Move]:
-        """Close a machine: nothing new is granted on it; existing processes keep running."""
+        """Cordon a machine: nothing new is granted on it, but existing processes keep running."""
         self._accounting.machines[machine].closed = True
         self._drop_claims(machine)
         self._granting.freed(self._accounting.machines[machine])
         return self._answer(Moves())
 
     def open(self, machine: int) -> list[Move]:
-        """Open a closed machine again."""
+        """Uncordon a machine, so that its resources can be granted again."""
         self._accounting.machines[machine].closed = False
         self._granting.freed(self._accounting.machines[machine])
         return self._answer(Moves())
 
     def take_back(self, app: str, unit: int, machine: int) -> list[Move]:
-        """Take back all units of an application on a machine that is being drained."""
+        """Revoke an application's grants for ``unit`` on a machine that is being drained."""
         of, place = self._apps[app].units[unit], self._accounting.machines[machine]
         moves = Moves()
         for other, count in self._accounting.forgo(of):
@@ -157,7 +157,7 @@ class Scheduler:
         return self._answer(Moves())
 
     def define(self, app: str, unit: int, vector: Vector, priority: int = 0) -> None:
-        """Define a unit's resources per process and its priority (larger is more urgent). Raises UnitRejected."""
+        """Set a request's per-process resources and priority (larger is more urgent). Raises UnitRejected."""
         known = self._apps[app].units.get(unit)
         if known is None:
             self._define(self._apps[app], unit, vector, priority)
@@ -193,7 +193,7 @@ class Scheduler:
         return self._changed(app, [*demands, *others], now_ns, True)
 
     def freed(self, app: str, unit: int, machine: int, count: int, now_ns: int) -> list[Move]:
-        """Release the resources of ``count`` ended processes of a unit, and offer them to waiting units at once."""
+        """Release the resources of ``count`` exited processes, and offer them to waiting requests at once."""
         context = self._apps.get(app)
         of = None if context is None else context.units.get(unit)
         if of is None:
@@ -207,7 +207,7 @@ class Scheduler:
     # Recovery and periodic work
 
     def adopt(self, app: str, unit: int, machine: int, count: int, vector: Vector) -> None:
-        """Record units that already run on a machine; never rejected, even for an unknown application."""
+        """Record processes that already run on a machine; never rejected, even for an unknown application."""
         context = self._apps.get(app)
         if context is None:
             context = self._add(app, "", next(iter(self.groups.values())), 0)
@@ -222,7 +222,7 @@ class Scheduler:
         self._accounting.show(place)
 
     def hold(self, on: bool) -> list[Move]:
-        """Suspend granting (``on``), or resume it and offer the free resources to all waiting units."""
+        """Suspend granting (``on``), or resume it and offer the free resources to all waiting requests."""
         released = self._granting.held and not on
         self._granting.held = on
         moves = Moves()
@@ -234,7 +234,7 @@ class Scheduler:
         return self._answer(moves)
 
     def wake(self, now_ns: int) -> list[Move]:
-        """Run the periodic preemption for higher-priority units and for groups below their minimum quota."""
+        """Run the periodic preemption for high-priority requests and for quota groups below their minimum."""
         self._delay.now_ns = now_ns
         moves = Moves()
         if self._preempts and not self._granting.held:
@@ -244,11 +244,11 @@ class Scheduler:
 
     @property
     def next_wait_ns(self) -> int | None:
-        """The time to call :meth:`waited`, when the next unit's wait for a preferred machine or rack expires."""
+        """The time to call :meth:`waited`: when the next wait for a preferred machine or rack expires."""
         return self._delay.next_due_ns
 
     def waited(self, now_ns: int) -> list[Move]:
-        """Grant other machines to the units whose wait for their preferred machines has expired."""
+        """Grant other machines to the requests whose wait for their preferred machines has expired."""
         self._delay.now_ns = now_ns
         moves = Moves()
         for unit in sorted(self._delay.due(), key=self._tree.precedence):
@@ -258,7 +258,7 @@ class Scheduler:
         return self._answer(moves)
 
     def reclaim(self, now_ns: int) -> list[Move]:
-        """The periodic fairness check: reclaim units from applications above their fair share."""
+        """Run the periodic fairness check: reclaim resources from applications above their fair share."""
         self._delay.now_ns = now_ns
         moves = Moves()
         if self.reclaims and not self._granting.held:
@@ -275,25 +275,25 @@ class Scheduler:
         return {(unit.number, machine): count for unit in units for machine, count in unit.held.items()}
 
     def on_machine(self, machine: int) -> list[tuple[str, int, Vector, int, int]]:
-        """List the units on a machine as (application, unit, vector, count held, count being released)."""
+        """List a machine's allocations as (application, unit, vector, count granted, count being released)."""
         return [
             (unit.app.name, unit.number, unit.shape.vector, unit.held.get(machine, 0), unit.returning.get(machine, 0))
             for unit in self._accounting.machines[machine].units
         ]
 
     def vector_on(self, machine: int, app: str, unit: int) -> Vector:
-        """The resources of one process of a unit; empty unless the unit is on this machine."""
+        """Return the per-process resources of an application's ``unit``; empty if it is not on ``machine``."""
         context = self._apps.get(app)
         of = None if context is None else context.units.get(unit)
         return of.shape.vector if of is not None and of in self._accounting.machines[machine].units else ()
 
     def waiting(self) -> Iterator[tuple[str, int, int, int]]:
-        """Yield each waiting unit as (application, unit, count wanted, start of the wait in ns)."""
+        """Yield each pending request as (application, unit, count wanted, start of the wait in ns)."""
         for unit in self._tree.waiting():
             yield unit.app.name, unit.number, unit.wanted, unit.since_ns
 
     def standing_on(self, machine: int) -> list[tuple[str, int, str, int]]:
-        """List the units held on a machine as (application, unit, quota group, priority)."""
+        """List a machine's active allocations as (application, unit, quota group, priority)."""
         return [
             (unit.app.name, unit.number, unit.group.name, unit.priority)
             for unit in self._accounting.machines[machine].units
@@ -435,7 +435,7 @@ class Scheduler:
         return self._accounting.index.shape(vector)
 
     def _forget_if_done(self, unit: Unit) -> None:
-        """Forget a unit of an ended application once it holds nothing any more."""
+        """Drop a resource request of an ended application once all its resources are released."""
         app = unit.app
         if app.ended and not unit.held and not unit.returning:
             del app.units[unit.number]

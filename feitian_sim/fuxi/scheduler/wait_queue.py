@@ -30,7 +30,7 @@ _TIMES_MORE = 8
 
 
 class Order:
-    """Computes the sort keys of waiting units, including fairness keys that may change during the wait."""
+    """Computes the sort keys of waiting requests, including fairness keys that change during the wait."""
 
     __slots__ = ("_policy_key", "epoch", "serial", "shifting")
 
@@ -43,21 +43,21 @@ class Order:
         self.epoch = 0
 
     def key(self, party: Party) -> float:
-        """Return a party's cached fairness key, recomputed if its usage or the cluster's size has changed."""
+        """Return the cached fairness key of an application, user or quota group, recomputing it if stale."""
         if party.known is None or party.epoch != self.epoch:
             party.known = self._policy_key(party)
             party.epoch = self.epoch
         return party.known
 
     def entry(self, unit: Unit) -> Entry:
-        """A new entry for a unit."""
+        """Create a heap entry for a waiting request."""
         self.serial += 1
         key = self.key(unit.party) if self.shifting else 0.0
         return (-unit.priority, key, unit.turn, self.serial, unit)
 
 
 class ShapeQueue:
-    """The waiting units that request one shape, in order."""
+    """A priority queue of the waiting requests that need the same resource vector."""
 
     __slots__ = ("heap", "live", "node", "shape", "slot", "standing")
 
@@ -72,7 +72,7 @@ class ShapeQueue:
         self.standing: Rank | None = None
 
     def push(self, entry: Entry) -> None:
-        """Add a heap entry, replacing any earlier entry of the same unit."""
+        """Add a heap entry, replacing any earlier entry of the same request."""
         if len(self.heap) > 2 * self.live + 16:
             self.heap = [old for old in self.heap if old[4].entries.get(self.node) is old]
             heapify(self.heap)
@@ -80,7 +80,7 @@ class ShapeQueue:
         heappush(self.heap, entry)
 
     def head(self, order: Order) -> Entry | None:
-        """The entry of the first unit; None when there is none."""
+        """Return the heap entry of the first request, or None if the queue is empty."""
         heap, node = self.heap, self.node
         while heap:
             entry = heap[0]
@@ -100,7 +100,7 @@ class ShapeQueue:
         return None
 
     def first(self, order: Order, places: int) -> Entry | None:
-        """Return the entry of the first unit that accepts at least one machine in the bit set ``places``."""
+        """Return the entry of the first request that accepts at least one machine in the bit set ``places``."""
         entry = self.head(order)
         if entry is None or not entry[4].avoid or places & ~entry[4].avoid:
             return entry
@@ -113,12 +113,12 @@ class ShapeQueue:
         return entry
 
     def scanned(self, order: Order, places: int) -> Entry | None:
-        """As ``first``, for heaps whose keys are not kept up to date: all units are scanned."""
+        """Like ``first``, but scan all requests, for heaps whose keys are not kept up to date."""
         fresh = [order.entry(unit) for unit in self.units() if not unit.avoid or places & ~unit.avoid]
         return min(fresh, default=None)
 
     def units(self) -> Iterator[Unit]:
-        """Yield all queued units in an arbitrary but deterministic order."""
+        """Yield all queued requests in an arbitrary but deterministic order."""
         for entry in self.heap:
             if entry[4].entries.get(self.node) is entry:
                 yield entry[4]
@@ -134,7 +134,7 @@ class ShapeQueue:
 
 
 class _Needs:
-    """An index of shape queues by demand for one resource: ``masks[i]`` holds those needing <= ``rungs[i]``."""
+    """An index for one resource: ``masks[i]`` is the bit set of queues that need at most ``rungs[i]``."""
 
     __slots__ = ("masks", "rungs")
 
@@ -152,7 +152,7 @@ class _Needs:
 
 
 class WaitQueue:
-    """The units of one quota group that wait at one machine, one rack or the cluster.
+    """The resource requests of one quota group that wait for one machine, one rack or the cluster.
 
     If the fairness policy compares users, each user has a separate queue.
     """
@@ -191,7 +191,7 @@ class WaitQueue:
         self.epoch = order.epoch
 
     def enter(self, unit: Unit) -> None:
-        """Add a unit."""
+        """Add a resource request to the queue."""
         queue = self._used.get(unit.shape)
         if queue is None:
             queue = self._open(unit.shape)
@@ -200,7 +200,7 @@ class WaitQueue:
         self._push(queue, unit)
 
     def leave(self, unit: Unit) -> None:
-        """Remove a unit."""
+        """Remove a resource request from the queue."""
         del unit.entries[self.node]
         queue = self._used[unit.shape]
         queue.live -= 1
@@ -215,16 +215,16 @@ class WaitQueue:
             self._set_rank(queue, entry and entry[:3])
 
     def usage_decreased(self, unit: Unit) -> None:
-        """Move a unit forward in the queue if its party's fairness key has decreased."""
+        """Move a request forward in the queue if its application's fairness key has decreased."""
         queue = self._used[unit.shape]
         if self._order.key(unit.party) < unit.entries[self.node][1]:
             self._push(queue, unit)
 
     def best(self, limit: Sequence[int], place: int, room: Callable[[Shape], int] | None = None) -> Unit | None:
-        """Return the first unit that fits within ``limit`` and accepts the machine whose bit is set in ``place``.
+        """Return the first request that fits within ``limit`` and accepts the machine whose bit is set in ``place``.
 
-        If ``room`` is given, the unit must instead accept at least one of the machines that ``room`` returns for its
-        shape.
+        If ``room`` is given, the request must instead accept at least one of the machines that ``room`` returns for its
+        resource vector.
         """
         if self.epoch != self._order.epoch:
             self._renew()
@@ -240,7 +240,7 @@ class WaitQueue:
         return self._in_order(limit, fitting, place, room)
 
     def units(self) -> Iterator[Unit]:
-        """Yield all units in this queue."""
+        """Yield all resource requests in this queue."""
         for queue in self._queues:
             yield from queue.units()
 
@@ -261,9 +261,9 @@ class WaitQueue:
     def _in_order(
         self, limit: Sequence[int], fitting: int | None, place: int, room: Callable[[Shape], int] | None
     ) -> Unit | None:
-        """Search the shape queues in rank order for the first eligible unit.
+        """Search the sub-queues (one per resource vector) in rank order for the first eligible request.
 
-        ``fitting``: the bit set of the shape queues that fit within ``limit``, or None if it was not computed.
+        ``fitting``: the bit set of the sub-queues that fit within ``limit``, or None if it was not computed.
         """
         best: Entry | None = None
         outdated: list[tuple[ShapeQueue, Rank]] = []
@@ -288,7 +288,7 @@ class WaitQueue:
         return best and best[4]
 
     def _fitting(self, limit: Sequence[int]) -> int:
-        """Return the bit set of the shape queues that fit within ``limit``; it may include empty queues."""
+        """Return the bit set of sub-queues whose resource vector fits in ``limit``; some may be empty."""
         if self._needs is None:
             self._needs = [_Needs() for _ in limit]
             for queue in self._queues:
@@ -330,7 +330,7 @@ class WaitQueue:
             self._set_rank(queue, entry[:3])
 
     def _set_rank(self, queue: ShapeQueue, rank: Rank | None) -> None:
-        """Set the rank of a shape queue's head."""
+        """Move a sub-queue to ``rank``, the sort key of its first request; None takes it out of the order."""
         if queue.standing == rank:
             return
         if queue.standing is not None:

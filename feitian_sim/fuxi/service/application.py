@@ -33,7 +33,7 @@ class ServiceApplication:
         server.start()
 
     def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
-        """The reason why a service cannot run in this cell; empty if it can."""
+        """Return why a service cannot run in this cluster; empty if it can."""
         if not isinstance(description, ServiceDescription):
             return f"a service is a ServiceDescription, not a {type(description).__name__}"
         try:
@@ -56,7 +56,7 @@ class ServiceApplication:
 
 
 def _vectors(service: ServiceDescription, config: FuxiConfig) -> tuple[Vector, ...]:
-    """The resources of a worker of each role. Raises ScenarioError for a resource that the cell does not have."""
+    """Return each role's per-worker resources. Raises ScenarioError for an unknown resource."""
     dimensions = config.resources.dimensions
     vectors = []
     for name, role in service.roles.items():

@@ -1,4 +1,4 @@
-"""The description of a service, in YAML: roles with instances and resources, partitions of a key space, hot spots."""
+"""The YAML description of a service: its roles, key-space partitions and hot-spot handling."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ MAX_PARTITIONS = 10_000
 
 
 class RoleConfig(StrictModel):
-    """One role: a constant number of processes of one kind."""
+    """Configuration of one service role: a fixed number of identical workers."""
 
     instances: int = Field(ge=1, le=100_000, description="Workers that are kept running (count).")
     resources: ResourceConfig = Field(default_factory=ResourceConfig, description="Resources of one worker.")
@@ -108,7 +108,7 @@ class HotspotConfig(StrictModel):
 
 
 class PartitionsConfig(StrictModel):
-    """The key space and how it is served."""
+    """Configuration of a service's key space and its partitions."""
 
     role: str = Field(default="", description="The role whose workers serve them; default: the first.")
     keys: int = Field(

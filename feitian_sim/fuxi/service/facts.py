@@ -7,9 +7,9 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("fuxi.service_started")
 class ServiceStarted(Fact):
-    """A ServiceMaster holds its service's lock and has read its table.
+    """A ServiceMaster has acquired its service's lock and read the partition table.
 
-    ``adopted``: running workers taken over from the previous attempt.
+    ``adopted``: running workers taken over from the previous ServiceMaster.
     """
 
     app: str
@@ -104,8 +104,10 @@ class PartitionsMerged(Fact):
 
 @fact("fuxi.table_written", canonical=False, detail=True)
 class TableWritten(Fact):
-    """A table has been written to Nuwa. ``rows``: number:low-high:worker:token, joined by commas, in the order of the
-    keys, which are hexadecimal."""
+    """A partition table has been written to Nuwa.
+
+    ``rows``: comma-separated number:low-high:worker:token entries in key order; keys are hexadecimal.
+    """
 
     app: str
     attempt: int
@@ -164,7 +166,7 @@ class KeysRead(Fact):
 
 @fact("fuxi.service_wanted", canonical=False, detail=True)
 class ServiceWanted(Fact):
-    """A master of a service has started, and is to keep ``instances`` workers of the role with this ``unit``."""
+    """A ServiceMaster has started and must keep ``instances`` workers of role number ``unit`` running."""
 
     app: str
     unit: int

@@ -14,7 +14,7 @@ from feitian_sim.fuxi.service.worker_pool import WorkerPool
 
 
 class Failures:
-    """The failures that one attempt of a ServiceMaster has seen."""
+    """Counts the worker start failures that one ServiceMaster incarnation has seen."""
 
     def __init__(self, roles: Mapping[str, RoleConfig], pool: WorkerPool, config: ServiceConfig) -> None:
         self._roles = tuple(roles.items())
@@ -28,7 +28,7 @@ class Failures:
         self._without_package.pop(role, None)
 
     def ran_before(self) -> None:
-        """Record that the service ran under an earlier attempt of the ServiceMaster."""
+        """Record that the service already ran under an earlier ServiceMaster."""
         self._without_package.clear()
 
     def of_worker(self, role: int, reason: str) -> None:

@@ -80,7 +80,7 @@ class Move:
 
 @dataclass(frozen=True, slots=True)
 class Merge:
-    """Merge these neighbours, which are on one worker."""
+    """Merge two adjacent partitions that are on the same worker."""
 
     first: int
     second: int
@@ -176,7 +176,7 @@ class SplitOrMove:
 
 
 class LeaveAlone:
-    """Never splits or moves a partition. Shows the cost of hot spots in a comparison."""
+    """Hot-spot policy that never splits or moves a partition; a baseline for comparisons."""
 
     def relieve(
         self, partitions: Sequence[PartitionSight], workers: Sequence[WorkerSight], limits: HotLimits

@@ -11,8 +11,10 @@ from feitian_sim.kernel import record
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """Row of a :class:`Hold`: a partition with its keys and its fencing token. ``parents``: the partitions whose files it
-    still needs."""
+    """One partition in a :class:`Hold` message, with its key range and fencing token.
+
+    ``parents``: the partitions that it was split or merged from and whose files it still needs.
+    """
 
     partition: int
     low: bytes
@@ -23,8 +25,11 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class Hold:
-    """ServiceMaster to worker: hold these partitions and no others. ``attempt`` and ``number`` only grow; a worker
-    ignores a message that is older than the last one. Answered by :class:`Holds`."""
+    """ServiceMaster to worker: serve exactly these partitions.
+
+    The worker replies with :class:`Holds`, and ignores a message whose (``attempt``, ``number``) is older than the last
+    one.
+    """
 
     app: str
     worker: int
@@ -41,7 +46,7 @@ class Hold:
 
 @dataclass(frozen=True, slots=True)
 class Holds:
-    """Worker to ServiceMaster: the partitions that it has, in any state, and the last :class:`Hold` that it got."""
+    """Worker to ServiceMaster: its partitions, in any state, and the last :class:`Hold` it received."""
 
     attempt: int
     number: int

@@ -27,7 +27,7 @@ def _failed(tables: Tables) -> Measured:
 
 
 def wanted_services(tables: Tables) -> dict[str, float]:
-    """Return the submission time by name of each service that was not stopped.
+    """Map the name of each service that was not stopped to its submission time.
 
     Submissions that no FuxiMaster has answered are included.
     """
@@ -75,9 +75,9 @@ def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
 
 
 def unserved(tables: Tables, app: str) -> list[float]:
-    """Return, for each key range of a service that is unserved at the end of the run, when the outage began.
+    """Return the outage start time of each key range that is still unserved at the end of the run.
 
-    For a partition that was never loaded, the outage begins at the start of the service's master.
+    For a partition that was never loaded, the outage starts when the service's master starts.
     """
     loaded = _loads(tables, app=app)
     spans = {(partition, token): span for _, _, partition, token, span in loaded}
@@ -164,7 +164,7 @@ def _ended_pauses(tables: Tables) -> npt.NDArray[np.float64] | None:
 
 
 def _owners(tables: Tables) -> Measured:
-    """The maximum number of workers that had one key loaded at the same instant, by their own facts."""
+    """Return the maximum number of workers that reported having the same key loaded at the same time."""
     loaded = _loads(tables)
     if not loaded:
         return None

@@ -17,7 +17,7 @@ from feitian_sim.fuxi.service.table import NOBODY, Partition, Table
 
 
 class PartitionAssignment:
-    """The partitions of one service, for one ``attempt`` of its master."""
+    """The partition-to-worker assignment of one service, for one incarnation (``attempt``) of its master."""
 
     def __init__(self, table: Table, attempt: int) -> None:
         self.attempt = attempt
@@ -55,7 +55,7 @@ class PartitionAssignment:
                 del self._of[row.worker]
 
     def is_settled(self, number: int) -> bool:
-        """Whether the durable table is up to date for a partition, and it is not being moved."""
+        """Whether a partition's current assignment is saved in the table and no move is in progress."""
         row = self.rows.get(number)
         return row is not None and row == self.durable.get(number) and number not in self.leaving
 
@@ -129,7 +129,7 @@ class PartitionAssignment:
         self.dirty = True
 
     def is_named(self, number: int) -> bool:
-        """Whether a partition is in the table or is a parent, so that its files are needed."""
+        """Whether the table lists a partition, directly or as a parent, so that its files are still needed."""
         if number in self.rows or number in self.durable:
             return True
         return any(number in row.parents for rows in (self.rows, self.durable) for row in rows.values())
@@ -155,7 +155,7 @@ class PartitionAssignment:
         return all(child.worker == row.worker for child in self.rows.values() if row.number in child.parents)
 
     def start_save(self) -> Table:
-        """Begin a save and return the snapshot of the table to write."""
+        """Start a save and return the snapshot of the table to write."""
         assert self._saving is None, "one write at a time"
         self.dirty = False
         self._saving = dict(self.rows)

@@ -1,4 +1,4 @@
-"""Context of a partition: the interface of its program to the worker in which it runs."""
+"""The interface through which a partition's program uses the worker that runs it."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class WorkerPartition:
         self.give_up = give_up
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
-        """Compute on the worker's cores."""
+        """Compute for ``duration_ns`` on the worker's CPU cores, then call ``then(*args)``."""
         self._context.compute(duration_ns, partial(self.owner.run, then), *args)
 
     def compute_for_request(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:

@@ -15,7 +15,7 @@ from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 
 class PartitionFolders:
-    """Deletes the obsolete partition folders of one service, during one attempt of its master."""
+    """Deletes the obsolete partition folders of one service, for one incarnation of its master."""
 
     def __init__(self, sim: Simulation, owner: Owner, pangu: Callable[[], PanguClient], app: str, retry_ns: int) -> None:
         self._sim = sim

@@ -207,10 +207,10 @@ class PartitionLog:
     # Checkpoints
 
     def roll(self, rolled: Callable[[], object]) -> Steps:
-        """Start a new log.
+        """Start a new log file.
 
-        ``rolled`` is called at an instant with no append in flight: all appends that ended before are in the older logs,
-        all that end later are in the new one.
+        ``rolled`` is called at a moment when no append is in flight. Appends that completed earlier are in the older log
+        files; later ones go to the new file.
         """
         name, writer = yield from self._new_log()
         # A commit that comes before the switch must name it too.
@@ -228,7 +228,7 @@ class PartitionLog:
         yield reached
 
     def commit(self, state: bytes, *, since_roll: bool = False) -> Steps:
-        """Make a state durable. Of two concurrent commits, the later one wins.
+        """Write ``state`` durably as the partition's checkpoint. Of two concurrent commits, the later one wins.
 
         ``since_roll``: the state covers everything before the last :meth:`roll`, so the older logs are deleted.
         """

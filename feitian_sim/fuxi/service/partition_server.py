@@ -48,7 +48,7 @@ from feitian_sim.pangu.client.retry import PanguError
 
 @dataclass(frozen=True, slots=True)
 class ServePlan:
-    """The settings that all workers of a serving role share."""
+    """The settings shared by all workers of the role that serves partitions."""
 
     cell: ServiceCell
     call_ns: int
@@ -89,7 +89,7 @@ class _Pending:
 
 
 class PartitionServer:
-    """A serving worker, for one incarnation of its process."""
+    """Serves the partitions of one worker, for one incarnation of its process."""
 
     def __init__(self, plan: ServePlan, context: WorkContext, master: str) -> None:
         self._plan = plan
@@ -203,7 +203,7 @@ class PartitionServer:
     # Assigned partitions
 
     def hold(self, call: IncomingCall) -> None:
-        """Handle the command to hold exactly these partitions."""
+        """Handle a :class:`Hold` message, which lists exactly the partitions that this worker must serve."""
         message: Hold = call.message
         if self.partitions.accepts(message.attempt, message.number):
             self._master = message.address
@@ -328,9 +328,9 @@ class PartitionServer:
             self._next()
 
     def _next(self) -> None:
-        """Assign free threads to waiting requests, first to those in progress.
+        """Assign free threads to waiting requests; requests that are already in progress go first.
 
-        Requests that have timed out, or whose partition has gone, are not computed.
+        Requests that have timed out, or whose partition was dropped, are skipped.
         """
         while self._started and self._free:
             duration_ns, then = self._started.popleft()
@@ -351,7 +351,7 @@ class PartitionServer:
             self._context.compute(held.loaded.compute_ns(pending.call.message), self._computed, pending)
 
     def compute(self, duration_ns: int, then: Callable[[], object]) -> None:
-        """Compute for ``duration_ns`` on a request thread for a request in progress, then call ``then``."""
+        """Run ``duration_ns`` of further work for a started request on a request thread, then call ``then``."""
         self._started.append((duration_ns, then))
         self._next()
 

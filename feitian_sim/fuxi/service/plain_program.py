@@ -1,8 +1,8 @@
-"""Plain program: the default program of a role. It counts the writes to each key.
+"""The default partition program: it counts the writes to each key.
 
-Reads compute. Writes go to the partition's log, and are acknowledged from there. The answer to both is the number of
-writes that the key has had, so that a client can detect a lost write. At a fixed interval of writes the partition
-checkpoints the counts as its state, so that its log stays short.
+Reads only use CPU time. Writes are acknowledged once they are in the partition's log. Both return the key's write count,
+so that a client can detect a lost write. After a fixed number of writes, the partition checkpoints the counts, so that
+its log stays short.
 """
 
 from __future__ import annotations
@@ -48,12 +48,12 @@ class PlainProgram:
         return partition
 
     def compute_ns(self, request: Request, draws: Stream) -> int:
-        """How long a request computes on a healthy core."""
+        """Return a request's compute time on a healthy CPU core."""
         return MILLISECOND if self.service is None else self.service.sample(draws)
 
 
 class PlainPartition:
-    """Loaded partition of a plain program."""
+    """A loaded partition of the default program, which counts the writes to each key."""
 
     def __init__(self, program: PlainProgram, context: PartitionContext) -> None:
         self._program = program

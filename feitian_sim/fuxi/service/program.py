@@ -18,7 +18,7 @@ from feitian_sim.pangu.client import PanguClient
 
 
 class PartitionContext(Protocol):
-    """Context of a partition: one partition in one worker, under one fencing token."""
+    """The environment that a worker gives to a partition's program, valid for one fencing token."""
 
     @property
     def sim(self) -> Simulation:
@@ -84,7 +84,7 @@ class PartitionContext(Protocol):
         ...
 
     def pangu(self, traffic_class: TrafficClass = "normal") -> PanguClient:
-        """The machine's client of Pangu for bulk transfers of this class."""
+        """Return the machine's Pangu client for the given traffic class."""
         ...
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
@@ -107,7 +107,7 @@ class LoadedPartition(Protocol):
     """Loaded partition: it answers the requests to its keys."""
 
     def compute_ns(self, request: Request) -> int:
-        """How long a request computes on a healthy core before it is served; called once for each request."""
+        """Return a request's compute time on a healthy CPU core; called once, before it is served."""
         ...
 
     def serve(self, request: Request, answer: Callable[[Answered], object]) -> None:
@@ -146,7 +146,7 @@ class WorkerProgram(Protocol):
 
 @runtime_checkable
 class PartitionProgram(Protocol):
-    """Program of a role. One object serves all partitions of all workers, so it must keep no state about them."""
+    """Program that serves partitions. All workers share one object, so it must keep no per-partition state."""
 
     def load(self, context: PartitionContext) -> Generator[Any, Any, LoadedPartition]:
         """Load a partition. If this raises a Pangu error, the load has failed and is retried.

@@ -19,7 +19,7 @@ from feitian_sim.kuafu import CallError
 
 
 class ServiceCalls(MachineCalls):
-    """The calls of one attempt of a ServiceMaster."""
+    """The RPCs that one ServiceMaster incarnation sends."""
 
     def assign(self, machine: str, work: Sequence[tuple[int, Any]]) -> None:
         """Have workers start serving."""

@@ -31,7 +31,7 @@ _MAX_TABLE_BYTES = 900_000
 
 
 class ServiceMaster:
-    """One attempt of a service's master; ``table`` is None for a service without partitions."""
+    """The state machine of one ServiceMaster incarnation; ``table`` is None if there are no partitions."""
 
     def __init__(
         self,
@@ -82,14 +82,14 @@ class ServiceMaster:
     # Startup
 
     def start(self, now_ns: int) -> None:
-        """Start the first attempt."""
+        """Start as the service's first master, with no earlier state to recover."""
         self._settle(now_ns)
 
     def restore(self, holdings: Mapping[tuple[int, str], int], now_ns: int) -> None:
-        """Start a restarted master from ``holdings``, the number of units held per (role, machine).
+        """Start recovery after a master restart. ``holdings``: the granted worker slots per (role, machine).
 
         Every owner in the table may keep serving for one lease period. Only this master renews leases now, so all
-        existing leases began before it acquired the lock.
+        existing leases started before it acquired the lock.
         """
         self._holdings = dict(holdings)
         self.is_held = True
@@ -97,7 +97,7 @@ class ServiceMaster:
             self.departed[worker] = now_ns + self._config.wait_ns
 
     def adopt(self, machine: str, states: Iterable[WorkerState], now_ns: int) -> None:
-        """Take over workers of an earlier attempt that a machine reports."""
+        """Take over the workers that a machine reports as started by an earlier master."""
         for state in states:
             if state.worker in self.pool.workers or not 0 < state.unit <= len(self._roles):
                 continue
@@ -114,7 +114,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def finish_recovery(self, now_ns: int) -> None:
-        """End recovery once every machine has reported or been given up; start workers on unused granted units."""
+        """End recovery once all machines have reported or are given up; start workers on unused grants."""
         self.is_held = False
         for (role, machine), count in self._holdings.items():
             self.pool.start(role, machine, max(0, count - len(self.pool.on(machine, role))))
@@ -125,12 +125,12 @@ class ServiceMaster:
     # From the FuxiMaster
 
     def granted(self, role: int, machine: str, count: int, now_ns: int) -> None:
-        """Handle a grant of ``count`` units for a role on a machine."""
+        """Handle a grant of resources for ``count`` workers of a role on a machine."""
         self.pool.granted(role, machine, count)
         self._settle(now_ns)
 
     def taken_back(self, role: int, machine: str, count: int, now_ns: int) -> None:
-        """Handle ``count`` revoked units by draining and stopping the workers with the fewest partitions."""
+        """Handle ``count`` revoked grants by draining and stopping the workers with the fewest partitions."""
         for worker in self._least_busy(role, machine, count):
             worker.draining = worker.revoked = True
         self._settle(now_ns)
@@ -155,7 +155,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def disabled(self, machine: str, now_ns: int) -> None:
-        """Drain the workers of a machine on which units are no longer granted."""
+        """Drain the workers of a machine that the FuxiMaster has disabled."""
         for worker in self.pool.workers.values():
             if worker.machine == machine:
                 worker.draining = True
@@ -164,7 +164,7 @@ class ServiceMaster:
     # From Tubos and workers
 
     def workers_ready(self, machine: str, role: int, workers: Iterable[int], now_ns: int) -> None:
-        """Mark idle workers as ready, and tell them to start serving."""
+        """Mark idle workers as ready, and instruct them to start serving."""
         for number in workers:
             worker = self.pool.workers.get(number)
             if worker is None and not self.pool.started_here(number) and number not in self.departed:
@@ -194,7 +194,7 @@ class ServiceMaster:
         self.departed[worker.number] = until_ns
 
     def renew(self, message: Renew, now_ns: int) -> Renewed | None:
-        """Renew a worker's lease, and handle its report. Returns None while the answer is not known."""
+        """Renew a worker's lease and handle its report. Returns None for an unknown worker during recovery."""
         worker = self.pool.workers.get(message.worker)
         if worker is None:
             if self.is_held:
@@ -271,7 +271,7 @@ class ServiceMaster:
         ]
 
     def _hand_over(self, partition: int, now_ns: int, reason: str) -> None:
-        """Assign a released partition to its intended worker, or mark it as unowned if no such worker serves."""
+        """Assign a released partition to its move target, or mark it as unowned if no target is available."""
         row = self.assignment.rows[partition]
         target = self.pool.workers.get(self.assignment.leaving.get(partition, NOBODY))
         if target is not None and target in self._candidates(now_ns):
@@ -317,7 +317,7 @@ class ServiceMaster:
         return load
 
     def _leave(self, partition: int, target: Worker) -> None:
-        """Ask the current owner to release a partition so that it can move to ``target``."""
+        """Have the current owner release a partition so that it can move to ``target``."""
         row = self.assignment.rows[partition]
         self.assignment.leaving[partition] = target.number
         self.pool.workers[row.worker].dirty = True

@@ -33,7 +33,7 @@ from feitian_sim.pangu.client import PanguClient
 
 
 class ServiceServer(AppMasterServer):
-    """One attempt of one service's master. Its core identifies machines by name."""
+    """Runs one ServiceMaster incarnation. Its state machine (``core``) identifies machines by name."""
 
     calls: ServiceCalls
     core: ServiceMaster | None
@@ -73,7 +73,7 @@ class ServiceServer(AppMasterServer):
     # Startup
 
     def start(self) -> None:
-        """Wait for the lock; the registration is already in progress."""
+        """Wait for the service's lock; registration with the FuxiMaster is already in progress."""
         self._file.acquire(self._locked)
 
     def _locked(self) -> None:
@@ -141,7 +141,7 @@ class ServiceServer(AppMasterServer):
             self.calls.query(machine, partial(self._reconciled, machine, known))
 
     def _reconciled(self, machine: str, known: list[int], reply: WorkersAre) -> None:
-        """Reconcile with a machine's reply: workers that were ready at the query but do not run there are gone."""
+        """Reconcile with a machine's worker list: remove ready workers that the machine no longer runs."""
         there = {state.worker for state in reply.workers}
         self.update_core("workers_gone", machine, [number for number in known if number not in there], "vanished")
         for state in reply.workers:

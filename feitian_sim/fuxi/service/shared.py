@@ -1,4 +1,4 @@
-"""The state that all services of a cell share: request dispatchers and the programs of roles."""
+"""The state that all services in a cluster share: request dispatchers and role programs."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ class RequestDispatcher:
 
 
 class ServiceCell:
-    """The shared state of all services of a cell. ``own``: objects of users' own classes, by their references."""
+    """State shared by all services. ``own``: user-defined objects, keyed by ``file.py:Class`` reference."""
 
     def __init__(self, config: ServiceConfig, own: Mapping[str, object] | None = None, *, has_files: bool = True) -> None:
         self.config = config

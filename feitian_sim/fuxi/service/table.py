@@ -1,8 +1,8 @@
-"""The partition table of a service: the keys and the owner of each partition, as bytes of a file in Nuwa.
+"""The partition table of a service, stored as a file in Nuwa: each partition's key range and owner.
 
-Keys are bytes. A partition has the keys from ``low`` up to, not including, ``high``; an empty ``high`` is the end of all
-keys. Each key is in exactly one partition. The number of a partition is never used again, and its token only grows.
-Worker 0 means that there is no owner.
+Keys are bytes. A partition covers the keys from ``low`` up to, not including, ``high``; an empty ``high`` means no upper
+bound. Each key is in exactly one partition. Partition numbers are never reused, and fencing tokens only grow. Worker 0
+means that there is no owner.
 """
 
 from __future__ import annotations

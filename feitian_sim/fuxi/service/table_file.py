@@ -52,7 +52,7 @@ class TableFile:
 
     @property
     def is_certain(self) -> bool:
-        """Whether no other process can hold the lock now."""
+        """Whether this master holds the lock under an unexpired lease, so that no other process can hold it."""
         return self._lock.token > 0 and self._clock.monotonic_ns < self._client.lease_until_ns
 
     def acquire(self, then: Callable[[], object]) -> None:

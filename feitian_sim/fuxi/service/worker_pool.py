@@ -1,4 +1,4 @@
-"""The worker pool of a service: keeps each role at its number of workers, on units that the FuxiMaster grants."""
+"""The worker pool of a service: keeps each role at its worker count, using FuxiMaster grants."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ class Effects(WorkerEffects[str]):
 
 
 class WorkerPool:
-    """The workers of one ``attempt`` of a ServiceMaster. ``instances``: the wanted number for each role."""
+    """The workers of one ServiceMaster incarnation. ``instances``: the desired worker count per role."""
 
     def __init__(self, instances: Sequence[int], attempt: int) -> None:
         self._instances = tuple(instances)
@@ -123,7 +123,7 @@ class WorkerPool:
             self.effects.ended = reason
 
     def started_here(self, number: int) -> bool:
-        """Whether the worker with this number was started by the current attempt of the master."""
+        """Whether the worker with this number was started by the current incarnation of the master."""
         return number > self._first
 
     def add(self, role: int, machine: str, number: int) -> Worker:
@@ -151,7 +151,7 @@ class WorkerPool:
             self.effects.starts.setdefault((machine, role), []).append(self._last)
 
     def granted(self, role: int, machine: str, count: int) -> None:
-        """Start missing workers on newly granted units, and return the surplus units."""
+        """Start missing workers on newly granted resources, and give back the surplus."""
         self._requested[role] = max(0, self._requested[role] - count)
         used = min(count, max(0, self._instances[role] - self.staying(role)))
         self.start(role, machine, used)
@@ -167,7 +167,7 @@ class WorkerPool:
             self.effects.stops.setdefault((worker.machine, worker.role), []).append(worker.number)
 
     def want(self) -> None:
-        """Request missing units of each role or cancel surplus requests; surplus workers end."""
+        """Adjust each role's resource request to its number of missing workers, and drain surplus workers."""
         for role, instances in enumerate(self._instances):
             surplus = self.staying(role) - instances
             if surplus > 0:

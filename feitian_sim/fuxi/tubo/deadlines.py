@@ -1,4 +1,4 @@
-"""Deadlines on one machine: when processes are killed, and when allowances and requests time out. Pure."""
+"""A Tubo's deadlines: when to kill processes, and when unused grants and start requests time out. Pure."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Deadlines:
         self._over: list[tuple[int, WorkerProcess]] = []
 
     def at(self, time_ns: int) -> None:
-        """Note a deadline."""
+        """Register a deadline, moving the next check earlier if necessary."""
         if self.time_ns is None or time_ns < self.time_ns:
             self.time_ns = time_ns
 
@@ -50,7 +50,7 @@ class Deadlines:
         return found
 
     def of_unit(self, unit: UnitHere) -> None:
-        """Register a unit's pending deadlines for revocations, waiting requests and unused allowances."""
+        """Register an allocation's deadlines for revocations, waiting start requests and unused grants."""
         timeout_ns = self._config.allocation_timeout
         for due_ns, _ in unit.revoked:
             if due_ns > self._checked_ns:

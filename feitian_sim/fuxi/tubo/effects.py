@@ -1,4 +1,4 @@
-"""Effects: what the Tubo's core returns, and its driver (:mod:`.server`) executes."""
+"""The actions that the Tubo's state machine returns and its driver (:mod:`.server`) executes."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class TellApp:
 
 @record
 class TakenIn:
-    """An allowance has been applied; for checkers."""
+    """The Tubo has applied a change in granted resources; for checkers."""
 
     app: str
     unit: int

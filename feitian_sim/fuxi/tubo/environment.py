@@ -1,4 +1,4 @@
-"""Environment that the Tubos of a cell share; the wiring gives it to each."""
+"""The dependencies that all Tubos in a cluster share."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from feitian_sim.runtime.registration import ObservedLeader
 
 @dataclass(frozen=True, slots=True)
 class TuboContext:
-    """The environment that the Tubos of a cell share."""
+    """The dependencies that all Tubos in a cluster share."""
 
     datacenter: DataCenter
     kuafu: Kuafu

@@ -105,7 +105,7 @@ class Launcher:
         self._gone(process)
 
     def _drawn(self, distribution: Distribution, what: str, process: Process) -> int:
-        """Draw a duration keyed by this process, so that it does not depend on which other processes start."""
+        """Sample a duration keyed by this process, so that it does not depend on which other processes start."""
         if isinstance(distribution, Constant):
             return int(distribution.value)
         uniform = self._sim.stream(what, process.app.name).at(process.number)

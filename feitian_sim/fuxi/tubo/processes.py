@@ -1,8 +1,9 @@
-"""The life cycle of the processes of one machine: started when allowed, ended, gone, timed out. Pure.
+"""The life cycle of the processes on one machine: start, termination and timeouts. Pure.
 
-This is the lower half of the Tubo's core; the upper half (:mod:`.tubo`) handles commands. A process is started when it is
-both requested and allowed. Its resources are free only when it is really gone. A revoked process is killed after the
-grace period. An allowance or a request that stays unused for too long times out.
+This is the lower half of the Tubo's state machine; the upper half (:mod:`.tubo`) handles commands. A process starts once
+its application has requested it and the FuxiMaster has granted its resources (an *allowance*). Its resources are freed
+only after it has exited. A process whose grant is revoked is killed after the grace period. Unused grants and unserved
+requests time out.
 """
 
 from __future__ import annotations
@@ -56,7 +57,7 @@ class Processes:
     # Starting and ending
 
     def _serve(self, unit: UnitHere, now_ns: int) -> None:
-        """Start as many waiting processes of a unit as its allowance permits."""
+        """Start as many waiting processes of ``unit`` as its granted resources permit."""
         while unit.waiting and unit.held < unit.allowed + unit.returning:
             process = unit.waiting.popleft()
             unit.add_held(1)
@@ -118,7 +119,7 @@ class Processes:
             process.reason = reason
 
     def _not_allowed(self, process: Process) -> None:
-        """Drop a process whose allowance never arrived, and notify the master that requested it."""
+        """Drop a process whose resource grant never arrived, and notify the master that requested it."""
         self._drop(process)
         if process.unit.number == 0:
             self.updates.master_ended(process, "not-allowed")
@@ -151,7 +152,7 @@ class Processes:
         self.table.rest(process.app)
 
     def _return_unused(self, unit: UnitHere, count: int) -> None:
-        """Return unused allowances to the FuxiMaster."""
+        """Return ``count`` unused resource grants to the FuxiMaster."""
         if count:
             unit.allowed -= count
             self.updates.freed(unit, count, "not-started")
@@ -167,7 +168,7 @@ class Processes:
     # Timers
 
     def wake(self, now_ns: int) -> list[Effect]:
-        """Kill processes that were revoked or overuse their memory; time out stale requests and allowances."""
+        """Kill processes that were revoked or exceed their memory; time out stale requests and grants."""
         for worker in self.due.found(now_ns):
             if worker.state == RUNNING:
                 self._end_process(worker, "memory")

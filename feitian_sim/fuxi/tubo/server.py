@@ -1,8 +1,8 @@
 """Tubo 土伯, the guard of the gate of the underworld: the agent that starts, watches and ends processes.
 
-This is the thin driver around the core (:mod:`.tubo`). It starts from the machine's process table, registers with each
-new FuxiMaster, and executes the core's decisions. It reports process state changes to the FuxiMaster and the application
-masters: all changes of one instant in one message, retried until it is answered.
+This is the thin driver around the Tubo's state machine (:mod:`.tubo`). It starts from the machine's process table,
+registers with each new FuxiMaster, and executes the state machine's decisions. It reports process state changes to the
+FuxiMaster and the application masters. Simultaneous changes share one message, which is retried until it is answered.
 """
 
 from __future__ import annotations
@@ -332,7 +332,7 @@ class TuboServer:
         self._report()
 
     def _check_health(self) -> None:
-        """Report a changed health score at once, since heartbeats may be elided."""
+        """Report a changed health score at once, since the simulator may skip routine heartbeats."""
         score = self.core.health(*self._disks())
         if score < self._config.disable.health <= self._health:
             self.process.later(self._config.disable.reenable_after, self._forget_launches)

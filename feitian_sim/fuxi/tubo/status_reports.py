@@ -36,7 +36,7 @@ class Outgoing:
         self.in_flight = None
 
     def freed(self, unit: UnitHere, count: int, reason: str) -> None:
-        """Report resources that are free."""
+        """Queue a report that the resources of ``count`` processes of ``unit`` are free."""
         key = (unit.app.name, unit.number, reason)
         self._freed[key] = self._freed.get(key, 0) + count
 
@@ -49,7 +49,7 @@ class Outgoing:
         self._ended.append((process.app.name, process.number, reason))
 
     def unreported(self) -> list[tuple[str, int, int]]:
-        """Freed resources that are in no message yet: application, unit, count."""
+        """List the freed resources that have not been reported yet, as (application, unit, count)."""
         return [(app, unit, count) for (app, unit, _), count in self._freed.items()]
 
     @property

@@ -1,8 +1,8 @@
-"""The Tubo's core: what runs on one machine, and the effects of each command. Pure.
+"""The Tubo's state machine: tracks what runs on one machine, and handles commands. Pure.
 
-It updates the machine's :class:`~feitian_sim.fuxi.process_table.ProcessTable`: what the FuxiMaster allows and revokes,
-and which workers an application requests. The life cycle of each process is then handled in the lower half
-(:mod:`.processes`). Commands of a FuxiMaster or an application master that has a successor are rejected.
+It updates the machine's :class:`~feitian_sim.fuxi.process_table.ProcessTable` with the resources that the FuxiMaster
+grants or revokes and the workers that applications request. :mod:`.processes` then handles the life cycle of each
+process. Commands from a superseded FuxiMaster or application master are rejected.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ class Tubo(Processes):
         return self._take()
 
     def allow(self, message: Allow, now_ns: int) -> tuple[Heard, list[Effect]]:
-        """Apply allowance changes. The reply sets ``resync`` if the FuxiMaster is unknown or a message is missing."""
+        """Apply grant changes. The reply sets ``resync`` if the FuxiMaster is unknown or a message is missing."""
         table = self.table
         if message.epoch < table.epoch or (message.epoch == table.epoch and message.seq <= table.received):
             return Heard(table.epoch), []
@@ -112,7 +112,7 @@ class Tubo(Processes):
         self.due.of_unit(unit)
 
     def start_master(self, message: StartMaster, now_ns: int) -> tuple[Heard | str, list[Effect]]:
-        """Start an application master as soon as its allowance is here."""
+        """Start an application master as soon as its resource grant has arrived."""
         if message.epoch < self.table.epoch:
             return Heard(self.table.epoch), []
         app = self.table.app(message.app)
@@ -138,7 +138,7 @@ class Tubo(Processes):
         return Heard(self.table.epoch), self._take()
 
     def end_app(self, message: EndApp, now_ns: int) -> tuple[Heard, list[Effect]]:
-        """Stop all processes of an ended application, and return its unused allowances."""
+        """Stop all processes of an ended application, and return its unused resource grants."""
         app = self.table.apps.get(message.app)
         if message.epoch >= self.table.epoch and app is not None:
             self._end(app, now_ns)
@@ -158,7 +158,7 @@ class Tubo(Processes):
     # Applications' masters
 
     def start_workers(self, message: StartWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
-        """Start workers as soon as they are allowed. A string as the answer is the reason for a rejection."""
+        """Start workers once their resources are granted. A string reply is the reason for a rejection."""
         app = self.table.app(message.app)
         rejected = self._rejected(app, message.attempt)
         if rejected:
@@ -178,7 +178,7 @@ class Tubo(Processes):
         return Heard(self.table.epoch), self._take()
 
     def stop_workers(self, message: StopWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
-        """Stop workers, and return their unused allowances to the FuxiMaster."""
+        """Stop workers, and return their unused resource grants to the FuxiMaster."""
         app = self.table.app(message.app)
         rejected = self._rejected(app, message.attempt)
         if rejected:
@@ -210,7 +210,7 @@ class Tubo(Processes):
         return ""
 
     def _forgo(self, unit: UnitHere, count: int, now_ns: int) -> None:
-        """Mark ``count`` allowances that have not arrived yet to be returned on arrival."""
+        """Mark ``count`` resource grants that have not arrived yet to be returned on arrival."""
         if count:
             unit.forgone += count
             unit.forgone_until_ns = now_ns + self._config.allocation_timeout

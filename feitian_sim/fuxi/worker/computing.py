@@ -36,7 +36,7 @@ class _Computation:
 
 
 class WorkerCores:
-    """The cores of one worker, with its computations in progress."""
+    """The CPU cores of one worker, with its computations in progress."""
 
     __slots__ = ("_account", "_app", "_computing", "_in_flight", "_millicores", "_owner", "_pace", "_sim", "_work")
 
@@ -116,7 +116,7 @@ class Computing:
         self.pace = self._pace_now()
 
     def cores_of(self, worker: WorkerProcess, owner: Owner) -> WorkerCores:
-        """Create and register the cores of a live worker before its first computation."""
+        """Create and register the CPU cores of a live worker before its first computation."""
         cores = WorkerCores(self, worker, owner)
         self._workers[cores] = None
         owner.on_death(partial(self._died, cores))

@@ -1,4 +1,4 @@
-"""The reporter of one application's workers on a machine: sends ready workers and results to their master.
+"""Reports an application's ready workers and work results from one machine to the application master.
 
 One report is in flight at a time; updates that arrive meanwhile are batched into the next. A report is retried until it
 is answered. The answer may contain the workers' next work.
@@ -60,14 +60,14 @@ class Reporter:
             self._report()
 
     def ended(self, results: Iterable[Result], unbegun: Iterable[tuple[int, Any]] = ()) -> None:
-        """Report the results of finished work. ``unbegun``: (worker, piece) pairs of work handed back unstarted."""
+        """Report finished work. ``unbegun``: (worker, work item id) pairs that are handed back unstarted."""
         self._results += results
         self._unbegun += unbegun
         if self._in_flight is None:
             self._report()
 
     def _report(self) -> None:
-        """Send the pending updates: results first, then the ready workers of one unit."""
+        """Send the pending updates: results first, then the ready workers of one resource request."""
         name, machine = self.app.name, self._endpoint.machine.name
         if self._results or self._unbegun:
             results, self._results = tuple(self._results), []

@@ -1,8 +1,8 @@
 """The worker runtime of a machine: the process through which its workers talk to their application masters.
 
-A worker does one piece of work after another; further pieces wait. It keeps each result until its application master
-allows it to forget it. The application's reporter (:mod:`.reporter`) notifies the master of workers and results. A new
-master queries the state of the workers, and gets running pieces and kept results.
+A worker executes its work items one at a time. It keeps each result until its application master releases it. The
+application's reporter (:mod:`.reporter`) notifies the master of workers and results. A new master queries the workers'
+state, and receives the running work items and the retained results.
 
 The workers' code runs in this process, so killing it kills the machine's workers. It has one endpoint for all workers: a
 pair of machines shares one connection and one signature, however many workers there are.
@@ -95,7 +95,7 @@ class WorkerRuntime:
         return self.machine.cpu.pace_of(self.owner)
 
     def pangu(self, traffic_class: TrafficClass) -> PanguClient:
-        """The workers' client of Pangu for a traffic class. Raises SimulatedError in a cell without Pangu."""
+        """Return the workers' Pangu client for a traffic class. Raises SimulatedError if there is no Pangu."""
         client = self._pangu.get(traffic_class)
         if client is None:
             if self._make_pangu is None:
@@ -124,7 +124,8 @@ class WorkerRuntime:
     def _app_of(self, call: IncomingCall) -> AppHere | None:
         """Return the application that a call addresses, or fail the call and return None.
 
-        The call fails if the application is unknown or has ended, or if a later attempt of its master has already called.
+        The call fails if the application is unknown or has ended, or if a newer incarnation of its master has already
+        called.
         """
         message: Assign | Forget | Recall | AskWorkers = call.message
         app = self._table.apps.get(message.app)
@@ -322,7 +323,7 @@ class RunningWorker:
         return self._runtime.endpoint
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
-        """Compute on the worker's own cores."""
+        """Compute for ``duration_ns`` on the worker's own CPU cores, then call ``then(*args)``."""
         owner = self._worker.owner
         if owner is not None and owner.alive:
             if self._cores is None:
@@ -335,5 +336,5 @@ class RunningWorker:
 
 
 def _named(piece: Any) -> str:
-    """The name of a piece of work, as text for facts."""
+    """Format a work item's identifier as text for facts."""
     return "/".join(map(str, piece)) if isinstance(piece, tuple) else str(piece)

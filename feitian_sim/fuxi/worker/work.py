@@ -1,9 +1,9 @@
-"""The interface between an application's code and the workers that run it: pieces of work, and their context.
+"""The interface between an application's code and the workers that run it: work items and their context.
 
-A :class:`Work` is made by the application master and sent in :class:`~feitian_sim.fuxi.worker_messages.Assign`. The
-worker runtime of the machine runs it, one at a time on each worker. It is a small slotted object with callbacks: no
-process of its own, since there are millions. It must not be changed once it is sent; state of one run belongs in an
-object of its own.
+The application master creates a :class:`Work` and sends it in :class:`~feitian_sim.fuxi.worker_messages.Assign`. The
+machine's worker runtime runs one item at a time on each worker. Since there are millions of items, each is a small
+slotted object with callbacks, not a process. An item must not change once it is sent; keep execution state in a separate
+object.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Done = Callable[[bool, str, Any], object]
 
 
 class WorkContext(Protocol):
-    """The worker on which a piece of work runs."""
+    """The interface through which a work item uses the worker that runs it."""
 
     @property
     def sim(self) -> Simulation:
@@ -73,17 +73,16 @@ class WorkContext(Protocol):
         ...
 
     def pangu(self, traffic_class: TrafficClass = "normal") -> PanguClient:
-        """The machine's client of Pangu for bulk transfers of this class. Raises SimulatedError in a cell without
-        Pangu."""
+        """Return the machine's Pangu client for a traffic class. Raises SimulatedError if there is no Pangu."""
         ...
 
 
 class Work(Protocol):
-    """One piece of work."""
+    """One work item that an application master assigns to a worker."""
 
     @property
     def piece(self) -> Any:
-        """The application's identifier for this piece of work, returned as ``Result.piece``."""
+        """The application's identifier for this work item, returned as ``Result.piece``."""
         ...
 
     def start(self, context: WorkContext, done: Done) -> None:

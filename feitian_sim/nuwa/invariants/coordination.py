@@ -72,7 +72,7 @@ class TreeIsAsCommanded(Invariant):
 
 
 class CommandsAreAsSent(Invariant):
-    """NW19: each logged command is what its client sent. Other log invariants assume this validity."""
+    """NW19: each logged command matches what its client sent. Other log invariants rely on this."""
 
     id = "NW19"
     name = "nuwa.log-matches-requests"

@@ -11,12 +11,12 @@ from feitian_sim.checking.models import Deterministic, Rejection, State
 
 
 class TreeNode(Deterministic):
-    """One path of a coordination service. State: (value, version), or None where there is no node.
+    """Sequential model of one path in the tree. State: (value, version), or None if the node does not exist.
 
-    A created node has version 0, also if the path existed before; each write adds exactly 1.
+    A created node has version 0, even if the path existed before; each write adds exactly 1.
 
-    Operations and their results: create(value) None or exists; delete(version or None) None, no-node or bad-version;
-    exists bool; get, stat, put and cas as for a ``Register``, or no-node.
+    Results: create(value) returns None or exists. delete(version or None) returns None, no-node or bad-version. exists
+    returns a bool. get, stat, put and cas behave as for a ``Register``, or return no-node.
     """
 
     reads = frozenset({"get", "stat", "exists"})
@@ -26,7 +26,7 @@ class TreeNode(Deterministic):
         return None
 
     def apply(self, state: tuple[Hashable, int] | None, op: str, argument: Any) -> tuple[object, State]:
-        """See the class docstring."""
+        """Apply ``op`` to ``state``; return the result and the new state."""
         match op:
             case "create":
                 return (None, (argument, 0)) if state is None else (Rejection.EXISTS, state)

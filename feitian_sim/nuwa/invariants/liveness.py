@@ -21,7 +21,7 @@ _ELECTIONS = 2
 
 
 class NodesAreServedAgain(AnsweredAgain):
-    """NW15: once a healthy core of machines is available, every client operation ends with a known effect."""
+    """NW15: once enough machines stay healthy, every client operation ends with a known outcome."""
 
     id = "NW15"
     name = "nuwa.available"
@@ -55,11 +55,11 @@ class OneLeaderStays(Invariant):
             self.evaluated += 1
 
     def settled(self, now_ns: int) -> bool:
-        """Whether the leaders have been stable for a while: a disruptive member would have campaigned by now."""
+        """Whether no election has occurred for long enough that a disruptive member would have caused one."""
         return now_ns - self._last_ns >= self._quiet_ns
 
     def at_end(self, now_ns: int) -> None:
-        """Count one evaluation if the leaders are stable at the end of the run."""
+        """Count the invariant as checked once if leadership is stable at the end of the run."""
         self.evaluated += self.settled(now_ns)
 
     @on("dayu.process_stopped")
@@ -112,7 +112,7 @@ class SilentSessionsEnd(Invariant):
         return not any(session in self._tree.model.sessions for session in self._lost)
 
     def at_end(self, now_ns: int) -> None:
-        """Check that every session that a client has lost ended in time."""
+        """Check that each session that its client gave up has also ended on the servers in time."""
         model = self._tree.model
         for session, lost_ns in self._lost.items():
             if session not in self._timeouts:
@@ -195,7 +195,7 @@ class NoticesArrive(Invariant):
         self._forget(f"{fact.role}@{fact.machine}")
 
     def _forget(self, owner: str, but_session: int | None = None) -> None:
-        """Drop the watches of the owner's other sessions: their client is gone."""
+        """Drop a client's watches, except those of session ``but_session``: their process is gone."""
         gone = [key for key, watch in self._waiting.items() if key[0] == owner and watch.session != but_session]
         for key in gone:
             del self._waiting[key]

@@ -1,4 +1,4 @@
-"""Liveness of changes of Nuwa's members."""
+"""Liveness of Nuwa membership changes."""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
-"""Invariants of fresh reads, checked on the log slots of answers and on the leaders that allow the reads.
+"""Invariants of fresh (linearizable) reads, checked on the log slot of each answer and the leader that allowed it.
 
-A history of values reveals a stale read only if the file that was read had changed. The slot of the answer reveals it
-after a write to any file. The leader's ballot reveals it even without writes, if another leader had already been elected.
+A history of values reveals a stale read only if the file that was read had changed. The answer's log slot reveals it
+after a write to any file. The leader's Paxos ballot reveals it even without writes, if another leader had already been
+elected.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _WRITES = ("create", "put", "delete", "multi")
 
 
 class FreshReadsAreFresh(Invariant):
-    """NW6a: a fresh read sees every write that was acknowledged before it started."""
+    """NW6a: a fresh (linearizable) read sees every write that was acknowledged before it started."""
 
     id = "NW6a"
     name = "nuwa.no-stale-reads"
@@ -53,7 +54,7 @@ class FreshReadsAreFresh(Invariant):
 
 
 class ReadsQueryTheNewestLeader(Invariant):
-    """NW6b: read leases are safe (Gray and Cheriton, SOSP 1989)."""
+    """NW6b: read leases are safe: a deposed leader serves no fresh read (Gray and Cheriton, SOSP 1989)."""
 
     id = "NW6b"
     name = "nuwa.no-reads-from-deposed-leader"

@@ -99,7 +99,7 @@ class NobodyDeadIsListed(_Names):
     remedy = "give the rpc load servers that are found by a nuwa:// name"
 
     def at_end(self, now_ns: int) -> None:
-        """Check that no healthy machine still lists a dead server after the liveness bound."""
+        """Check that no healthy machine still lists a dead server after the convergence deadline."""
         for (machine, service), addresses in self._known.items():
             if machine not in self._core:
                 continue
@@ -193,7 +193,7 @@ class FoundAgain(_Names):
     # All servers are found
 
     def _evaluate_listed(self, now_ns: int, service: str, address: str) -> None:
-        """Check that a server that has been up for the liveness bound is listed wherever its name is resolved."""
+        """Check that a server still up at the convergence deadline is listed by all healthy resolvers."""
         server = self._servers[service, address]
         due_ns = max(server.since_ns, self._healed_ns) + self._bound_ns
         if server.over_ns >= 0 or due_ns > now_ns or not self._in_core(address):

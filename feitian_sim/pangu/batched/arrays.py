@@ -68,7 +68,7 @@ REACHED, NO_ROOM = -1, -2
 
 
 class Table(NamedTuple):
-    """The group table and its per-disk index.
+    """Arrays that locate every replica or erasure-coded fragment: by chunk or stripe (a "group"), and by disk.
 
     The first four fields are columns of one record array; each record takes one or two cache lines.
     """
@@ -107,7 +107,7 @@ class Table(NamedTuple):
 
 
 class Copies(NamedTuple):
-    """The repairs and moves that are planned and running, and the slots and links that they take."""
+    """Arrays for planned and running repairs and moves, and the copy slots and links that they occupy."""
 
     counts: Ints
     #: [lanes, LANE_COLUMNS].

@@ -1,7 +1,7 @@
-"""The batched cell: tracks the hardware, and notifies the scheduler of failures when the master would see them.
+"""Batched model of a Pangu cluster: tracks the hardware and reports failures when the master would see them.
 
-A server is *serving* while its process runs and the network reaches it. Otherwise it is *silent*, and it becomes *dead*
-at the scan in which the explicit model's master would declare it dead. All changes at one instant are processed together.
+A server is *serving* while its process runs and the network reaches it. Otherwise it is *silent*. It becomes *dead* when
+the master of the explicit (message-level) model would declare it dead. Simultaneous changes are processed together.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ CHUNK_SERVER_ROLE = "pangu.chunkserver"
 
 
 class BatchedCell:
-    """A Pangu cell in the batched model. It modifies ``table``, which is ``layout.table`` or a copy.
+    """A Pangu cluster in the batched model. It modifies ``table``, which is ``layout.table`` or a copy.
 
     ``masters``: the machines from which servers must be reachable. ``on_log`` and ``merges`` are passed to the scheduler.
     """
@@ -132,7 +132,7 @@ class BatchedCell:
             self.set_disk_use(empty[self.table.arrays.used_bytes[empty] > 0])
 
     def set_disk_use(self, disks: Ints) -> None:
-        """Copy the used space of ``disks`` from the group table to the hardware model."""
+        """Copy the used space of ``disks`` from the chunk location table to the hardware model."""
         for number, used_bytes in zip(disks.tolist(), self.table.arrays.used_bytes[disks].tolist(), strict=True):
             disk = self.disks[number]
             disk.machine.use(used_bytes - disk.used_bytes)
@@ -250,7 +250,7 @@ class BatchedCell:
             self._report(server, "not on its disks any more", groups)
 
     def _report(self, server: int, cause: str, groups: Numbers) -> None:
-        """Report that the pieces of ``groups`` on ``server`` are missing, and queue their repair."""
+        """Report that ``server`` lost its share of the chunks or stripes ``groups``, and queue their repair."""
         if len(groups):
             self._sim.emit(ReplicasLost(self.view.names[server], cause, len(groups)))
             self._reported_missing += len(groups)
@@ -307,12 +307,12 @@ class BatchedCell:
 
     @property
     def missing_balance(self) -> int:
-        """Pieces that the master found missing, less those that were restored or came back."""
+        """Count of replicas or fragments reported missing, minus those since repaired or back online."""
         return self._reported_missing - self.scheduler.total(a.REPAIR, a.PIECES)
 
     @property
     def known_missing(self) -> int:
-        """Pieces that the master knows to be missing, those of lost groups included."""
+        """Count of replicas or fragments that the master knows are missing, including unrecoverable ones."""
         table = self.table.arrays
         gone = self.table.count(a.DESTROYED_PIECES) - int(self.scheduler.copies.counts[a.REFILLED_PIECES])
         unknown = len(self._latent) + sum(len(groups) for parts in self._unreported.values() for groups in parts)

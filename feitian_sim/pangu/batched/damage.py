@@ -1,7 +1,7 @@
-"""Damage to stored pieces: latent sector errors and silent corruption, and the scrubbing that finds them (P11).
+"""Latent sector errors and silent corruption of replicas or fragments, and the scrubbing that finds them (P11).
 
-Loss statistics count a damaged piece as destroyed immediately. The master learns of the damage later: when the server's
-scrubber reaches the piece, when its disk fails, or when its group is repaired for another reason.
+Loss statistics count a damaged replica or fragment as destroyed immediately. The master learns of the damage later: when
+the scrubber reaches it, when its disk fails, or when its chunk or stripe is repaired for another reason.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from feitian_sim.pangu.config import ScrubConfig
 
 
 class ContentsOfDisk:
-    """Applies disk faults to the pieces stored on one disk; implements ``DiskContents``.
+    """Applies disk faults to the replicas or erasure-coded fragments on one disk; implements ``DiskContents``.
 
-    ``destroy(disk, group)`` is called for each damaged piece, and with ``group=None`` if the whole disk is lost.
+    ``destroy(disk, group)`` is called with each damaged chunk or stripe, or with None if the whole disk is lost.
     """
 
     __slots__ = ("_destroy", "_disk", "_table")
@@ -32,7 +32,7 @@ class ContentsOfDisk:
         self._destroy = destroy
 
     def rot(self, uniform: float) -> str | None:
-        """Damage the piece at quantile ``uniform`` of the disk's pieces, ordered by group number."""
+        """Corrupt one replica or fragment on the disk, selected by the random number ``uniform`` in [0, 1)."""
         groups = self._table.on_disk(self._disk)
         if not len(groups):
             return None
@@ -44,7 +44,7 @@ class ContentsOfDisk:
     sector_error = lose_write = rot
 
     def misdirect(self, meant: float, hit: float) -> str | None:
-        """Simulate a misdirected write by damaging the pieces at quantiles ``meant`` and ``hit``."""
+        """Simulate a misdirected write: corrupt two replicas or fragments, selected by ``meant`` and ``hit``."""
         self.rot(meant)
         return self.rot(hit)
 
@@ -53,13 +53,13 @@ class ContentsOfDisk:
         return None, lambda: None
 
     def lost(self) -> int:
-        """Destroy all pieces on a disk that failed or was wiped, and return their number."""
+        """Destroy all replicas or fragments on a failed or wiped disk, and return their number."""
         self._destroy(self._disk, None)
         return int(self._table.arrays.held[self._disk])
 
 
 class LatentDamage:
-    """Tracks damaged pieces unknown to the master. Calls ``on_scrubbed(disk, group)`` when a scrub finds one."""
+    """Tracks corruption unknown to the master. Calls ``on_scrubbed(disk, group)`` when a scrub finds it."""
 
     def __init__(
         self, sim: Simulation, scrub: ScrubConfig | None, table: GroupTable, on_scrubbed: Callable[[int, int], object]
@@ -75,7 +75,7 @@ class LatentDamage:
         return len(self._pieces)
 
     def add(self, disk: int, group: int, server: str) -> None:
-        """Record a damaged piece, and schedule its scrub for the same time as in the explicit model."""
+        """Record a corrupt replica or fragment, and schedule the scrub that will find it."""
         self._pieces = np.concatenate([self._pieces, np.array([[disk, group]], dtype=np.int32)])
         if self._scrub is not None:
             every_ns = self._scrub.every
@@ -93,11 +93,11 @@ class LatentDamage:
             self._sim.call_later(self._scrub.every, self._pass, disk, group)
 
     def take_on(self, disks: range) -> Numbers:
-        """Remove the latent damage on these disks and return the affected groups."""
+        """Stop tracking undetected corruption on these disks, and return the affected chunks or stripes."""
         return self._take((self._pieces[:, 0] >= disks.start) & (self._pieces[:, 0] < disks.stop))[:, 1].copy()
 
     def take_queued(self) -> Numbers:
-        """Remove the latent damage of groups that are queued for repair, and return its (disk, group) rows."""
+        """Remove and return undetected corruption, as (disk, group), of chunks or stripes queued for repair."""
         return self._take(self._table.arrays.states[self._pieces[:, 1]] & a.PLACE_BITS != a.IDLE)
 
     def _take(self, chosen: a.Mask) -> Numbers:

@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.placed")
 class Placed(Fact):
-    """The dataset was placed: its files, its chunks of data and their bytes, and the groups that hold them."""
+    """The dataset was placed. Counts its files, data chunks, bytes and groups (chunks or stripes)."""
 
     files: int
     chunks: int
@@ -17,7 +17,7 @@ class Placed(Fact):
 
 @fact("pangu.data_lost")
 class DataLost(Fact):
-    """This number of data chunks were permanently lost at this instant, whether the master knows it or not."""
+    """``chunks`` data chunks were just lost permanently, whether or not the master knows it."""
 
     chunks: int
     size_bytes: int
@@ -25,7 +25,7 @@ class DataLost(Fact):
 
 @fact("pangu.move_batch")
 class MovedInBatch(Fact):
-    """A batch of pieces was moved to other servers.
+    """A batch of replicas or erasure-coded fragments was moved to other servers.
 
     ``reason`` is balance or drain. ``started_ns``: when the first move started.
     """
@@ -38,7 +38,7 @@ class MovedInBatch(Fact):
 
 @fact("pangu.health", canonical=False)
 class Health(Fact):
-    """Sampled: groups that are fully readable, groups with unavailable or destroyed pieces, and lost groups."""
+    """Periodic sample: the numbers of chunks or stripes that are fully readable, degraded, and lost."""
 
     healthy: int
     degraded: int
@@ -49,9 +49,9 @@ class Health(Fact):
 class Audit(Fact):
     """Final totals of the bytes that were destroyed, were rebuilt, and are still missing.
 
-    ``rebuilt_bytes`` replaced destroyed pieces; ``replaced_bytes`` replaced pieces on dead servers. ``gone_bytes`` is
-    recounted from the whole table. ``miscounted``: the number of groups by which the recount differs from the running
-    counts.
+    ``rebuilt_bytes`` replaced destroyed replicas or fragments; ``replaced_bytes`` replaced intact ones on dead servers.
+    ``gone_bytes`` comes from a full table scan. ``miscounted``: the number of chunks or stripes by which that scan
+    differs from the running counts.
     """
 
     destroyed_bytes: int
@@ -63,6 +63,6 @@ class Audit(Fact):
 
 @fact("pangu.unavailable", canonical=False)
 class Unavailable(Fact):
-    """The number of groups that are temporarily unreadable, but not lost, has changed to ``groups``."""
+    """The number of temporarily unreadable (not lost) chunks or stripes has changed to ``groups``."""
 
     groups: int

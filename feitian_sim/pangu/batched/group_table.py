@@ -1,8 +1,8 @@
-"""The group table: the disk of every piece, a per-disk index of groups, and counts of missing pieces.
+"""The group table: the disk of every piece (replica or fragment) of every group (chunk or stripe).
 
-A group of three replicas takes 29 bytes: 13 in the index, and a 16-byte record with its disks, length, state and queueing
-time. Reading a record takes one memory access, and these accesses dominate a large run's time. Index entries of pieces
-that have left a disk are removed only when that disk's index is next read.
+It also keeps a per-disk index and counts of missing pieces. A group of three replicas takes 29 bytes: 13 in the index,
+and a 16-byte record with its disks, length, state and queueing time. Reading a record takes one memory access; these
+accesses dominate a large run's time. Stale index entries are removed only when their disk's index is next read.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _SPARE_HITS = 1 << 16
 
 @dataclass(frozen=True, slots=True)
 class Recount:
-    """Result of a full table scan: whole, degraded and lost groups, and the destroyed pieces and their bytes."""
+    """Full-scan totals: intact, degraded and lost chunks or stripes; destroyed replicas or fragments."""
 
     whole: int
     degraded: int
@@ -35,7 +35,7 @@ class Recount:
 
 
 class GroupTable:
-    """The groups of one cell. ``first_disk``, int32[servers + 1]: the number of each server's first disk."""
+    """Disk locations of all chunks or stripes. ``first_disk``, int32[servers + 1]: each server's first disk."""
 
     def __init__(self, scheme: Redundancy, first_disk: Numbers, table: Table, records: Column) -> None:
         self.scheme = scheme
@@ -52,7 +52,7 @@ class GroupTable:
 
     @classmethod
     def empty(cls, scheme: Redundancy, first_disk: Numbers, lengths: Column) -> GroupTable:
-        """Create a table with no pieces placed yet. ``lengths``: the chunk lengths, shape [groups, k]."""
+        """Create a table with nothing placed yet. ``lengths``: chunk lengths, shape [chunks or stripes, k]."""
         groups, disks = len(lengths), int(first_disk[-1])
         # A sixteenth more than needed, for the entries of pieces that have left.
         pages = groups * scheme.width // a.PAGE * 17 // 16 + disks + 2
@@ -118,7 +118,7 @@ class GroupTable:
         return sums
 
     def on_disk(self, disk: int) -> Numbers:
-        """Return the groups with a piece on ``disk``, sorted so that index compaction cannot affect the order."""
+        """Return the sorted ids of the chunks or stripes that have a replica or fragment on ``disk``."""
         table = self.arrays
         groups = np.empty(table.entries[disk], dtype=np.int32)
         if len(groups):
@@ -131,11 +131,11 @@ class GroupTable:
         return groups
 
     def on_server(self, server: int) -> Numbers:
-        """The groups with a piece on a server, each once."""
+        """Return the chunks or stripes that have a replica or fragment on ``server``, each once."""
         return np.concatenate([np.zeros(0, dtype=np.int32), *(self.on_disk(disk) for disk in self.disks_of(server))])
 
     def tidy(self) -> None:
-        """Compact the index by removing the entries of pieces that have left their disks."""
+        """Compact the per-disk index by removing entries for data that has left the disk."""
         for disk in np.flatnonzero(self.arrays.entries != self.arrays.held).tolist():
             self.on_disk(disk)
 
@@ -148,16 +148,16 @@ class GroupTable:
             self._down[server] = None
 
     def held_by(self, server: int) -> int:
-        """The number of pieces on a server."""
+        """Return the number of replicas or erasure-coded fragments on a server."""
         return sum(self.arrays.held[self.first_disk[server] : self.first_disk[server + 1]].tolist())
 
     def _holding_down(self) -> list[int]:
-        """Return the silent and dead servers that hold pieces. Empty ones are dropped, since they cannot gain any."""
+        """Return the unreachable and dead servers that still hold data, and stop tracking the empty ones."""
         self._down = {server: None for server in self._down if self.held_by(server)}
         return list(self._down)
 
     def destroy(self, disk: int, groups: Numbers) -> None:
-        """Mark the pieces of ``groups`` on ``disk`` as permanently destroyed."""
+        """Mark the replicas or fragments on ``disk`` of the chunks or stripes ``groups`` as destroyed."""
         if self._hit_count > _SPARE_HITS + 2 * (len(self) - self.arrays.by_gone[0]):
             self._degraded()
         loops.destroy(self.arrays, disk, groups)
@@ -165,7 +165,7 @@ class GroupTable:
         self._hit_count += len(groups)
 
     def _degraded(self) -> Numbers:
-        """Return the groups that have a destroyed piece."""
+        """Return the chunks or stripes that have a destroyed replica or fragment."""
         groups = np.concatenate([np.zeros(0, dtype=np.int32), *self._hit])
         groups = groups[: loops.keep_degraded(self.arrays, groups)]
         if len(groups) > len(self) - self.arrays.by_gone[0]:
@@ -174,7 +174,7 @@ class GroupTable:
         return groups
 
     def review(self, silent: Sequence[int], returned: Sequence[int]) -> None:
-        """Update which groups are unavailable after servers have become silent or have returned."""
+        """Update which chunks or stripes are unavailable after servers stopped responding or came back."""
         if self.count(a.UNAVAILABLE_GROUPS):
             servers = [*silent, *returned]
         elif not silent:
@@ -190,7 +190,7 @@ class GroupTable:
             loops.review(self.arrays, self.on_server(server))
 
     def by_missing(self) -> Ints:
-        """Return a histogram of groups by unreadable pieces. The last bin counts lost and unavailable groups."""
+        """Histogram of chunks or stripes by unreadable replicas or fragments; last bin: lost or unavailable."""
         found = self.arrays.by_gone.copy()
         for server in self._holding_down():
             for disk in self.disks_of(server):
@@ -200,11 +200,11 @@ class GroupTable:
 
     @property
     def is_at_risk(self) -> bool:
-        """Whether any group has a piece that is gone or cannot be read now."""
+        """Whether any replica or erasure-coded fragment is destroyed or currently unreadable."""
         return bool(self.arrays.by_gone[0] < len(self) or self._holding_down())
 
     def under_replicated_chunks(self) -> int:
-        """Count the data chunks in groups that have a destroyed or currently unreadable piece."""
+        """Count the data chunks whose replica set or stripe has a destroyed or unreadable member."""
         groups = np.unique(np.concatenate([self._degraded(), *map(self.on_server, self._holding_down())]))
         return int(np.count_nonzero(self.arrays.lengths[groups])) if self.scheme.is_code else len(groups)
 
@@ -217,7 +217,7 @@ class GroupTable:
         return lost + int(loops.count_unavailable_chunks(self.arrays, np.unique(groups)))
 
     def recount(self) -> Recount:
-        """Recount in one pass over all groups, without the index and the running counts."""
+        """Recompute the loss totals by a full table scan, independently of the index and running counters."""
         return Recount(*map(int, loops.recount(self.arrays)))
 
 

@@ -1,7 +1,7 @@
-"""The initial layout of a batched run: the dataset, placed by the policy in large blocks.
+"""The initial layout of a batched run: the dataset, placed by the placement policy in large batches.
 
-Files are drawn and placed with the same random streams as in the explicit model, so a dataset that fits in one block gets
-the same disks in both models. The namespace is not stored, only the number of files.
+Files are generated and placed with the same random streams as in the explicit (message-level) model, so a dataset that
+fits in one batch gets the same disks in both models. The namespace is not stored, only the number of files.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class Layout:
 
     @property
     def disks(self) -> Column:
-        """The disk number of each piece, in the hardware's disk order: [groups, width]."""
+        """The disk number of each replica or fragment; shape [chunks or stripes, width]."""
         return self.table.arrays.disks
 
     @property
@@ -57,12 +57,12 @@ class Layout:
 
     @property
     def lengths(self) -> Column:
-        """Data chunk sizes in bytes, [groups, k]; 0 pads the last stripe. Parities match the longest chunk."""
+        """Data chunk sizes in bytes, [chunks or stripes, k]; 0 pads the last stripe. Parity size is the row max."""
         return self.table.arrays.lengths
 
     @property
     def held(self) -> Ints:
-        """Pieces on each disk."""
+        """The number of replicas or erasure-coded fragments on each disk."""
         return self.table.arrays.held[:-1]
 
     @property
@@ -71,7 +71,7 @@ class Layout:
         return self.table.arrays.used_bytes[:-1]
 
     def servers(self) -> Numbers:
-        """The server of each piece, as a new array: int32[groups, width]."""
+        """Return a new array with the server of each replica or fragment: int32[chunks or stripes, width]."""
         return self.server_of[self.disks]
 
 
@@ -99,7 +99,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
 
 
 def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
-    """Draw the dataset's files; return the file count, the chunk count and the chunk lengths by group."""
+    """Generate random files; return the file count, chunk count and chunk lengths (a row per stripe)."""
     kind = np.uint32 if config.chunk_size < 1 << 32 else np.int64
     files, parts = 0, [np.zeros(0, dtype=kind)]
     for sizes in _file_sizes(stream, config.dataset) if config.dataset else ():
@@ -112,7 +112,7 @@ def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
 
 
 def _file_sizes(stream: Stream, config: DatasetConfig) -> Iterator[Ints]:
-    """The sizes of the files, block by block; the last file is cut so that they add up to the requested size."""
+    """Yield random file sizes in batches; the last file is shortened so they sum to the dataset size."""
     missing = config.bytes
     while missing > 0:
         count = min(_BLOCK, int(missing / max(config.file_size.expected(), 1.0) * 1.05) + 16)
@@ -124,7 +124,7 @@ def _file_sizes(stream: Stream, config: DatasetConfig) -> Iterator[Ints]:
 
 
 def _place(table: GroupTable, datacenter: DataCenter, view: ClusterView, policy: PlacementPolicy, stream: Stream) -> None:
-    """Place all groups of ``table`` on disks. Raises SimulatedError if there is no room."""
+    """Place all chunks or stripes of ``table`` on disks. Raises SimulatedError if there is no room."""
     sizes = [[disk.capacity_bytes for disk in machine.disks] for machine in datacenter.machines]
     room_bytes = np.array([size for of_server in sizes for size in of_server], dtype=np.int64)
     ends, dealt = np.concatenate([boundaries(of_server) for of_server in sizes]), np.zeros(view.count, dtype=np.int64)

@@ -78,7 +78,7 @@ def _compiled_prefetch(column: Any, row: int) -> Any:
 
 @_inlined
 def _ahead(groups: Numbers, row: int) -> int:
-    """Return the group to prefetch while a loop processes ``groups[row]``."""
+    """Return the chunk or stripe to prefetch while a loop processes ``groups[row]``."""
     return int(groups[min(row + _AHEAD, len(groups) - 1)])
 
 
@@ -113,7 +113,7 @@ def _bits(mask: int) -> int:
 
 @_inlined
 def _margin(t: Table, missing: int) -> int:
-    """Return how many more piece losses a group is sure to survive; negative if it has already lost data."""
+    """Return how many more replicas or fragments can safely be lost; negative if data is already lost."""
     spare: int = t.spare[0] - _bits(missing)
     if not _has_local_groups(t):
         return spare
@@ -128,13 +128,13 @@ def _margin(t: Table, missing: int) -> int:
 
 @_inlined
 def _is_local(t: Table, piece: int, missing: int) -> bool:
-    """Return whether all other pieces of the piece's local parity group are present."""
+    """Whether a fragment can be rebuilt locally: the rest of its local parity group is present."""
     return not len(t.replicas) and bool(t.local[piece] & (missing | 1 << piece) == 1 << piece)
 
 
 @_inlined
 def _missing(t: Table, group: int, state: int) -> int:
-    """The mask of the pieces whose disks are in this state or a worse one."""
+    """Return the bit mask of a chunk's replicas or stripe's fragments on disks in ``state`` or worse."""
     mask = 0
     for piece in range(_width(t)):
         mask |= int(t.disk_states[t.disks[group, piece]] >= state) << piece
@@ -153,13 +153,13 @@ def _size(t: Table, group: int, piece: int) -> int:
 
 @_inlined
 def _is_unrecoverable(t: Table, group: int, chunk: int, missing: int) -> bool:
-    """Return whether a data chunk can be neither read nor decoded, given that ``missing`` causes data loss."""
+    """Whether a data chunk can be neither read nor decoded, assuming the mask ``missing`` loses data."""
     return bool(missing >> chunk & 1 and t.lengths[group, chunk] > 0 and not _is_local(t, chunk, missing))
 
 
 @_inlined
 def _tally(t: Table, group: int, gone: int, by: int) -> None:
-    """Add (``by=1``) or remove (``by=-1``) a group with the destroyed pieces ``gone`` in the loss counters."""
+    """Add ``by`` (1 or -1) to the loss counters for a chunk or stripe with the loss bit mask ``gone``."""
     if _margin(t, gone) >= 0:
         t.by_gone[_bits(gone)] += by
         return
@@ -224,7 +224,7 @@ def _take(t: Table, disk: int, size_bytes: int) -> None:
 
 @_compiled
 def read_index(t: Table, disk: int, found: Numbers) -> None:
-    """Fill ``found`` with the group numbers in a disk's index."""
+    """Fill ``found`` with the chunk or stripe ids in a disk's index."""
     page = t.first_page[disk]
     for first in range(0, len(found), a.PAGE):
         following = t.next_page[page]
@@ -256,10 +256,10 @@ def deal(
     room_bytes: Ints,
     dealt: Ints,
 ) -> int:
-    """Assign disks to the pieces of the groups starting at ``first``, by the rule of :mod:`..placement.disks`.
+    """Assign disks to replicas or fragments, from table row ``first`` on, as in :mod:`..placement.disks`.
 
-    ``ranks``: the placement group ranks, or an empty array. ``ends``: the boundaries of all disks. ``dealt``: the number
-    of pieces assigned to each server so far. Returns a server that ran out of space, or -1 on success.
+    ``ranks``: the placement group ranks, or an empty array. ``ends``: the upper end of each disk's share of [0, 1).
+    ``dealt``: the assignments per server so far. Returns a server that ran out of space, or -1 on success.
     """
     for row in range(len(servers)):
         for piece in range(servers.shape[1]):
@@ -292,7 +292,7 @@ def deal(
 
 @_compiled
 def destroy(t: Table, disk: int, groups: Numbers) -> None:
-    """Mark the pieces of ``groups`` on ``disk`` as permanently destroyed, and update the counters."""
+    """Destroy the replicas or fragments on ``disk`` of the chunks or stripes ``groups``; update counters."""
     nowhere = len(t.held) - 1
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
@@ -311,7 +311,7 @@ def destroy(t: Table, disk: int, groups: Numbers) -> None:
 
 @_compiled
 def review(t: Table, groups: Numbers) -> None:
-    """Update the ``UNAVAILABLE`` flag of ``groups`` and the count of unavailable groups."""
+    """Update the ``UNAVAILABLE`` flag of the chunks or stripes ``groups``, and the unavailable count."""
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
         is_out = _margin(t, _missing(t, group, a.SILENT)) < 0 and _margin(t, _missing(t, group, a.GONE)) >= 0
@@ -322,7 +322,7 @@ def review(t: Table, groups: Numbers) -> None:
 
 @_compiled
 def keep_degraded(t: Table, groups: Numbers) -> int:
-    """Move the groups that have a destroyed piece to the front of ``groups``, and return their number."""
+    """Move chunks or stripes with a destroyed replica or fragment to the front; return their number."""
     count = 0
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
@@ -334,9 +334,9 @@ def keep_degraded(t: Table, groups: Numbers) -> int:
 
 @_compiled
 def count_unreadable(t: Table, disk: int, groups: Numbers, by_missing: Ints) -> None:
-    """Re-bin an unreadable disk's groups in the histogram ``by_missing`` by their unreadable piece count.
+    """Update the histogram ``by_missing`` for the chunks or stripes ``groups`` on an unreadable disk.
 
-    On entry they are binned by their destroyed piece count. Each group is moved only once, for its first unreadable disk.
+    Each moves from the bin for its destroyed replicas or fragments to the bin for all its unreadable ones, only once.
     """
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
@@ -366,7 +366,7 @@ def count_unavailable_chunks(t: Table, groups: Numbers) -> int:
 
 @_compiled
 def recount(t: Table) -> tuple[int, int, int, int, int]:
-    """Scan the table and count whole, degraded and lost groups, and destroyed pieces and bytes."""
+    """Count intact, degraded and lost chunks or stripes, and destroyed replicas or fragments and bytes."""
     nowhere = len(t.held) - 1
     whole = degraded = lost = pieces = size_bytes = 0
     for group in range(len(t.disks)):
@@ -390,11 +390,11 @@ def recount(t: Table) -> tuple[int, int, int, int, int]:
 
 @_compiled
 def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, rules: tuple[bool, int, int]) -> None:
-    """Choose a repair queue for each group and write it to ``places``; IDLE means no new queue entry.
+    """Choose a repair queue for each chunk or stripe and write it to ``places``; IDLE means no new entry.
 
-    ``ticket``: the ticket for groups that are not waiting yet, BACK to requeue groups, or RIPE to requeue only those
-    whose delay is over. ``rules``: whether groups with the fewest pieces left go first, the configured ``lazy_below`` or
-    0, and a cutoff time: groups queued after it are still delayed.
+    ``ticket``: the index of the enqueue time for new entries, BACK to requeue, or RIPE to requeue only those whose repair
+    delay is over. ``rules``: whether those closest to data loss go first; the configured ``lazy_below`` or 0; and a
+    cutoff time, after which entries are still delayed.
     """
     by_priority, lazy_below, due_ns = rules
     for row in range(len(groups)):
@@ -427,7 +427,7 @@ def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, ru
 
 @_compiled
 def shift(t: Table, groups: Numbers, was: int, place: int) -> int:
-    """Change groups from queue state ``was`` to ``place``, move them to the front, and return their number."""
+    """Set chunks or stripes in queue state ``was`` to ``place``; move them to the front, return their count."""
     count = 0
     for row, group in enumerate(groups):
         _prefetch(t.states, _ahead(groups, row))
@@ -440,10 +440,10 @@ def shift(t: Table, groups: Numbers, was: int, place: int) -> int:
 
 @_compiled
 def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Ints) -> None:
-    """Fill ``holders`` with the servers of each group's surviving pieces, excluding the server ``leaving``.
+    """Fill ``holders`` with the live servers that store each chunk or stripe, excluding the server ``leaving``.
 
-    ``found``, [n, 4], receives the number of holders, the size of the longest piece, the piece on the leaving server or
-    -1, and the number of further losses that the group survives.
+    ``found``, [n, 4], receives the number of those servers, the largest replica or fragment size, the index of the one on
+    ``leaving`` (or -1), and the number of further losses that can be tolerated.
     """
     for row in range(len(groups)):
         _prefetch(t.disks, _ahead(groups, row))
@@ -473,7 +473,7 @@ def _is_busy(c: Copies, lane: int, server: int) -> bool:
 
 @_inlined
 def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
-    """The pieces from which a local reconstruction code rebuilds a piece; 0 if they are unavailable."""
+    """Return the bit mask of fragments that a local reconstruction code reads for a rebuild; 0 if too few."""
     if _is_local(t, piece, unreadable):
         return int(t.local[piece] & ~(1 << piece))
     if _margin(t, unreadable) < 0:
@@ -488,7 +488,7 @@ def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
 
 @_inlined
 def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free: int, wanted: int) -> int:
-    """Choose ``wanted`` of the ``free`` pieces as sources, by the source rule. Load ties rotate by group."""
+    """Choose ``wanted`` replicas or fragments from the bit mask ``free`` to read, by the source rule."""
     servers, rule, sources = len(c.rack), c.counts[a.SOURCE_RULE], 0
     first_turn = int(group) % servers
     for _ in range(wanted):
@@ -511,7 +511,7 @@ def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free:
 
 @_inlined
 def _next_piece(t: Table, group: int, missing: int, unreadable: int) -> int:
-    """The piece to rebuild. Preference: locally reconstructible, then permanently lost, then the first."""
+    """Pick the replica or fragment to rebuild: locally repairable first, then destroyed, then lowest index."""
     best, lowest = -1, 4
     for piece in range(_width(t)):
         if missing >> piece & 1:
@@ -547,10 +547,10 @@ def _works(c: Copies, disk: int) -> bool:
 def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: np.int64) -> int:
     """Reserve a link for a copy and return the copy's duration on that link.
 
-    ``alone_ns``: the duration at the copy's own rate limit. The copy shares the link equally with the other copies, while
-    they transfer data rather than wait for dispatch. It cannot finish before the link has carried the bytes of all
-    earlier copies, so no link exceeds its capacity. A disk head also seeks once per piece, as for a bulk transfer in the
-    explicit model. ``limit``: the bottleneck to record if this link is the copy's slowest or busiest.
+    ``alone_ns``: the duration at the copy's own rate limit. Copies that are transferring data share the link equally. A
+    copy cannot finish before the link has carried all earlier copies, so no link exceeds its capacity. A disk head also
+    seeks once per replica or fragment, as for a bulk transfer in the explicit model. ``limit``: the bottleneck to record
+    if this link is the copy's slowest or busiest.
     """
     if link < 0 or c.capacity[link] <= 0:
         return 0
@@ -670,7 +670,7 @@ def _release(t: Table, c: Copies, group: int) -> None:
 
 @_inlined
 def _sources(t: Table, c: Copies, lane: int, group: int, target: int, piece: int) -> int:
-    """Return the bit mask of the source pieces for a copy; 0 if they are busy, -1 if they are unreadable."""
+    """Return the bit mask of replicas or fragments that a copy reads; 0 if busy, -1 if unreadable."""
     unreadable = free = 0
     for source in range(_width(t)):
         disk = t.disks[group, source]
@@ -751,7 +751,7 @@ def _prefetch_ends(t: Table, c: Copies) -> None:
 
 @_inlined
 def _start(t: Table, c: Copies, lane: int, place: int) -> int:
-    """Start the planned copy at index ``place`` of the lane's batch, if its servers have free slots."""
+    """Start planned copy ``place`` of a lane (repair, drain or balance), if its servers have free slots."""
     group, piece, missing = c.planned[lane, place, a.GROUP], c.planned[lane, place, a.PIECE], 0
     target = _free_target(c, lane, place)
     if target < 0:
@@ -834,7 +834,7 @@ def _log(c: Copies, row: int, queued_ns: int) -> None:
 
 @_inlined
 def _finish(t: Table, c: Copies, row: int) -> None:
-    """Complete a copy: replace the old piece with the new one and update the counters."""
+    """Complete a copy: replace the old replica or fragment with the new one and update the counters."""
     group, piece, lane = c.running[row, a.GROUP], c.running[row, a.PIECE], c.running[row, a.LANE]
     size_bytes, now_ns = c.running[row, a.SIZE], c.counts[a.CLOCK_NS]
     _use_slots(t, c, row, -1)
@@ -872,7 +872,7 @@ def _finish(t: Table, c: Copies, row: int) -> None:
 
 @_inlined
 def _dispatch(t: Table, c: Copies, lane: int) -> None:
-    """Start a lane's planned copies in order while slots are free. Blocked copies keep their queue position."""
+    """Start a lane's (repair, drain, balance) copies while slots are free; blocked ones stay queued."""
     first = place = c.lanes[lane, a.NEXT]
     while c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT] and place < min(c.lanes[lane, a.END], first + _MAX_CHECKS):
         if _start(t, c, lane, place) != _BUSY:
@@ -905,7 +905,7 @@ def account(counts: Ints, bound: Ints, limit_ns: Floats, active: int) -> None:
 
 @_inlined
 def _waits_for(c: Copies) -> int:
-    """Return the limit that holds back queued groups, once all repairs that can start have started."""
+    """Return the limit that blocks queued repairs, once all repairs that can start have started."""
     active = c.lanes[a.REPAIR, a.ACTIVE]
     if not active:
         return int(c.counts[a.IDLE_WAITS_FOR])
@@ -943,7 +943,7 @@ def advance(t: Table, c: Copies, until_ns: int) -> int:
 
 @_compiled
 def abort(t: Table, c: Copies) -> None:
-    """Abort the running copies that have lost a source or their target, or whose missing piece is back."""
+    """Abort running copies that lost a source or their target, or whose missing data is back online."""
     account(c.counts, c.bound, c.limit_ns, c.lanes[a.REPAIR, a.ACTIVE])
     count, c.counts[a.HEAP] = c.counts[a.HEAP], 0
     for position in range(count):

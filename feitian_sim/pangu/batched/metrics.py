@@ -1,4 +1,4 @@
-"""Metrics of the batched model. They are absent from runs of the explicit one."""
+"""Metrics of the batched Pangu model. Runs of the explicit (message-level) model do not have them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _PLACED, _AUDIT, _LOST = "pangu.placed", "pangu.audit", "pangu.data_lost"
 
 
 def groups_unaccounted(tables: Tables) -> float | None:
-    """Return the largest gap between all groups and healthy + degraded + lost, plus the audit's miscount."""
+    """Count chunks or stripes unaccounted for in the worst health sample, plus the final audit's miscount."""
     groups, health = tables.last(_PLACED, "groups"), tables.columns("pangu.health")
     if groups is None or not health:
         return None
@@ -29,7 +29,7 @@ def bytes_unaccounted(tables: Tables) -> float | None:
 
 
 def unavailable_s(tables: Tables) -> float | None:
-    """Seconds in which some group could not be read and was not lost."""
+    """Total seconds during which some chunk or stripe was unreadable but not lost."""
     if not tables.count(_PLACED):
         return None
     changes = tables.columns("pangu.unavailable")

@@ -1,8 +1,8 @@
-"""Moves in batches: the operator's add, drain and decommission commands, and the rebalancer's plans (P6).
+"""Batched data moves: the operator's add, drain and decommission commands, and the rebalancer's plans (P6).
 
-A drain works in rounds over the pieces that its servers still hold. Groups that have missing pieces or are being copied
-stay for a later round. The rebalancer is called at its interval for as long as something changes. It plans move by move,
-as in the explicit model, so it costs far more for each piece than a repair or a drain.
+A drain makes repeated passes over the replicas or fragments left on its servers. Chunks or stripes that are degraded or
+being copied wait for a later pass. The rebalancer runs at its interval for as long as something changes. It plans move by
+move, as in the explicit model, so its moves cost far more to simulate than repairs or drains.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 
 
 class _Lane:
-    """A queue of moves that wait to be batched: int64[n, 3] of group, source server, and target or -1."""
+    """Queue of moves waiting to be batched: int64[n, 3] of chunk or stripe, source server, target or -1."""
 
     def __init__(self, lane: int, table: GroupTable, scheduler: Scheduler) -> None:
         self._lane = lane
@@ -49,9 +49,9 @@ class _Lane:
         self._scheduler.copies.lanes[self._lane, a.WANTS_MORE] = len(moves) > 0
 
     def _next(self) -> tuple[Ints, Ints, Ints]:
-        """Dequeue a batch of moves and return the valid ones, with their holders and ``loops.describe`` rows.
+        """Dequeue a batch of moves; return the valid ones, their other servers and their ``loops.describe`` rows.
 
-        A move is valid if its group is whole, idle and still on the source server.
+        A move is valid if its chunk or stripe is intact, has no pending copy, and is still on the source server.
         """
         moves = self._waiting[:BATCH]
         self._wait(self._waiting[BATCH:])
@@ -70,7 +70,7 @@ class _Lane:
 
 
 class Drains(_Lane):
-    """Tracks which servers belong to a cell, and drains the servers that leave."""
+    """Tracks which chunk servers belong to the cluster, and drains the servers that leave."""
 
     def __init__(
         self,
@@ -158,7 +158,7 @@ class Drains(_Lane):
         self._start(moves[fits, 0], choices, found[fits, 2])
 
     def _check(self) -> None:
-        """When a round is over, end the drains of empty servers, and start another round for the others."""
+        """After a drain pass, finish the drains of empty servers and schedule another pass for the others."""
         if not self.roster.leaving() or not self.is_idle or (self._round is not None and self._round.active):
             return
         held, time_ns = self._table.by_server(self._table.arrays.held), self._scheduler.clock_ns

@@ -1,4 +1,4 @@
-"""Publishes a batched cell's copies, samples and final state as the same facts that the explicit model emits."""
+"""Publishes the batched model's copies, samples and final state as the explicit model's facts."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def publish_copies(sim: Simulation, log: Ints) -> None:
 
 
 class Observer:
-    """Observer of one cell with ``chunks`` data chunks."""
+    """Emits periodic samples and final totals for a batched Pangu cluster with ``chunks`` data chunks."""
 
     def __init__(self, sim: Simulation, cell: BatchedCell, chunks: int) -> None:
         self._sim = sim

@@ -1,9 +1,9 @@
 """The copy scheduler: queues repairs, plans them in batches, and runs them ahead of the simulation clock.
 
-Groups are queued by the number of further losses that they can survive, fewest first (or in one FIFO queue). The targets
-of a batch are chosen in one step. The compiled loop then starts and ends its copies one by one. Nothing can change before
-the next simulation event, so the loop runs ahead up to that event, and the facts about its copies are published later,
-each at its own time. Before any change of the cluster, copies that have not started are requeued.
+Chunks or stripes are queued by the number of further losses that they can survive, fewest first (or in one FIFO queue).
+The targets of a batch are chosen in one step. The compiled loop then starts and ends its copies one by one. Nothing can
+change before the next simulation event, so the loop runs ahead to that event; its facts are published later, each at its
+own time. Before any change of the cluster, copies that have not started are requeued.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _SOURCE_RULES = {"least-busy": a.LEAST_BUSY, "random": a.ANY_SOURCE, "same-rack"
 
 
 class Scheduler:
-    """Schedules the repairs and moves of one cell. ``moves``: the limits of drains and of balancing.
+    """Schedules the repairs and moves of one cluster. ``moves``: the limits of drains and of balancing.
 
     ``on_log(rows)`` receives the finished copies (``LOG_COLUMNS``) before the simulation reaches their end times. With
     ``merges``, similar copies share a row.
@@ -86,7 +86,7 @@ class Scheduler:
 
     @property
     def open_count(self) -> int:
-        """Groups that wait for a copy or are being copied."""
+        """The number of chunks or stripes that are waiting for a copy or being copied."""
         return len(self._table) - int(self._table.arrays.by_place[a.IDLE])
 
     def total(self, lane: int, column: int) -> int:
@@ -104,7 +104,7 @@ class Scheduler:
         loops.account(copies.counts, copies.bound, copies.limit_ns, self.total(a.REPAIR, a.ACTIVE))
 
     def _idle_waits_for(self) -> int:
-        """Return the limit that holds back waiting groups while no repair is running."""
+        """Return the limit that blocks waiting repairs while no repair is running."""
         by_place = self._table.arrays.by_place
         if by_place[a.PARKED] and (self._blocked or self._has_unplaced):
             return repair_limits.NO_TARGET
@@ -132,7 +132,7 @@ class Scheduler:
             self._queue(groups, a.BACK, at_front=True)
 
     def add(self, groups: Numbers) -> None:
-        """Queue groups that may have missing pieces, unless they are being copied. Only after :meth:`interrupt`."""
+        """Queue chunks or stripes for repair, unless they are being copied. Call :meth:`interrupt` first."""
         self._queue(groups, self.ticket())
 
     def ticket(self) -> int:
@@ -144,7 +144,7 @@ class Scheduler:
         return int(counts[a.TICKETS]) - 1
 
     def resume(self, *, has_gained: bool = False) -> None:
-        """Resume after a change of the cluster. ``has_gained``: parked groups may find a server or a disk now."""
+        """Resume after a cluster change. ``has_gained``: a server or disk became available for blocked repairs."""
         copies, config = self.copies, self._config
         if has_gained:
             self._parked += self._blocked
@@ -181,7 +181,7 @@ class Scheduler:
                 self._queues[place - 1].append(some)
 
     def _ripen(self, groups: Numbers) -> None:
-        """Requeue the delayed groups whose repair delay has expired, skipping those whose delay has restarted."""
+        """Requeue chunks or stripes whose repair delay has expired, skipping those whose delay restarted."""
         self.interrupt()
         self._queue(groups, a.RIPE)
         self.resume()
@@ -205,7 +205,7 @@ class Scheduler:
             self._queue(groups, a.BACK, at_front=True)
 
     def _try_again(self) -> None:
-        """Retry parked groups with exponential backoff, since a hung disk recovers without notice.
+        """Retry repairs that had no source or target, with exponential backoff: a hung disk recovers without notice.
 
         The backoff keeps a year of retries cheap to simulate.
         """
@@ -217,7 +217,7 @@ class Scheduler:
     # Batches
 
     def _most_urgent(self) -> Numbers:
-        """Dequeue the next batch of groups in priority order and mark them as planned."""
+        """Dequeue the next batch of chunks or stripes to repair, by priority, and mark them as planned."""
         parts, wanted = [np.zeros(0, dtype=np.int32)], BATCH
         for place, queue in enumerate(self._queues, start=1):
             while queue and wanted > 0:
@@ -274,7 +274,8 @@ class Scheduler:
         self.copies.lanes[a.REPAIR, a.WANTS_MORE] = any(self._queues)
 
     def _without_target(self, holders: Ints, counts: Ints, sizes: Ints) -> a.Mask:
-        """Return a mask of the groups with no possible target: every server with room already holds a piece.
+        """Return a mask of the chunks or stripes with no repair target: every server with room already stores part of
+        them.
 
         Only the first ``counts`` entries of each row of ``holders`` are valid.
         """
@@ -290,9 +291,9 @@ class Scheduler:
         return missing
 
     def plan(self, lane: int, groups: Numbers, targets: Ints, pieces: Ints | int) -> None:
-        """Add at most :data:`BATCH` copies to a lane that has requested more. Their groups are marked as planned.
+        """Add at most :data:`BATCH` copies, already marked as planned, to a lane (repair, drain or balance).
 
-        ``targets``: [n, CHOICES], or [n, 1] where there is no choice.
+        ``targets``: candidate servers, [n, CHOICES], or [n, 1] where there is no choice.
         """
         planned, lanes = self.copies.planned[lane], self.copies.lanes
         kept = int(lanes[lane, a.END] - lanes[lane, a.NEXT])
@@ -359,7 +360,7 @@ class Scheduler:
             self._on_log(self.copies.log[:count].copy())
 
     def open_repairs(self) -> Iterator[tuple[int, int]]:
-        """Yield (queueing time, number of groups) for the repairs that are waiting or running."""
+        """Yield (enqueue time, number of chunks or stripes) for the repairs that are waiting or running."""
         if not self.open_count:
             return
         groups = np.flatnonzero(self._table.arrays.states & a.PLACE_BITS).astype(np.int32)
@@ -380,7 +381,7 @@ def _copies(
     view: ClusterView,
     log_rows: int,
 ) -> Copies:
-    """Allocate the ``Copies`` arrays for a cell with no planned or running copies."""
+    """Allocate the ``Copies`` arrays for a cluster, with no planned or running copies."""
     network, machines = datacenter.network, datacenter.machines
     disks = [disk for machine in machines for disk in machine.disks]
     pairs = network.topology.pairs
@@ -442,7 +443,7 @@ def _links(disk: Disk) -> tuple[int, int, int]:
 
 
 def _is_network_ample(copies: Copies) -> bool:
-    """Whether no NIC or uplink saturates even with every slot in use; False if the core has a limit."""
+    """Whether NICs and uplinks can carry all copy slots at full rate, and the network core is unlimited."""
     maximum = (copies.maximum * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
     by_rack = np.bincount(copies.rack, weights=maximum, minlength=len(copies.rack_links))
     fit = [maximum <= copies.capacity[copies.nic_links[:, 0]], by_rack <= copies.capacity[copies.rack_links[:, 0, 0]]]

@@ -1,7 +1,7 @@
-"""Chooses repair and move targets for a whole batch of groups, by the rules of the explicit planner.
+"""Chooses repair and move targets for a batch of chunks or stripes, by the rules of the explicit model's planner.
 
 The rules are ``pangu.repair.target`` and ``pangu.repair.spread`` (:mod:`feitian_sim.pangu.master.repair`). A placement
-policy without a vectorised implementation is called group by group, which is equally correct but a hundred times slower.
+policy without a vectorised implementation is called once per chunk or stripe, which is a hundred times slower.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _EXCHANGES = 6
 
 
 class Targets:
-    """Chooses targets among the servers of ``view``, which its owner keeps up to date."""
+    """Chooses target servers for repairs and moves from ``view``, which the caller keeps up to date."""
 
     def __init__(self, config: RepairConfig, view: ClusterView, policy: PlacementPolicy, stream: Stream) -> None:
         self._config = config
@@ -37,9 +37,9 @@ class Targets:
         self.received = np.zeros(view.count, dtype=np.int64)
 
     def for_repairs(self, holders: Ints, sizes: Ints, slots: int) -> Ints:
-        """Return candidate repair targets for each row of ``holders``: int64[n, CHOICES], -1 for none.
+        """Return candidate repair targets for each chunk or stripe: int64[n, CHOICES], -1 for none.
 
-        ``slots``: the number of clones that run concurrently.
+        ``holders``: the servers that already store each one. ``slots``: the number of concurrent repair copies.
         """
         free = self._view.candidates((), int(sizes.min()))
         if not len(free):
@@ -76,9 +76,9 @@ class Targets:
     def with_substitutes(self, holders: Ints, targets: Ints, slots: int, *, is_near: bool = False) -> Ints:
         """Return ``targets`` extended with alternative servers: int64[n, CHOICES], -1 for none.
 
-        The explicit planner chooses among the servers with a free slot. To match it, alternatives are drawn for targets
-        that are likely to be busy when their copy is due. ``slots``: the number of concurrent copies. ``is_near``: choose
-        alternatives in a holder's rack, where the policy allows it.
+        The explicit model's planner chooses only servers with a free copy slot. To match it, targets that are likely to
+        be busy get random alternatives. ``slots``: the number of concurrent copies. ``is_near``: prefer a rack that
+        already stores the chunk or stripe, where the policy allows it.
         """
         choices = np.full((len(holders), CHOICES), -1)
         choices[:, 0] = targets
@@ -105,7 +105,7 @@ class Targets:
         return np.where(found < 0, targets, found)
 
     def drawn(self, holders: Ints, sizes: Ints, slots: int) -> Ints:
-        """Return the target server that the placement policy draws for each row of ``holders``, or -1."""
+        """Return the placement policy's target server for each chunk or stripe stored on ``holders``, or -1."""
         view, policy = self._view, self._policy
         free = view.candidates((), int(sizes.min()))
         targets = np.full(len(holders), -1)
@@ -140,7 +140,7 @@ class Targets:
         return int(target)
 
     def _try(self, holders: Ints, targets: Ints, propose: Callable[[int, Ints, Ints], Ints]) -> None:
-        """Fill in ``targets`` with proposals that obey the policy: ``propose(attempt, rows, last rejected)``."""
+        """Fill unset ``targets`` with servers from ``propose(attempt, rows, rejected)`` that the policy allows."""
         rows, rejected, in_vain = np.flatnonzero(targets < 0), targets[:0], 0
         for attempt in range(_TRIES):
             # A rule that rejects hundreds of proposals in a row cannot be satisfied by chance.
@@ -155,7 +155,7 @@ class Targets:
             rows, rejected = rows[~fits], proposed[~fits]
 
     def _in_turn(self, free: Ints, count: int) -> Callable[[int, Ints, Ints], Ints]:
-        """Return a function that proposes targets for ``count`` groups round-robin: fewest clones, then emptiest."""
+        """Return a function that proposes repair targets round-robin: fewest copies received, then emptiest."""
         # Equally full ones take turns from a random one on.
         free = _rolled(free, self._stream.integer(len(free)))
         keys = 2 * self.received[free] + self._view.used_ratio(free)
@@ -176,15 +176,15 @@ class Targets:
         return propose
 
     def _any_other(self, free: Ints, holders: Ints) -> Ints:
-        """Draw a random ``free`` server outside each row of ``holders``; return a holder if there is no other."""
+        """For each row, pick a random ``free`` server not in ``holders``, or one in it if there is no other."""
         is_holder = (holders[:, :, np.newaxis] == free).any(axis=1)
         drawn: Ints = free[np.argmin(self._stream.uniforms(is_holder.size).reshape(is_holder.shape) + is_holder, axis=1)]
         return drawn
 
     def _near(self, free: Ints, holders: Ints) -> Callable[[int, Ints, Ints], Ints]:
-        """Return a function that proposes a random free server in a holder's rack.
+        """Return a function that proposes a random free server in the same rack as one of the ``holders``.
 
-        If the rack has none, it proposes the holder itself, which is then rejected.
+        If that rack has none, it proposes the server from ``holders`` itself, which is then rejected.
         """
         rack = self._view.rack
         by_rack = free[np.argsort(rack[free], kind="stable")]

@@ -1,1 +1,1 @@
-"""The chunk server: replicas on the disks of one machine, writes ordered by a primary, reads, scrubs and clones."""
+"""The chunk server: stores replicas on one machine's disks, and writes, reads, scrubs and copies them."""

@@ -135,7 +135,7 @@ class BlockReplicas:
             self._commits.write(disk, 0, self._take_version, call, disk)
 
     def _is_late(self, call: IncomingCall) -> bool:
-        """Reply to an open command that is stale or a duplicate, and return whether it was."""
+        """If an ``OpenReplica`` command is stale or a duplicate, reply to it and return True."""
         order: OpenReplica = call.message
         known, replica = self._open.get(order.chunk), self._replicas.store.get(order.chunk)
         newest = max(0 if known is None else known.version, 0 if replica is None else replica.version)
@@ -344,11 +344,11 @@ class BlockReplicas:
     # Copies
 
     def is_joining(self, chunk: int) -> bool:
-        """Return whether this server's replica of ``chunk`` still lacks older blocks that must be copied to it."""
+        """Whether this server's replica of ``chunk`` is still waiting for older blocks to be copied to it."""
         return chunk in self._open and self._open[chunk].is_joining
 
     def copy(self, call: IncomingCall) -> None:
-        """Handle the master's command to copy the older blocks to a joining replica from another server."""
+        """Handle the master's command to fill a new replica with the older blocks from another server."""
         order: CloneChunk = call.message
         found = self._open[order.chunk]
         if found.version != order.version:
@@ -438,7 +438,7 @@ class BlockReplicas:
             self._give_up(chunk, found)
 
     def _give_up(self, chunk: int, found: _OpenReplica) -> None:
-        """Remove a joining replica whose copy did not complete, and free its space."""
+        """Remove a new replica whose initial copy did not complete, and free its space."""
         if self._open.get(chunk) is found and found.is_joining:
             del self._open[chunk]
             found.disk.release(found.length_bytes)

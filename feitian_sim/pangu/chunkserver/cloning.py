@@ -32,8 +32,8 @@ DEPOSED = "another master has been elected since"
 def room_for(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str) -> Disk | None:
     """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
 
-    If the command is rejected, reply to it and return None. ``rejected``: the caller's reason to refuse the copy, or ""
-    to accept it. A deposed master is told that it was deposed instead.
+    Replies with a failure and returns None if the requesting master is deposed, if no disk has room, or if the caller
+    passes its own rejection reason in ``rejected``.
     """
     order = call.message
     if not fence.admits(order.epoch):
@@ -61,7 +61,7 @@ class _Room:
 
 
 class Cloning:
-    """The clones in progress of one chunk-server process."""
+    """Runs the commands to copy replicas from other servers to one chunk-server process."""
 
     def __init__(
         self,

@@ -116,7 +116,7 @@ class DiskBalancer:
         )
 
     def _choose(self, source: Disk, max_bytes: int) -> tuple[int, Replica] | None:
-        """The first replica of the disk that is sound, small enough and not being written."""
+        """Return the disk's first replica that is undamaged, at most ``max_bytes`` and not being written."""
         for chunk in self._replicas.store.on_disk(source.index)[:_MAX_CHECKS].tolist():
             replica = self._replicas.store.get(chunk)
             if replica is None or not self._replicas.is_intact(chunk, replica.version) or self._is_writing(chunk):

@@ -18,7 +18,7 @@ _Calls = list[tuple[Callable[..., object], tuple[Any, ...]]]
 
 
 class GroupCommit:
-    """The group commits of one process on its machine's disks."""
+    """Batches one process's writes to each disk so that they share a sync."""
 
     __slots__ = ("_groups", "_owner")
 

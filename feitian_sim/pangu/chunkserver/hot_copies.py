@@ -34,13 +34,13 @@ class ReadCounter:
         self._before: dict[int, int] = {}
 
     def read(self, chunk: int, now_ns: int) -> int:
-        """Count a read; returns the reads of the window if the chunk has just become hot, else 0."""
+        """Count a read; return the time window's read count if the chunk has just become hot, else 0."""
         self._turn(now_ns)
         reads = self._reads[chunk] = self._reads.get(chunk, 0) + 1
         return reads if reads == self._above else 0
 
     def is_hot(self, chunk: int, now_ns: int) -> bool:
-        """Whether a chunk is read too often, in this window or in the one before."""
+        """Whether the chunk's reads reached the hot threshold in the current or previous time window."""
         self._turn(now_ns)
         return max(self._reads.get(chunk, 0), self._before.get(chunk, 0)) >= self._above
 
@@ -66,7 +66,7 @@ class _Copy:
 
 
 class HotCopies:
-    """The temporary copies of one chunk-server process. ``notify`` sends to the master, retrying until answered."""
+    """Temporary copies of hot chunks in one chunk-server process. ``notify`` sends reports to the master."""
 
     def __init__(
         self,
@@ -111,7 +111,7 @@ class HotCopies:
             self._emit(HeatReport(self._replicas.machine.index, chunk, reads, hot=True))
 
     def is_hot(self, chunk: int) -> bool:
-        """Whether a chunk is read too often here."""
+        """Whether the chunk's read count on this server has reached the hot threshold."""
         return self._heat.is_hot(chunk, self._endpoint.sim.now)
 
     def _check(self, chunk: int, copy: _Copy) -> None:

@@ -98,7 +98,7 @@ class LocalReplicas:
         )
 
     def stored(self, chunk: int) -> Stored | None:
-        """Return the replica of ``chunk`` with its integrity status; None if absent or of a random access file."""
+        """Return a replica with its integrity status; None if it is absent or belongs to a random access file."""
         replica = self.store.get(chunk)
         if replica is None or replica.blocks is not None:
             return None
@@ -204,7 +204,7 @@ class LocalReplicas:
     def take_version(self, chunk: int, version: int, floor: int) -> int | None:
         """Raise a replica's version and return its length, or None on failure. Version 1 creates an empty replica.
 
-        A replica older than ``floor`` is refused because it has missed a granted version.
+        Fails for a replica older than ``floor``, because it is stale: it missed an earlier version change.
         """
         if chunk in self._set_aside:
             return None
@@ -246,7 +246,7 @@ class LocalReplicas:
                 self._set_aside.pop(chunk, None)
 
     def add_rows(self, chunks: Ints, versions: Ints, lengths: Ints, disks: Ints) -> None:
-        """Add many replicas with the dataset's content, and take their space."""
+        """Bulk-add replicas of the preloaded dataset, and allocate their disk space."""
         self.store.add_rows(chunks, versions, lengths, disks)
         by_disk = np.bincount(disks, weights=lengths).astype(np.int64)
         for disk in np.flatnonzero(by_disk).tolist():
@@ -310,7 +310,7 @@ class ContentsOfDisk:
         self._disk = disk
 
     def rot(self, uniform: float) -> str | None:
-        """Silently change the bytes of the replica at quantile ``uniform``."""
+        """Silently corrupt one replica on the disk, selected by the random number ``uniform`` in [0, 1)."""
         chunk, extents = self._at(uniform)
         if not extents:
             return None
@@ -319,7 +319,7 @@ class ContentsOfDisk:
         return f"chunk {chunk}"
 
     def sector_error(self, uniform: float) -> str | None:
-        """Make a sector of the replica at quantile ``uniform`` unreadable."""
+        """Make a sector unreadable in one replica, selected by the random number ``uniform`` in [0, 1)."""
         chunk = self._replicas.store.at_quantile(uniform, self._disk.index)
         if chunk is None:
             return None
@@ -328,7 +328,7 @@ class ContentsOfDisk:
         return f"chunk {chunk}"
 
     def lose_write(self, uniform: float) -> str | None:
-        """Lose the write of one extent of the replica at quantile ``uniform``."""
+        """Simulate a lost write in one replica, selected by the random number ``uniform`` in [0, 1)."""
         chunk, extents = self._at(uniform)
         if not extents:
             return None
@@ -355,7 +355,7 @@ class ContentsOfDisk:
         return f"chunks {chunk} and {victim}"
 
     def go_stale(self, uniform: float, depth: float) -> tuple[str | None, Callable[[], None]]:
-        """Make the replica at quantile ``uniform`` return stale data, without its most recent writes.
+        """Make one replica, selected by the random number ``uniform``, return data without its most recent writes.
 
         ``depth``: the fraction of its extents that stay intact. Returns the replica's name and a function that ends the
         fault.

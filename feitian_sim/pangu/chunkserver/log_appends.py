@@ -35,7 +35,7 @@ class _Tail:
 
 
 class LogAppends:
-    """The appends to log files that one chunk-server process takes part in."""
+    """Handles log file appends at one chunk-server process."""
 
     def __init__(
         self, endpoint: Endpoint, replicas: LocalReplicas, commits: GroupCommit, chunk_size_bytes: int, timeout_ns: int
@@ -91,7 +91,7 @@ class LogAppends:
             self._take(following)
 
     def _take(self, call: IncomingCall) -> None:
-        """Write an append to the disk, hold it if earlier appends are missing, or reject it if it is invalid."""
+        """Write an append to disk, buffer it if earlier appends are missing, or reject it if it is invalid."""
         request: AppendLog = call.message
         chunk, offset_bytes, size_bytes = request.chunk, request.offset_bytes, request.extent.length_bytes
         if self._open.get(chunk) != request.version:

@@ -69,14 +69,14 @@ class ReadableReplicas(Protocol):
 
 
 class ReadCounter(Protocol):
-    """Interface of the read counter, in a cell that copies hot chunks."""
+    """Interface of the per-chunk read counter, used if temporary copies of hot chunks are enabled."""
 
     def read(self, chunk: int) -> None:
         """Count a read of a chunk."""
         ...
 
     def is_hot(self, chunk: int) -> bool:
-        """Whether a chunk is read too often here."""
+        """Whether the chunk's read count on this server has reached the hot threshold."""
         ...
 
 

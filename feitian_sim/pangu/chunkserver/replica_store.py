@@ -107,18 +107,18 @@ class ReplicaStore:
     # Rows
 
     def add_rows(self, chunks: Ints, versions: Ints, lengths: Ints, disks: Ints) -> None:
-        """Add replicas with generated dataset content, as array rows. None of the chunks may be stored already."""
+        """Bulk-add preloaded dataset replicas in compact array form. None of the chunks may be stored already."""
         self.on_change()
         self.rows_revision += 1
         self._new_rows.append(_row(chunks, versions, lengths, disks))
 
     def rows(self) -> tuple[Column, Column]:
-        """Return the chunks and versions of the replicas stored as array rows, sorted by chunk. Do not modify them."""
+        """Return the sorted chunk ids and versions of the unmodified dataset replicas, as read-only arrays."""
         self._merge()
         return self._chunks, self._versions
 
     def is_own(self, chunk: int) -> bool:
-        """Return whether the replica of ``chunk`` is stored as its own object rather than as an array row."""
+        """Whether the replica of ``chunk`` is a separate object, not an unmodified dataset entry in the arrays."""
         return chunk in self._own
 
     def note(self, chunk: int) -> None:
@@ -257,7 +257,7 @@ class ReplicaStore:
     # Damage
 
     def at_quantile(self, uniform: float, disk: int) -> int | None:
-        """Return the chunk at quantile ``uniform`` of a disk's sorted chunks, or None if the disk is empty."""
+        """Return the chunk at relative position ``uniform`` in [0, 1) on a disk; None if the disk is empty."""
         chunks = self.on_disk(disk)
         return int(chunks[int(uniform * len(chunks))]) if len(chunks) else None
 

@@ -52,7 +52,7 @@ class _Room:
 
 
 class ReplicaWrites:
-    """The writes that one chunk-server process takes part in."""
+    """Handles the reserve, apply and abort steps of writes at one chunk-server process."""
 
     def __init__(self, endpoint: Endpoint, replicas: Replicas, session_ns: int) -> None:
         self._endpoint = endpoint

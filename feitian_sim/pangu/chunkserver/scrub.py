@@ -1,8 +1,8 @@
 """Scrubbing: every replica is read and checked once per period, even if no client reads it (P11).
 
-Each server checks its replicas in rounds; a replica's position in the round is derived from the server and the chunk.
+Each server scans its replicas cyclically; a replica's position in the scan is derived from the server and the chunk.
 Checking an undamaged replica changes nothing, so only checks that will find damage are simulated. Damage is found when
-the round next reaches the replica, so within one period. The disk load of scrubbing (all bytes once per period: 0.8 MB/s
+the scan next reaches the replica, so within one period. The disk load of scrubbing (all bytes once per period: 0.8 MB/s
 for 1 TB in two weeks) is not modelled.
 """
 
@@ -32,7 +32,7 @@ class Scrubber:
             self._owner.call_later(self.delay_ns(chunk), self._pass, chunk)
 
     def delay_ns(self, chunk: int) -> int:
-        """Time until the round reaches ``chunk`` again."""
+        """Return the time until the periodic scrub next reaches ``chunk``."""
         place_ns = int(self._stream.at(chunk) * self._every_ns)
         return (place_ns - self._sim.now) % self._every_ns or self._every_ns
 

@@ -311,7 +311,7 @@ class ChunkServer:
     # Registration, reports and heartbeats
 
     def hello(self) -> Holdings:
-        """The full report of the replicas on the disks."""
+        """Build the registration message: a full report of the replicas on this server's disks."""
         # The master may no longer know the changes that an earlier answer acknowledged.
         self._reported = 0
         return self._holdings(True, *self.replicas.holdings(), np.zeros(0, dtype=np.int64))
@@ -348,7 +348,7 @@ class ChunkServer:
             self.process.later((phase_ns - self._sim.now) % every_ns or every_ns, self._periodic_report)
 
     def _cloned(self, epoch: int) -> None:
-        """Report a newly stored clone at once if the master has changed since the clone was ordered."""
+        """Report a newly copied replica at once if the master has changed since it requested the copy."""
         known_to = self._registration.known_to
         if not known_to:
             self.process.later(self._config.heartbeat.every, self._cloned, epoch)
@@ -372,5 +372,5 @@ class ChunkServer:
         return Heartbeat(self._machine.index, self.replicas.used_bytes, self.replicas.capacity_bytes)
 
     def epoch_in(self, reply: HeartbeatSeen) -> int:
-        """The master's epoch, or 0 if it does not know this server."""
+        """Return the master's epoch from a heartbeat reply, or 0 if the master does not know this server."""
         return reply.incarnation if reply.known else 0

@@ -1,8 +1,8 @@
-"""Erasure coding at a chunk server: rebuilds a piece of a stripe, encodes a new stripe, or stores a piece.
+"""Erasure coding at a chunk server: rebuilds a stripe's fragment, encodes a new stripe, or stores a fragment.
 
-Pieces are read into memory in parallel, with their combined rate limited to the repair or coding rate. The computed
-pieces are then written and synced. The computation takes no simulated time: a core codes several GB/s (Plank et al., FAST
-2013), far more than these rates.
+Fragments are read into memory in parallel, with their combined rate limited to the repair or coding rate. The computed
+fragments are then written and synced. The computation takes no simulated time: a CPU core codes several GB/s (Plank et
+al., FAST 2013), far more than these rates.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _TIMEOUT = 10
 
 @dataclass(slots=True)
 class _Room:
-    """Disk space reserved for a piece, with the size and rate limit of its network transfers."""
+    """Disk space reserved for an erasure-coded fragment, with the size and rate limit of its transfers."""
 
     disk: Disk
     started_ns: int
@@ -110,7 +110,7 @@ class StripeCoding:
             call.reply(CloneFailed(order.stripe.chunks[0], DEPOSED))
 
     def _send(self, call: IncomingCall, reads: PieceReads) -> None:
-        """Compute the parities, and send every piece that is not on its target yet."""
+        """Compute the parities, and send each fragment that is not yet on its target server."""
         order: EncodeStripe = call.message
         stripe, rate_bps = order.stripe, self._config.coding.rate
         if reads.failed:
@@ -160,7 +160,7 @@ class StripeCoding:
     # Writing a piece
 
     def _reserve(self, call: IncomingCall, moved_bytes: int, max_bps: int) -> bool:
-        """Reserve space for the piece of a command; False when the command was rejected."""
+        """Reserve disk space for the fragment that a command will write; False if the command was rejected."""
         disk = room_for(call, self._fence, self._replicas, "")
         if disk is not None:
             self._rooms[call] = _Room(disk, self._endpoint.sim.now, moved_bytes, max_bps)
@@ -169,7 +169,7 @@ class StripeCoding:
     def _write(
         self, call: IncomingCall, source: Machine, cap_bps: int | None, version: int, extents: Extents, crc: int
     ) -> None:
-        """Move a piece from the memory of ``source`` to the disk that was reserved for it, and sync."""
+        """Transfer an erasure-coded fragment from the memory of ``source`` to its reserved disk, and sync."""
         room, owner = self._rooms.get(call), self._endpoint.owner
         if room is None:
             return
@@ -203,7 +203,7 @@ class StripeCoding:
             call.reply(CloneFailed(call.message.chunk, reason, at_fault=at_fault))
 
     def disk_lost(self, disk: Disk) -> None:
-        """Fail the commands that were writing pieces to a failed disk."""
+        """Fail the commands that were writing erasure-coded fragments to a failed disk."""
         for call in [call for call, room in self._rooms.items() if room.disk is disk]:
             del self._rooms[call]
             call.reply(CloneFailed(call.message.chunk, f"{disk.name} has failed"))

@@ -60,7 +60,7 @@ class AcknowledgedWrites:
         return self._files.get(path)
 
     def removing(self, path: str) -> None:
-        """Suspend the guarantees for ``path`` until the outcome of a delete, rename or truncate is known."""
+        """Stop checking ``path`` for data loss until the outcome of a delete, rename or truncate is known."""
         self._files.pop(path, None)
         self._doubtful[path] = self._doubtful.get(path, 0) + 1
 
@@ -107,7 +107,7 @@ class AcknowledgedWrites:
     def is_right(
         self, chunk: int, extents: Sequence[Extent], promised: tuple[Extent, ...], *, whole: bool = True
     ) -> bool:
-        """Whether a read may return ``extents`` when ``promised`` were acknowledged before it started.
+        """Whether a read may return ``extents``, given the extents ``promised`` that were acknowledged before it.
 
         Every acknowledged extent must be there. Every other extent must have been sent to this chunk: a failed append may
         leave its bytes behind (GFS, section 2.7.1). ``whole``: it was a read of the whole chunk.

@@ -50,7 +50,7 @@ PIECE_BYTES = 1 << 20
 
 @dataclass(frozen=True, slots=True)
 class BlockCalls:
-    """Context that the chunks of one client's random access files share."""
+    """Endpoint, settings and callbacks shared by all chunks of one client's random access files."""
 
     sim: Simulation
     endpoint: Endpoint
@@ -99,7 +99,7 @@ class _Unflushed:
 
 
 class BlockChunk:
-    """Chunk of an open random access file."""
+    """Client-side handle for one chunk of an open random access file."""
 
     def __init__(self, calls: BlockCalls, path: str, holder: str, opened: OpenChunk, block_bytes: int) -> None:
         self._calls = calls
@@ -139,7 +139,7 @@ class BlockChunk:
         retry.progressed()
 
     def preload(self, first: int, count: int, retry: RetryPolicy) -> Steps:
-        """Mark blocks as written before the simulation, on all replicas."""
+        """Mark blocks on all replicas as already written before the simulation started."""
         blocks = Preloaded(first, count, self._block_bytes)
         while True:
             since_ns, opened = retry.now_ns, self._opened

@@ -58,10 +58,10 @@ class BlockFile:
         yield from self._calls.run("block-write", self.path, length, lambda p: self._write(offset, given, p))
 
     def preload(self, offset: int, length: int) -> Steps:
-        """Mark whole blocks as written before the simulation (:mod:`feitian_sim.pangu.blocks`).
+        """Mark whole blocks as already written before the simulation started (:mod:`feitian_sim.pangu.blocks`).
 
-        This takes one request per chunk. Blocks that have been written keep their content. A file has one such range;
-        repeating the call changes nothing.
+        This takes one request per chunk. Blocks that have been written keep their content. A file has one preloaded
+        range; repeating the call changes nothing.
         """
         self._check(offset, length)
         yield from self._calls.run("block-preload", self.path, 0, lambda p: self._preload(offset, length, p))
@@ -184,7 +184,7 @@ class BlockFile:
 
 
 def _caught(steps: Steps) -> Generator[Any, Any, PanguError | None]:
-    """Run the steps; returns the error with which they ended, if any."""
+    """Run the generator ``steps``; return the :class:`PanguError` that it raises, or None."""
     try:
         yield from steps
     except PanguError as failure:

@@ -88,7 +88,8 @@ class ReadPath:
     ) -> Generator[Any, Any, Pull]:
         """Read a byte range of a chunk, or the records that start in it, from the nearest working replica.
 
-        ``replicas``: read this many replicas and return the longest, since some replicas of an open log may lack its end.
+        ``replicas``: read this many replicas and return the longest, since some replicas of an unsealed log may be
+        behind.
         """
         reason = "no replica is known"
         longest: ChunkPulled | None = None

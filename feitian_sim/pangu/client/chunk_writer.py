@@ -81,11 +81,11 @@ class WritePath:
         return answer
 
     def servers_at(self, target: Leased, addresses: tuple[str, ...]) -> tuple[int, ...]:
-        """The servers of a chunk that have these addresses."""
+        """Return the indexes of the chunk's replica servers that have these addresses."""
         return tuple(server for server in target.servers if self._address_of(server) in addresses)
 
     def _out_of_reach(self, target: Leased) -> tuple[str, ...]:
-        """Return the addresses of unreachable replicas, which a real pipeline's acknowledgements would identify."""
+        """Return the addresses of unreachable replicas. A real client learns these from the pipeline's acks."""
         network, here = self._datacenter.network, self._endpoint.machine
         return tuple(
             self._address_of(server)

@@ -1,9 +1,9 @@
-"""Degraded reads: a client decodes part of a coded chunk whose server is missing, silent or rejects the read.
+"""Degraded reads: a client decodes an erasure-coded chunk whose server is missing, silent or rejects the read.
 
-The client reads the same byte range from other pieces of the stripe in parallel: from the local group if the code has one
-and it is intact, otherwise from the k nearest pieces. If a piece cannot be read, others are used instead; data already
-received is not read again. Servers that recently failed to answer, including the chunk's own, are skipped if the others
-suffice. Nothing is written back: repair is the master's job.
+The client reads the same byte range from other fragments of the stripe in parallel: from the local parity group if the
+code has one and it is intact, otherwise from the k nearest fragments. If a fragment cannot be read, others are used
+instead; data already received is not read again. Servers that recently failed to answer, including the chunk's own, are
+skipped if the others suffice. Nothing is written back: repair is the master's job.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from feitian_sim.pangu.suspects import SuspectList
 
 
 class CodedReads:
-    """Reads coded chunks for one client."""
+    """Reads erasure-coded chunks for one client."""
 
     def __init__(
         self,
@@ -53,7 +53,7 @@ class CodedReads:
     def pull(
         self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, *, records: bool
     ) -> Generator[Any, Any, Pull]:
-        """Read an erasure-coded chunk like :meth:`.ReadPath.pull`, decoding it from other pieces if necessary.
+        """Read an erasure-coded chunk like :meth:`.ReadPath.pull`, decoding it from other fragments if necessary.
 
         ``start_ns``: when the client first tried to read it.
         """
@@ -110,7 +110,7 @@ class CodedReads:
         return Pull(None, failed, f"too few pieces of the stripe of chunk {place.chunk} can be read")
 
     def _still_wanted(self, stripe: StripePlace, piece: int, missing: int, got: list[int]) -> list[int] | None:
-        """Return the pieces that must still be read in addition to ``got``, or None if too few are available."""
+        """Return the stripe fragments still to be read besides ``got``, or None if too few are available."""
         near = self._path.nearest_first([server for server in stripe.servers if server != NONE])
         order = [*got, *map(stripe.servers.index, near)]
         suspect = stripe.on(self._suspects.avoided(self._sim.now)) & ~mask_of(got)

@@ -41,7 +41,7 @@ class UsualTimes:
 
 
 class HedgedCalls:
-    """The hedged reads of one client. A second replica is queried after the percentile ``share`` of earlier reads."""
+    """Hedges one client's reads: queries a second replica once latency exceeds the quantile ``share``."""
 
     def __init__(self, endpoint: Endpoint, share: float) -> None:
         self._endpoint = endpoint

@@ -189,7 +189,7 @@ class LogWriter:
         self._emit("close", 0, started_ns, "")
 
     def start(self, retry: RetryPolicy) -> Steps:
-        """Ask the master for this writer's first chunk."""
+        """Request this writer's first chunk from the master."""
         yield from self._extend(retry)
 
     def _emit(self, op: str, size_bytes: int, started_ns: int, error: str) -> None:
@@ -317,7 +317,7 @@ class LogWriter:
     # Switching to a new chunk
 
     def _move_on(self) -> None:
-        """Get a new chunk as soon as nothing more can be acknowledged in this one."""
+        """Switch to a new chunk once no pending append can still be acknowledged in the current one."""
         is_over = not self._sent or len(self._held) - len(self._at_fault) < self._needed
         if is_over and self._change is None:
             self._change = self._endpoint.owner.process(self._next_chunk())

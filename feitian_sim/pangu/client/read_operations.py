@@ -23,7 +23,7 @@ ChunkPart = tuple[int, int, int]
 
 
 class Reading:
-    """Reads of a client."""
+    """The read operations of one Pangu client, with its cache of chunk locations."""
 
     def __init__(
         self,
@@ -84,7 +84,7 @@ class Reading:
         return moved_bytes
 
     def _in_open_chunk(self, path: str, offset: int, length: int, retry: RetryPolicy) -> ChunkPart | None:
-        """The part of an open chunk that holds these bytes, if its location is cached.
+        """Map a byte range to the file's unsealed last chunk using cached locations; None if that fails.
 
         This avoids querying the master for each record of a growing log.
         """
@@ -108,7 +108,7 @@ class Reading:
         return _parts(located.places, offset, end)
 
     def forget(self, path: str) -> None:
-        """Forget the locations of a file."""
+        """Drop the cached chunk locations of a file."""
         self._located.pop(path, None)
 
     def _locate(self, path: str, retry: RetryPolicy, *, fresh: bool) -> Generator[Any, Any, Located]:
@@ -169,8 +169,8 @@ def _without_cut(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
 def _parts(places: Sequence[ChunkPlace], offset: int, end: int | None) -> list[ChunkPart]:
     """Return (chunk index, offset in the chunk, length) for each chunk that overlaps ``offset`` to ``end``.
 
-    A chunk may be sealed before it is full. Only the replicas know the length of an open chunk; a length of -1 reads it
-    to its end.
+    A chunk may be sealed before it is full. Only the replicas know the length of an unsealed chunk; a length of -1 reads
+    it to its end.
     """
     parts, start = [], 0
     for position, place in enumerate(places):

@@ -27,11 +27,11 @@ class PanguRejected(PanguError):
 
 
 class RetryPolicy:
-    """Retry state of one operation. An interruption lasts from a failed attempt to the next progress.
+    """Retry state of one operation, which runs inside a ``with`` block.
 
-    ``retries`` counts backoffs; ``on_pause`` receives each interruption's length. The operation runs in a ``with``
-    statement, whose exit also ends an interruption. ``load``: the workload to which an interruption is attributed if it
-    is still open when the run ends.
+    An interruption lasts from a failed attempt until the next progress or the end of the block; ``on_pause`` receives its
+    length. ``retries`` counts backoffs. ``load``: the workload charged with an interruption that is still ongoing when
+    the run ends.
     """
 
     __slots__ = (
@@ -96,7 +96,7 @@ class RetryPolicy:
         return max(1, min(max_ns, self._until_ns - self._sim.now))
 
     def failed_at(self, since_ns: int) -> None:
-        """Record that the attempt started at ``since_ns`` failed. This opens an interruption if none is open."""
+        """Record that the attempt started at ``since_ns`` failed; the operation counts as stalled from then."""
         if self._held_up_ns < 0:
             self._held_up_ns = since_ns
             self._held_up = self._unfinished.start(since_ns, ClientPaused.kind, "", self._load)
@@ -118,11 +118,11 @@ class RetryPolicy:
         yield pause if sooner is None else pause | sooner
 
     def reset_backoff(self) -> None:
-        """Reset the backoff after a preparatory step, such as locating a chunk. The interruption continues."""
+        """Reset the backoff after a preparatory step, such as locating a chunk; this is not yet progress."""
         self._delay_ns = self._backoff_ns
 
     def progressed(self) -> None:
-        """Record progress (data was read or made durable, or the operation ended), which ends any interruption."""
+        """Record progress (data read or made durable, or the operation ended), and report any stall that ends."""
         self.reset_backoff()
         if self._held_up_ns >= 0:
             self._on_pause(self._sim.now - self._held_up_ns)

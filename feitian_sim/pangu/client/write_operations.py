@@ -1,8 +1,8 @@
 """Write operations: whole-file writes and record appends.
 
-A write allocates a new chunk for each piece. The allocation request creates the file or seals the previous chunk. If a
-chunk cannot be written, the client abandons it and retries with another, excluding the failed servers. The file is
-acknowledged only when every piece is sealed in the master's log.
+A whole-file write allocates chunks one at a time. Each allocation request creates the file or seals the previous chunk.
+If a chunk cannot be written, the client abandons it and retries with another, excluding the failed servers. The file is
+acknowledged only when every chunk is sealed in the master's log.
 
 An append goes to the file's last chunk, through the primary that holds its lease. If it fails, the master seals that
 chunk or grants a new lease, with a higher version and without the failed servers.
@@ -36,7 +36,7 @@ def _at_any_place(extents: Extents, _: int) -> Extents:
 
 
 class Writing:
-    """Writes and appends of a client."""
+    """The write and append operations of one Pangu client."""
 
     def __init__(
         self,
@@ -156,7 +156,7 @@ class Writing:
         return outcome
 
     def append(self, path: str, size_bytes: int, retry: RetryPolicy) -> Steps:
-        """Append one record to the file, in one piece, at an offset that the primary chooses."""
+        """Append one record to the file, within a single chunk, at an offset that the primary chooses."""
         if size_bytes > self._chunk_size_bytes:
             raise PanguError(f"a record of {size_bytes} bytes does not fit into a chunk of {self._chunk_size_bytes}")
         self._writes += 1

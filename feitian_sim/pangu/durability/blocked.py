@@ -1,9 +1,9 @@
-"""Blocked repair: estimates data loss while a cluster has too few servers left to restore its pieces.
+"""Blocked repair: estimates data loss while a cluster has too few servers left to restore redundancy.
 
-A repair can use any live server that has room and no piece of the group. A cluster therefore has *s* spare servers: it
-can lose that many and still hold every piece. With s + d servers out of service, the pieces of d servers cannot be
-restored; d is the *deficit*. A lost server is out until it is replaced and refilled. A server in a long outage also uses
-up a spare, but its pieces are not destroyed.
+A *group* is a replica set or erasure-coded stripe; its *pieces* are the replicas or fragments. A repair can use any live
+server that has room and no piece of the group. A cluster with *s* spare servers can lose that many and still hold every
+piece. With s + d servers out of service, the pieces of d servers cannot be restored; d is the *deficit*. A lost server is
+out until replaced and refilled. A long outage also uses up a spare, but destroys no data.
 
 Servers fail independently, so the distribution of the deficit at any time follows from the failure sources, for any
 distribution of the replacement time (an M/G/infinity queue). At deficit d the cluster loses data as if its groups had d
@@ -49,7 +49,7 @@ _MODEL_ERROR = 0.2
 
 
 class Spares:
-    """Computes how many servers a cluster can lose and still hold every piece.
+    """Computes how many servers a cluster can lose and still store every replica or fragment.
 
     ``server_of`` and ``disk_bytes`` are indexed by disk; a disk that is not in service has 0 bytes.
     """
@@ -155,10 +155,10 @@ class BlockedRepair:
         return total
 
     def _incidents_per_episode(self, deficit: int, throughout: float) -> float:
-        """Return the mean number of incidents per period at this deficit, among periods with at least one.
+        """Return the mean number of data-loss incidents per server shortage, among shortages with at least one.
 
-        Incidents in the same period count only once in P(any loss). ``throughout``: the expected incidents if this
-        deficit lasted the whole horizon. The loss of a further server ends the period.
+        Incidents in the same shortage count only once in P(any loss). ``throughout``: the expected incidents if a
+        shortage of ``deficit`` servers lasted the whole horizon. The loss of a further server ends the period.
         """
         spares, rate, out_s = self._spares, 0.0, 0.0
         for absence in self._absences(for_any_group=True):
@@ -176,7 +176,7 @@ class BlockedRepair:
     # The cluster at a deficit
 
     def _without_servers(self) -> Waits:
-        """Return the repair times with those of lost servers set to zero, since the deficit accounts for them."""
+        """Return the repair times, zeroed for lost servers because the server-shortage model covers those."""
         quantiles = self._waits.quantiles_s.copy()
         for source, levels in zip(self._sources, quantiles, strict=True):
             if source.effect == "loss" and self._spares.takes_servers(source):
@@ -186,7 +186,7 @@ class BlockedRepair:
 
     @cached_property
     def _are_disks_blocked(self) -> bool:
-        """Whether the pieces of a failed disk find no room, once the spare servers are used up."""
+        """Whether a failed disk's data has nowhere to be restored once the spare servers are used up."""
         spares = self._spares
         has_several = spares.disks[spares.servers] > 1
         return bool((has_several & (spares.spare_disks[spares.servers] == 0)).any())
@@ -219,9 +219,9 @@ class BlockedRepair:
         return servers[np.lexsort((stream.uniforms(len(servers)), -self._injections_by_server[servers].round(12)))]
 
     def _punctured(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
-        """Build a table of the groups that lack ``deficit`` pieces, without those pieces.
+        """Build a placement table of the redundancy groups that are missing ``deficit`` replicas or fragments.
 
-        Returns the table and a scale factor for its group count.
+        Returns the table, which omits the missing ones, and a scale factor for its group count.
         """
         table, spares, width = self._table, self._spares, self._table.scheme.width
         disks = table.disks
@@ -246,9 +246,9 @@ class BlockedRepair:
 
     @cached_property
     def _deficits(self) -> tuple[Floats, Floats]:
-        """Two distributions of the fraction of the horizon spent at each deficit, with no spare server left.
+        """Two distributions of the fraction of time spent at each server shortage, with no spare server left.
 
-        The first counts a server as out until its last piece is restored, the second until one given piece is restored.
+        The first counts a server as out until all its data is restored, the second until one given fragment is restored.
         """
         ends_s = [np.linspace(0.0, self._horizon_s, _TIMES + 1)]
         for absence in self._absences(for_any_group=True):
@@ -264,7 +264,7 @@ class BlockedRepair:
     def _absences(self, *, for_any_group: bool) -> Iterator[_Absence]:
         """Yield the distribution of downtime for each failure source that takes servers or disks out of service.
 
-        ``for_any_group``: a server is out until its last piece is restored, rather than one given piece.
+        ``for_any_group``: a server is out until all its data is restored, rather than one given replica or fragment.
         """
         waits, shares = self._waits, np.diff(TAILED).reshape(_PARTS, -1)
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
@@ -286,7 +286,7 @@ class BlockedRepair:
             yield _Absence(source, weighted.sum(axis=1) / shares.sum(axis=1), shares.sum(axis=1))
 
     def _pending(self, absence: _Absence, times_s: Floats) -> Floats:
-        """For each time, the expected number of earlier failure events in one domain whose members are still out."""
+        """For each time, the expected number of failures in one failure domain that have not yet been recovered."""
         source = absence.source
 
         def injections_before(limits_s: Floats) -> Floats:
@@ -348,7 +348,7 @@ class BlockedRepair:
         return out, lost / np.maximum(lost + down, _TINY)
 
     def _deficit_at(self, times_s: Floats, *, for_any_group: bool) -> Floats:
-        """The probability that no spare is left and the deficit is d: [times, d]. The last column is for any larger d."""
+        """Return P(no spare is left and d servers are short) as [times, d]; the last column covers larger d."""
         out, lost_ratio = self._servers_out(times_s, for_any_group=for_any_group)
         largest = self._table.scheme.width
         deficits, lost = np.zeros((len(times_s), largest + 1)), np.zeros((len(times_s), largest + 1))
@@ -363,7 +363,7 @@ class BlockedRepair:
 
 
 def _thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
-    """Yield (missing pieces, probability that exactly this count first loses a group). MDS codes have one pair."""
+    """Yield (n, probability that the n-th lost fragment is the first to lose data); one pair for MDS codes."""
     before = 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
         fatal = scheme.fatal_sets(count) / math.comb(scheme.width, count)

@@ -1,12 +1,12 @@
 """The counting method: multiplies failure rates by loss probabilities counted over the placement table.
 
-A *burst* is one failure event that destroys several pieces of a group. If a source has few distinct events (a rack, two
-racks), each is looked up in the table. If an event fails F of N machines, a group is lost with a hypergeometric
-probability.
+A *burst* is one failure event that destroys several replicas or fragments of a redundancy group. If a source has few
+distinct events (a rack, two racks), each is checked against the table. If an event fails F of N machines, a group is lost
+with a hypergeometric probability.
 
-An *overlap* is a fatal set of pieces that failed one by one, each before the earlier ones were repaired. Its rate is the
-integral, over the failure times, of the failure rates and the probabilities that the repairs are still pending. This is
-the leading-order term in the probability that a piece is missing; the next-order term is included in the interval.
+An *overlap* is a data loss from fragments that fail one by one, each before the earlier ones are repaired. Its rate is
+the integral, over the failure times, of the failure rates and the probabilities that the repairs are still pending. This
+is the leading-order term in the probability that a fragment is missing; the confidence interval covers the next order.
 
 Counting ignores outages, and overlaps of a burst with other failures. If these can occur, its result is a lower bound.
 """
@@ -43,7 +43,7 @@ _NUMERICAL = 1e-3
 def counted_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, precision: float, stream: Stream
 ) -> tuple[Losses, str]:
-    """Estimate the losses in a span by counting; also return a description of any omitted causes.
+    """Estimate data loss in a time span with the counting method; also describe any causes that it omits.
 
     Raises :class:`Degenerate` if the method does not apply.
     """
@@ -72,12 +72,12 @@ def counted_losses(
 
 
 def _takes_one_piece(table: PieceTable, source: Source) -> bool:
-    """Whether the source fails at random times, and no event takes two pieces of a group."""
+    """Whether failures occur at random times and each destroys at most one fragment per redundancy group."""
     return source.is_single and not source.times_s and _is_apart(table, source)
 
 
 def _is_apart(table: PieceTable, source: Source) -> bool:
-    """Return whether no disk, machine or rack that the source can fail holds two pieces of one group."""
+    """Whether no disk, machine or rack that the source can fail holds two fragments of one redundancy group."""
     if source.unit != "rack":
         return True
     for _, block in table.blocks():
@@ -91,7 +91,7 @@ def _is_apart(table: PieceTable, source: Source) -> bool:
 
 
 def burst_losses(table: PieceTable, source: Source, precision: float, stream: Stream) -> Losses | None:
-    """The losses of one failure event on a table without missing pieces; None if they cannot be counted."""
+    """Return the data lost by one failure event in a fully redundant cluster; None if it cannot be counted."""
     if source.taken is not None:
         ways = [math.comb(size, taken) for size, taken in zip(source.sizes.tolist(), source.taken.tolist(), strict=True)]
         if sum(ways) <= _MAX_INJECTIONS:
@@ -137,14 +137,14 @@ def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[in
 
 
 def _exactly(source: Source, count: int, width: int) -> float:
-    """Return the probability that an event fails ``count`` specific members out of ``width`` and no others."""
+    """Return the probability that, of ``width`` given devices, an event fails exactly ``count`` chosen ones."""
     checked = np.arange(width)
     chances = source.next_chance(np.zeros(width, dtype=np.int64), checked, np.minimum(checked, count))
     return float(math.prod(np.where(checked < count, chances, 1 - chances).tolist()))
 
 
 def _fatal_first(scheme: Redundancy, count: int, stream: Stream) -> Ints:
-    """Return a random permutation of the pieces in which losing the first ``count`` loses data."""
+    """Return a random permutation of the fragments in which losing the first ``count`` loses data."""
     while True:
         order = stream.permutation(scheme.width)
         if scheme.is_fatal(mask_of(order[:count].tolist())):
@@ -158,7 +158,7 @@ def _overlaps(
     table: PieceTable, numbers: list[int], sources: Sequence[Source], waits: Waits, span: Span, precision: float,
     stream: Stream,
 ) -> Losses:  # fmt: skip
-    """Estimate the losses from overlapping single-piece failures of the sources at the indexes ``numbers``."""
+    """Estimate data loss from overlapping single-fragment failures of the sources indexed by ``numbers``."""
     scheme, own = table.scheme, [sources[number] for number in numbers]
     # Disks of one kind are affected by the same sources. A piece gets its share of the damage of its disk.
     used = table.pieces_on > 0
@@ -190,7 +190,7 @@ def _overlaps(
 
 
 class _OverlapIntegral:
-    """Computes the rate at which given pieces fail in a given order, before any of them is repaired."""
+    """Computes the rate at which given replicas or fragments fail in sequence before any is repaired."""
 
     def __init__(self, waits: Waits, numbers: list[int], horizon_s: float, levels: int) -> None:
         quantiles = np.minimum(waits.quantiles_s[numbers], horizon_s)
@@ -228,16 +228,16 @@ class _OverlapIntegral:
         return np.array(found)
 
     def missing_ratio(self, rates: Floats) -> float:
-        """The share of the time for which a piece on the worst kind of disk is missing."""
+        """The fraction of time for which a replica or fragment on the least reliable kind of disk is missing."""
         return float((rates * (self._waiting[0][0] * self._widths).sum(axis=1)).sum(axis=1).max())
 
 
 def _incidents_per_overlap(
     table: PieceTable, sources: Sequence[Source], waits: Waits, precision: float, stream: Stream
 ) -> Amount:
-    """Incidents per lost group: the inverse of the number of groups that share a fatal set of devices.
+    """Estimate data-loss incidents per lost redundancy group: 1 / the number of groups on the same failed devices.
 
-    If groups are repaired one by one, only some of them may still be waiting. The interval then extends to 1.
+    If groups are repaired one by one, some may already be safe. The confidence interval then extends to 1.
     """
     scheme, shares = table.scheme, []
     for source in {candidate.unit: candidate for candidate in sources if candidate.effect == "loss"}.values():

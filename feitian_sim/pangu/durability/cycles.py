@@ -45,7 +45,7 @@ _TOLERATED = 0.05
 
 @dataclass
 class _Cycles:
-    """Cycles in progress, one row each. Arrays of pieces are [cycles, width]; times are seconds of the horizon."""
+    """Failure-and-repair cycles in progress, one per row. Per-fragment arrays are [cycles, width]."""
 
     group: Ints
     now: Floats
@@ -74,14 +74,14 @@ class _Cycles:
 
     @property
     def missing(self) -> Flags:
-        """Pieces that are lost or down."""
+        """Mask of the replicas or fragments that are lost or temporarily offline."""
         return self.lost | (self.back < math.inf)
 
 
 def biased_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, config: DurabilityConfig, stream: Stream
 ) -> Losses:
-    """Estimate by failure biasing the losses of the cycles that start in a span. Raises :class:`Degenerate`."""
+    """Estimate data loss in a time span by failure biasing (importance sampling). Raises :class:`Degenerate`."""
     if not any(span.injections(source).any() for source in sources):
         return Losses()
     sampler = _Sampler(table, sources, waits, span, stream)
@@ -139,14 +139,14 @@ class _Sampler:
         self.count, self.started, self.busy_s, self.given_up = 0, 0.0, 0.0, 0.0
 
     def lean_towards(self, lost: _Cycles) -> None:
-        """Bias the choice of sources towards those of the cycles that ended in a loss, by their weights."""
+        """Bias the sampling towards the failure sources that caused data loss in these weighted cycles."""
         chosen = (lost.choices * lost.weight[:, np.newaxis, np.newaxis]).sum(axis=0)
         totals = chosen.sum(axis=1, keepdims=True)
         shares = np.divide(chosen, totals, out=np.zeros_like(chosen), where=totals > 0)
         self._leaning = (1 - _BALANCED) * shares + _BALANCED / len(self._sources)
 
     def run(self, count: int) -> _Cycles:
-        """Draw ``count`` cycles; returns those that ended in a loss, in their state at the loss."""
+        """Sample ``count`` failure-and-repair cycles; return the final states of those that lost data."""
         cycles = self._start(count)
         self.count += count
         self.started += float(cycles.weight.sum())
@@ -166,9 +166,9 @@ class _Sampler:
         return _Cycles(*(np.concatenate([getattr(batch, part.name) for batch in lost]) for part in fields(_Cycles)))
 
     def _start(self, count: int) -> _Cycles:
-        """Start ``count`` cycles with their first failure.
+        """Start ``count`` failure-and-repair cycles, each with its first failure.
 
-        Each weight is the expected number of such cycles for one group in the span.
+        Each weight is the expected number of such cycles for one redundancy group in the time span.
         """
         group = self._table.drawn(self._stream, count)
         disks = self._table.disks[group].astype(np.int64)
@@ -216,7 +216,7 @@ class _Sampler:
         return exposure, alone
 
     def _advance(self, cycles: _Cycles, step: int) -> None:
-        """Advance each cycle by one event: a failure, a repair, or the end of a piece's outage."""
+        """Advance each failure-and-repair cycle by one event: a failure, a repair, or the end of an outage."""
         horizon_s = self._span.horizon_s
         until = np.minimum(np.minimum(cycles.due, cycles.back).min(axis=1), horizon_s)
         window = until - cycles.now
@@ -274,7 +274,7 @@ class _Sampler:
         return chosen
 
     def _fail(self, cycles: _Cycles, rows: Ints, chosen: Ints, exposure: Floats, step: int) -> None:
-        """Inject a failure of the chosen source in each row, and start the affected pieces' repair timers."""
+        """Inject a failure from the chosen source in each row, and start the affected fragments' repair timers."""
         first = _picked(exposure, self._stream)
         for number, source in enumerate(self._sources):
             own = (chosen == number) & (cycles.weight[rows] > 0)
@@ -303,9 +303,9 @@ class _Sampler:
                 self._start_clock(cycles, affected[fresh[:, column]], column, number, step)
 
     def _hit(self, source: Source, members: Ints, first: Ints) -> tuple[Flags, Flags, Floats]:
-        """Draw the pieces that an event fails, given that it fails the piece ``first``.
+        """Sample which replicas or fragments a failure event hits, given that it hits fragment ``first``.
 
-        Returns the failed pieces, the pieces in the event's failure domain, and the likelihood ratio.
+        Returns the failed fragments, the fragments in the event's failure domain, and the likelihood ratio.
         """
         rows = np.arange(len(first))
         hit = members == members[rows, first, np.newaxis]
@@ -393,7 +393,7 @@ def _picked(weights: Floats, stream: Stream) -> Ints:
 def _incidents_per_group(
     table: PieceTable, sources: Sequence[Source], waits: Waits, lost: _Cycles, precision: float, stream: Stream
 ) -> Amount:
-    """Estimate the number of incidents per lost group from a sample of the cycles that ended in a loss."""
+    """Estimate data-loss incidents per lost redundancy group by sampling the cycles that lost data."""
     natural = lost.weight / lost.weight.sum()
     # Causes that lose few groups may make most incidents. So half of the sample is spread evenly over the causes.
     causes = np.stack([(lost.lost & (lost.cause == number)).sum(axis=1) for number in range(len(sources))], axis=1)

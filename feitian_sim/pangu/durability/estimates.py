@@ -1,4 +1,4 @@
-"""Estimates: amounts with a 95 % interval and an effective sample size, and the losses that a method estimates."""
+"""Estimated values with a 95 % confidence interval and effective sample size, and data-loss estimates."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ ZERO = Amount.exact(0.0)
 
 @dataclass(frozen=True, slots=True)
 class Losses:
-    """Expected losses in a span of time: incidents, groups, and bytes of users' data.
+    """Expected data loss in a time span: incidents, lost redundancy groups, and lost bytes of user data.
 
     ``hazard`` is -ln P(no loss). It equals ``incidents`` if incidents occur at random times.
     """
@@ -121,7 +121,7 @@ class Losses:
 
     @property
     def effective(self) -> float:
-        """The smallest effective sample size of its amounts."""
+        """The smaller effective sample size of the incident estimate and the lost-bytes estimate."""
         return min(self.incidents.effective, self.size_bytes.effective)
 
 

@@ -1,4 +1,4 @@
-"""Converts lost groups to incidents by counting how many groups in the table are lost together.
+"""Converts lost redundancy groups to data-loss incidents by counting how many groups are lost together.
 
 A sample is the loss of one group, drawn in proportion to its likelihood. If K groups are lost together, the sample counts
 as 1/K incidents (Karp and Luby, FOCS 1983). The relative error of this estimator does not grow as losses become rare.
@@ -26,7 +26,7 @@ _FEWEST, _MAXIMUM, _PIECES = 256, 4096, 400_000_000
 
 @dataclass(frozen=True, slots=True)
 class Episode:
-    """The failure events that destroyed a group: the ``earlier`` ones, and the ``last`` (None for damage).
+    """The failure events that destroyed a redundancy group; ``last`` is None for silent corruption.
 
     ``waiting``: the probability that another group on the same devices still awaited repair at the last event.
     """
@@ -40,9 +40,9 @@ class Episode:
 
 
 def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precision: float) -> Amount:
-    """Estimate incidents per lost group as the mean of weight / K, where K groups are lost together.
+    """Estimate incidents per lost redundancy group as the mean of weight / K, for K groups lost together.
 
-    Episodes are drawn until the relative standard error reaches ``precision`` or a sample limit is hit.
+    Loss episodes are sampled until the relative standard error reaches ``precision`` or a sample limit is hit.
     """
     shares = np.zeros(0)
     while True:
@@ -56,7 +56,7 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
 
 
 def _shares(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
-    """Return each episode's expected 1/K for K groups lost together; 0 if an earlier event already lost data."""
+    """Return each episode's mean 1/K for K redundancy groups lost together; 0 if data was lost earlier."""
     earlier = failed_disks(table, [episode.earlier for episode in episodes])
     last = failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
     sets, groups = table.destroyed(earlier | last)

@@ -1,8 +1,8 @@
 """Failure sources: each describes a scenario fault by its rate and the disks that one event fails.
 
-A source affects *domains* independently. A domain has *members* (disks, machines or racks), some of which fail in each
-event. Disks that fail individually are domains with one member each. A burst that fails 1 % of the machines is one domain
-whose members are all machines.
+A source affects *failure domains* independently. A domain has *members* (disks, machines or racks), some of which fail in
+each event. Disks that fail individually are domains with one member each. A burst that fails 1 % of the machines is one
+domain whose members are all machines.
 """
 
 from __future__ import annotations
@@ -43,8 +43,8 @@ def drawn_cells(cells: Floats, stream: Stream, count: int) -> tuple[Ints, Floats
 class Source:
     """A source of failures, with its rate and the disks that it affects.
 
-    ``effect``: a *loss* destroys all data on the failed member, *damage* silently destroys one piece on it, and an
-    *outage* makes it unreadable for ``down_s``. A loss with ``down_s`` also takes the rest of its domain offline.
+    ``effect``: a *loss* destroys all data on the failed disk, machine or rack; *damage* silently destroys one fragment;
+    an *outage* makes it unreadable for ``down_s``. A loss with ``down_s`` also takes the rest of its domain offline.
     """
 
     name: str
@@ -67,28 +67,28 @@ class Source:
 
     @cached_property
     def sizes(self) -> Ints:
-        """The number of members in each domain."""
+        """The number of disks, machines or racks in each failure domain."""
         return np.bincount(self.domain)
 
     @property
     def mean_replace_s(self) -> float:
-        """The mean time until a lost member is replaced; infinite for never."""
+        """The mean time until a lost disk, machine or rack is replaced; infinite for never."""
         return 0.0 if self.replace_s is None else float((self.replace_s * np.diff(TAILED)).sum())
 
     @property
     def is_single(self) -> bool:
-        """Whether each member fails independently."""
+        """Whether each disk, machine or rack fails independently of the others."""
         return len(self.sizes) == len(self.domain) and self.taken is not None
 
     def next_chance(self, domains: Ints, checked: Ints, hits: Ints) -> Floats:
-        """Return the probability that an event fails the next member, given ``hits`` failures among ``checked``."""
+        """Return the probability that an event fails the next device, given ``hits`` failures among ``checked``."""
         if self.taken is None:
             return np.full(domains.shape, self.chance)
         chances: Floats = np.clip((self.taken[domains] - hits) / np.maximum(self.sizes[domains] - checked, 1), 0, 1)
         return chances
 
     def completed(self, hit: Ints, spared: Ints, stream: Stream) -> Ints:
-        """Draw all members of an event that includes ``hit`` (all in one domain) and excludes ``spared``."""
+        """Sample all devices that an event fails, including ``hit`` (one failure domain) but not ``spared``."""
         if self.is_single:
             return hit
         domain = self.domain[hit[0]]
@@ -104,7 +104,7 @@ class Source:
         return np.concatenate([hit, others[draws <= np.partition(draws, more - 1)[more - 1]]])
 
     def disks_of(self, members: Ints) -> Ints:
-        """The disks of these members."""
+        """Return the disks that belong to these failure-domain members (disks, machines or racks)."""
         return np.flatnonzero(np.isin(self.member, members))
 
 
@@ -118,9 +118,9 @@ class Span:
 
     @property
     def bin_s(self) -> float:
-        """The length of a bin."""
+        """The duration in seconds of one time bin of the horizon."""
         return self.horizon_s / BINS
 
     def injections(self, source: Source) -> Floats:
-        """Expected failure events per domain of a source in each bin of the span."""
+        """Return a source's expected failure events per failure domain in each time bin of this span."""
         return source.injections[self.first : self.after]

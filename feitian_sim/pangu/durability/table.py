@@ -1,4 +1,4 @@
-"""The piece table: the disk of every piece of every group, and which groups a set of failed disks destroys."""
+"""Placement table: the disk of every replica or fragment, and the data that a set of failed disks destroys."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ _BLOCK = 1 << 14
 
 @dataclass(frozen=True)
 class PieceTable:
-    """The placement of all pieces on disks.
+    """The placement of all replicas or erasure-coded fragments on disks, one row per redundancy group.
 
-    ``disks`` int[groups, width]: the disk of each piece. ``lengths`` int[groups]: the size in bytes of each piece of the
-    group.
+    ``disks`` int[groups, width]: the disk of each fragment. ``lengths`` int[groups]: the size in bytes of each fragment
+    of the group.
     """
 
     scheme: Redundancy
@@ -35,33 +35,33 @@ class PieceTable:
 
     @property
     def groups(self) -> int:
-        """Number of groups."""
+        """Number of redundancy groups (replica sets or stripes)."""
         return len(self.disks)
 
     @cached_property
     def mean_length(self) -> float:
-        """The mean piece size in bytes over all groups."""
+        """The mean size in bytes of a replica or fragment, over all redundancy groups."""
         return int(self.lengths.sum(dtype=np.int64)) / self.groups
 
     @cached_property
     def pieces_on(self) -> Ints:
-        """Pieces on each disk."""
+        """The number of replicas or fragments on each disk."""
         counts = np.zeros(self.disk_count, dtype=np.int64)
         for _, block in self.blocks(1 << 20):
             counts += np.bincount(block.ravel(), minlength=self.disk_count)
         return counts
 
     def blocks(self, size: int = _BLOCK) -> Iterator[tuple[int, Ints]]:
-        """Yield (first group index, rows of ``disks``) for consecutive blocks of ``size`` groups."""
+        """Yield (first row index, rows of ``disks``) for consecutive blocks of ``size`` redundancy groups."""
         for first in range(0, self.groups, size):
             yield first, self.disks[first : first + size].astype(np.int64)
 
     def drawn(self, stream: Stream, count: int) -> Ints:
-        """Group indices drawn uniformly at random."""
+        """Return the indexes of ``count`` redundancy groups, sampled uniformly at random."""
         return (stream.uniforms(count) * self.groups).astype(np.int64)
 
     def destroyed(self, failed: Bits) -> tuple[Ints, Ints]:
-        """Return the (set, group) pairs for which a set of failed disks destroys a group, for up to 64 sets."""
+        """For up to 64 sets of failed disks, return the (set, redundancy group) pairs that lose data."""
         fewest, width = self.scheme.fewest_fatal, self.scheme.width
         found: list[tuple[Ints, Bits]] = []
         for first, block in self.blocks():
@@ -84,7 +84,7 @@ class PieceTable:
         return sets[fatal], groups[fatal]
 
     def missing(self, failed: Bits, sets: Ints, groups: Ints) -> Ints:
-        """Return, for each (set, group) pair, the bit mask of the group's pieces on that set's failed disks."""
+        """For each (failed-disk set, redundancy group) pair, return the bit mask of the lost fragments."""
         masks, shifts = np.zeros(len(groups), dtype=np.int64), sets.astype(np.uint64)
         for column in range(self.scheme.width):
             masks |= (failed[self.disks[groups, column]] >> shifts & np.uint64(1)).astype(np.int64) << column

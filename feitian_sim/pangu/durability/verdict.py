@@ -20,7 +20,7 @@ NAMES: Mapping[Method, str] = {"plain": "plain simulation", "counting": "countin
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The result of a method over the horizon.
+    """The data-loss estimate of one method over the horizon.
 
     ``refused`` is the reason it was rejected; ``left_out`` names what it ignores, which makes it a lower bound.
     """
@@ -32,9 +32,9 @@ class Finding:
 
 
 def markov_mttdl_s(scheme: Redundancy, lifetime_s: float, repair_s: float, *, is_serial: bool) -> float:
-    """Mean time to data loss of one group with exponential lifetimes and repairs, from its birth-death chain.
+    """Mean time to data loss of one redundancy group, from a Markov chain with exponential lifetimes and repairs.
 
-    Holds for schemes in which only the number of missing pieces matters.
+    Valid for redundancy schemes in which only the number of missing replicas or fragments matters.
     """
     total_s, step_s = 0.0, 0.0
     for missing in range(scheme.fewest_fatal):
@@ -94,7 +94,7 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
 
 
 def best(findings: Mapping[Method, Finding]) -> Finding | None:
-    """Return the best accepted finding, or None if all were rejected.
+    """Return the best accepted data-loss estimate, or None if all were rejected.
 
     Complete estimates rank above lower bounds, then plain simulation ranks first, then the more precise estimate.
     """

@@ -1,9 +1,9 @@
-"""Repair waits: the time from the failure of a piece until a piece of its group is restored.
+"""Repair waits: the time from losing a replica or fragment until one of its redundancy group is restored.
 
 The wait depends on the failure source, which determines how soon the failure is detected and how much must be repaired.
-It also depends on the *level*, the number of pieces missing from the group, because groups at risk are repaired first.
-Waits are measured by probes: a probe picks a random group, fails the devices of one or more of its pieces simultaneously,
-and lets the simulation repair them.
+It also depends on the *level*, the number of fragments missing from the group, as groups at risk are repaired first.
+Waits are measured by probes: a probe picks a random group, fails the devices of one or more of its fragments
+simultaneously, and lets the simulation repair them.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _LARGE, _ERROR_OF_ONE = 1_000_000, 0.1
 
 @dataclass(frozen=True, slots=True)
 class Waits:
-    """Repair wait times by failure source and number of missing pieces; infinite if never repaired."""
+    """Repair wait times by failure source and number of missing fragments; infinite if never repaired."""
 
     #: float64[sources, levels, QUANTILES], ascending; level 1 is at index 0.
     quantiles_s: Floats
@@ -54,7 +54,7 @@ class Waits:
     cells: Floats = field(default_factory=EVEN.copy)
 
     def drawn(self, sources: Ints, levels: Ints, stream: Stream) -> tuple[Floats, Floats]:
-        """Sample a wait for each (source, level) pair; return the waits and their likelihood ratios."""
+        """Sample a repair wait per (failure source, missing-fragment count); also return the likelihood ratios."""
         cells, ratios = drawn_cells(self.cells, stream, len(sources))
         if self.is_serial:
             # A repair that waits for another one seldom decides a loss, so it is drawn without bias.
@@ -63,15 +63,15 @@ class Waits:
         return self.quantiles_s[sources, np.minimum(levels, self.quantiles_s.shape[1]) - 1, cells], ratios
 
     def outlasting(self, source: int, level: int, ages_s: Floats) -> Floats:
-        """The probability that a wait is longer than each age."""
+        """Return the probability that a repair is still pending at each time in ``ages_s`` after the failure."""
         quantiles = self.quantiles_s[source, min(level, self.quantiles_s.shape[1]) - 1]
         return 1 - self.cells[np.searchsorted(quantiles, ages_s, side="right")]
 
 
 def stated_waits(sources: Sequence[Source], repair: StatedRepair, scrub_s: float) -> Waits:
-    """Build the wait distributions from a configured repair time.
+    """Build the repair wait distributions from a configured repair time.
 
-    ``scrub_s`` is the time needed to check every piece once; it may be infinite.
+    ``scrub_s`` is the time needed to scrub all stored data once; it may be infinite.
     """
     cells = EVEN if isinstance(repair.time, Constant) else TAILED
     stated = repair.time.quantiles(middles(cells)) / SECOND
@@ -82,9 +82,9 @@ def stated_waits(sources: Sequence[Source], repair: StatedRepair, scrub_s: float
 
 
 def measured_waits(table: PieceTable, sources: Sequence[Source], probe: Probe, scrub_s: float, stream: Stream) -> Waits:
-    """Measure the wait distributions by injecting failures into the simulation.
+    """Measure the repair wait distributions by injecting failures into the simulation.
 
-    Damaged pieces wait for the scrubber, as in :func:`stated_waits`.
+    Corrupt replicas and fragments wait for the scrubber, as in :func:`stated_waits`.
     """
     levels = max(1, table.scheme.width - table.scheme.data_count)
     quantiles = np.empty((len(sources), levels, QUANTILES))
@@ -113,9 +113,9 @@ def measured_waits(table: PieceTable, sources: Sequence[Source], probe: Probe, s
 
 
 def _measured(table: PieceTable, source: Source, level: int, probe: Probe, stream: Stream) -> tuple[Floats, float] | None:
-    """Return the quantiles of the wait at ``level`` and the relative standard error of the mean wait.
+    """Return the repair wait quantiles with ``level`` fragments missing, and the mean's relative standard error.
 
-    Return None if no group reaches that level.
+    Return None if no redundancy group loses that many fragments.
     """
     probes: list[Floats] = []
     pieces, error = 0, math.inf
@@ -145,9 +145,9 @@ def _measured(table: PieceTable, source: Source, level: int, probe: Probe, strea
 
 
 def _inject(table: PieceTable, source: Source, group: int, level: int, stream: Stream) -> Ints | None:
-    """Pick disks to fail so that ``group`` loses ``level`` pieces but stays readable.
+    """Pick disks to fail so that redundancy group ``group`` loses ``level`` fragments but stays readable.
 
-    Return None if the random draw does not meet these conditions.
+    Return None if the random choice does not meet these conditions.
     """
     members = source.member[table.disks[group]]
     hit = np.unique(members[stream.permutation(len(members))[:level]])

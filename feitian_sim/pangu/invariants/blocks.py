@@ -25,7 +25,7 @@ _NEVER = 1 << 62
 
 @dataclass(slots=True)
 class Write:
-    """A write of one block. ``turn``: sequence number of the open under which it was sent."""
+    """A write of one block. ``turn``: the sequence number of the file open during which it was sent."""
 
     value: str
     turn: int
@@ -165,7 +165,7 @@ class FlushedBlocksAreHeld(Invariant):
 def _last(writes: list[Write], until_ns: int, turn: int) -> int:
     """Return the index of the last write acknowledged by ``until_ns``, or 0 if there is none.
 
-    Writes made under the open numbered ``turn`` take precedence over all other writes.
+    ``turn`` numbers the times that the file was opened; writes from that session take precedence over all others.
     """
     acknowledged = [place for place, write in enumerate(writes) if write.acknowledged_ns <= until_ns]
     own = [place for place in acknowledged if writes[place].turn == turn]

@@ -115,7 +115,7 @@ class AcknowledgedIsEverywhere(Invariant):
 
 
 class GrantsAreDurable(Invariant):
-    """PG5D: a lease's version is logged before a primary uses it. PG5 checks the versions of replicas."""
+    """PG5D: a lease's chunk version is logged before a primary uses it. PG5 checks replica versions."""
 
     id = "PG5D"
     name = "pangu.lease-grants-durable"

@@ -62,5 +62,5 @@ class ReservedSpaceComesBack(Invariant):
             self.violate(now_ns, f"{fact.server} uses {fact.used_bytes} bytes for replicas of {fact.replica_bytes} bytes")
 
     def settled(self, now_ns: int) -> bool:
-        """Always true: only runs that continue to their end are checked."""
+        """Always true: this invariant is checked only in runs that do not stop early."""
         return True

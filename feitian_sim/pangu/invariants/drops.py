@@ -25,7 +25,7 @@ Replica = tuple[str, int]
 
 
 class _Drops(Invariant):
-    """Base class that checks each order to drop a replica or piece against what the master could know."""
+    """Base class that checks each command to drop a replica or fragment against what the master could know."""
 
     #: Whether it checks pieces of stripes, or replicas of other chunks.
     _of_pieces: ClassVar[bool]
@@ -159,9 +159,9 @@ class GoodCopiesStay(_Drops):
 
 
 class PiecesStay(_Drops):
-    """PG18: a good copy of a stripe piece is dropped only if another copy remains (PG10 for stripes).
+    """PG18: a good copy of an erasure-coded fragment is dropped only if another remains (PG10 for stripes).
 
-    A piece normally has only one copy, so the check tolerates one missing piece per stripe.
+    A fragment normally has only one copy, so the check tolerates one missing fragment per stripe.
     """
 
     id = "PG18"

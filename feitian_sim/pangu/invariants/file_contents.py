@@ -171,8 +171,8 @@ class FileModel:
     def unsent(self, chunk: int, content: str) -> str:
         """Describe the first extent that no client sent to the chunk; empty if there is none.
 
-        A chunk to which nothing was sent belongs to the dataset or is a parity: it is a single extent that names the
-        chunk.
+        Preloaded and parity chunks are never written by clients; each must be a single extent labeled with its own chunk
+        number.
         """
         extents, sent = content.split(), self._sent.get(chunk)
         if sent is None and len(extents) == 1 and content.startswith((f"{_DATASET}#{chunk}+0:", f"{_PARITY}#{chunk}+0:")):

@@ -100,7 +100,7 @@ class NothingWrongIsRead(Invariant):
 
 
 class ReplicasComeBack(Invariant):
-    """PG3: every chunk is fully replicated again at the end of a run whose core machines were healed."""
+    """PG3: every chunk is fully replicated again by the end of a run, once enough machines stay healthy."""
 
     id = "PG3"
     name = "pangu.replication-restored"
@@ -226,7 +226,7 @@ class VersionsOnlyGrow(Invariant):
 class MastersKnowTheTruth(Invariant):
     """PG9: every chunk is on at least one of the servers that the master lists for it.
 
-    Checked at the end of a run whose core machines were healed.
+    Checked at the end of a liveness run, in which a set of machines is healed and kept fault-free.
     """
 
     id = "PG9"
@@ -263,7 +263,7 @@ class RoomIsKept(Invariant):
 
 
 class FilesAreServedAgain(Invariant):
-    """PG8L: new file operations succeed once the core machines are healthy (NW15 for files)."""
+    """PG8L: new file operations succeed once enough machines stay healthy (NW15 for files)."""
 
     id = "PG8L"
     name = "pangu.available"

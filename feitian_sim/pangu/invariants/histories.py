@@ -1,4 +1,4 @@
-"""Linearizability of the histories of Pangu's clients."""
+"""Checks that the recorded operation histories of Pangu clients are linearizable."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class LostCopiesAreReplaced(Invariant):
-    """PG3c: replicas and stripe pieces on a server that stays unreachable are re-created elsewhere.
+    """PG3c: replicas and erasure-coded fragments on a server that stays unreachable are re-created elsewhere.
 
     PG3 and PG20 count the copies on all machines that are up; this invariant counts only the copies served to clients. It
     is checked at the end of a run, if no server has joined or left within the convergence time limit.
@@ -71,5 +71,5 @@ class LostCopiesAreReplaced(Invariant):
                 self.violate(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
 
     def settled(self, now_ns: int) -> bool:
-        """Always true: only runs that continue to their end are checked."""
+        """Always true: this invariant is checked only in runs that do not stop early."""
         return True

@@ -22,8 +22,8 @@ class ReplicasHoldThePromise(Invariant):
     """PG21: an intact replica holds only bytes that clients sent, including the acknowledged bytes.
 
     A replica is checked when its chunk is sealed, when it is copied, before it is dropped, and at the end of the run. A
-    replica of an older version may be missing acknowledged bytes, unless the master still lists it at the end. Parities
-    are compared with the pieces that they cover (PG19), and blocks of random access files with their writes (PG23).
+    replica of an older version may be missing acknowledged bytes, unless the master still lists it at the end. Parity
+    chunks are compared with their data chunks (PG19), and blocks of random access files with their writes (PG23).
     """
 
     id = "PG21"

@@ -1,4 +1,4 @@
-"""Invariants of coded data: a stripe is durable before use, keeps its pieces, decodes, and is repaired."""
+"""Erasure-coding invariants: a stripe is durable before use, keeps its fragments, decodes, and is repaired."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _CODED = ("pangu.code",)
 
 
 class ParitiesComeFirst(Invariant):
-    """PG17: parities are durable before their stripe is logged, which lets the master drop replicas."""
+    """PG17: parity chunks are durable before the master logs their stripe and drops the data's replicas."""
 
     id = "PG17"
     name = "pangu.parity-before-commit"
@@ -42,7 +42,7 @@ class ParitiesComeFirst(Invariant):
 
 
 class StripesDecode(Invariant):
-    """PG19: the pieces of a stripe are consistent. Reads reveal a wrong parity only once it is needed."""
+    """PG19: a stripe's fragments are consistent. Reads alone would miss bad parity until it is decoded."""
 
     id = "PG19"
     name = "pangu.stripes-decode"
@@ -59,9 +59,9 @@ class StripesDecode(Invariant):
 
 
 class PiecesComeBack(Invariant):
-    """PG20: every stripe has all its pieces again, on distinct servers and where the master lists them.
+    """PG20: every stripe has all its fragments again, on distinct servers and where the master lists them.
 
-    This is PG3, PG4 and PG9 for stripes. Checked at the end of a run whose core machines were healed.
+    This is PG3, PG4 and PG9 for stripes. Checked at the end of a run in which enough machines were healed.
     """
 
     id = "PG20"

@@ -1,1 +1,1 @@
-"""Loads of Pangu: files, logs, random access files, and their histories for the checker."""
+"""Pangu workloads on files, logs and random access files, some of which record histories for checking."""

@@ -1,8 +1,8 @@
-"""History load of random access files: clients take turns with a few files; each value is written once.
+"""Workload for checking random access files: clients share a few files, and every written value is unique.
 
-A turn opens a file, waiting for the previous client if necessary, and reads and writes single blocks in sequence. It
-starts with a read of the whole file, to check what the previous client left. The facts that checkers need come from the
-client's library (:mod:`feitian_sim.pangu.client.block_file`).
+A client opens a file, waiting for the previous client if necessary. It reads the whole file to check what that client
+left, then reads and writes single blocks in sequence. The facts that checkers need come from the client library
+(:mod:`feitian_sim.pangu.client.block_file`).
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.workloads.context import LoadContext
 
 
 class BlockHistory:
-    """One load of clients that take turns with random access files."""
+    """A workload whose clients share random access files, one client per file at a time."""
 
     def __init__(self, config: BlockHistoryLoad, name: str) -> None:
         self.config = config

@@ -1,4 +1,4 @@
-"""Configuration of Pangu's file loads, and of its history loads of files and logs."""
+"""Configuration of Pangu's file workloads, including those that record histories for checking."""
 
 from __future__ import annotations
 
@@ -124,7 +124,7 @@ class MixLoad(ClientLoad):
 
 
 class LogHistoryLoad(Load):
-    """Clients of Pangu that write log files, and take them over from each other while they are written."""
+    """A workload whose Pangu clients write log files and take over each other's logs mid-write."""
 
     kind: Literal["log-history"]
     logs: int = Field(default=1, ge=1, description="Number of log files (count); default 1.")

@@ -1,8 +1,8 @@
-"""History load of Pangu clients: they work on the same few files, and every operation is recorded.
+"""Workload for linearizability checks: Pangu clients share a few files, and every operation is recorded.
 
-All operations are linearizable: one master decides them in the order of its log, and reads the tree only while no other
-can have been elected. An error code of the file system ("exists", "no-node") is a result like any other. An operation
-that timed out may have taken effect, or may do so later.
+All operations are linearizable: one master orders them in its log, and serves reads only while no other master can have
+been elected. An error code of the file system ("exists", "no-node") is a result like any other. An operation that timed
+out may have taken effect, or may do so later.
 
 Files get their content as snapshots of one file written in advance, because a whole-file write is not atomic.
 """
@@ -26,7 +26,7 @@ _PAUSE_NS = 100 * MILLISECOND
 
 
 class FileHistory(HistoryOfSteps):
-    """One load of Pangu clients that record a history."""
+    """A workload whose Pangu clients record their operations for linearizability checking."""
 
     service = "pangu"
 

@@ -29,7 +29,7 @@ _ERROR_BACKOFF_NS = SECOND
 
 
 class FileLoad:
-    """One load of Pangu clients."""
+    """A running workload of file operations, issued by Pangu clients."""
 
     def __init__(self, config: FileLoadConfig, name: str) -> None:
         self.config = config

@@ -1,4 +1,4 @@
-"""Interface between loads and a Pangu cell: clients, and the dataset that was placed before the run."""
+"""Interface between workloads and a Pangu cluster: its clients and its preloaded dataset."""
 
 from __future__ import annotations
 
@@ -74,14 +74,14 @@ class FileClient(Protocol):
 
 
 class Cell(Protocol):
-    """A running Pangu cell."""
+    """A running Pangu cluster, as workloads see it."""
 
     def client(self, machine: Machine, name: str, load: str = "", traffic_class: TrafficClass = "normal") -> FileClient:
-        """Return a client on ``machine``, using ``load`` for operations and ``traffic_class`` for transfers."""
+        """Return a client on ``machine``; ``load`` labels its operations and ``traffic_class`` its transfers."""
         ...
 
     def master_machines(self) -> Sequence[Machine]:
-        """Return the machines that run the cell's masters."""
+        """Return the machines that run this Pangu cluster's masters."""
         ...
 
     def dataset_paths(self) -> int:

@@ -22,7 +22,7 @@ _PAUSE_NS = 20 * MILLISECOND
 
 
 class LogHistory:
-    """One load of log writers."""
+    """A running workload of log writers that take over each other's logs."""
 
     def __init__(self, config: LogHistoryLoad, name: str) -> None:
         self.config = config

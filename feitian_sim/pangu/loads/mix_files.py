@@ -67,7 +67,7 @@ def _text(path: Path) -> str:
 
 
 def _mix(sizes: Sizes) -> dict[str, Any]:
-    """The mix in scenario syntax: shares of the operations and of their sizes, to three digits."""
+    """Return the operation mix in scenario syntax, with proportions rounded to three significant digits."""
     total = sum(counts.total() for counts in sizes.values())
     mix: dict[str, Any] = {op: _rounded(counts.total() / total) for op, counts in sizes.items() if counts}
     for op, counts in sizes.items():

@@ -1,7 +1,7 @@
-"""Load of online services: small appends to log files, reads and writes anywhere in random access files.
+"""Workload of online services: small appends to log files, and random reads and writes of blocks.
 
-Each client process first creates its own log file and random access file. All parameters of an operation are drawn when
-it starts, so that a slow system changes no later draw of an open load.
+Each client process first creates its own log file and random access file. All parameters of an operation are sampled when
+it starts, so that a slow system does not change the later operations of an open-loop workload.
 """
 
 from __future__ import annotations
@@ -65,14 +65,14 @@ class OnlineProcesses:
             self._sim.process(process.make_files())
 
     def _start(self, worker: int, ended: Ended) -> None:
-        """Draw and start an operation. Each closed-loop client has its own stream, since its timing varies."""
+        """Sample and start an operation. Each closed-loop client has its own random stream, as its timing varies."""
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         draws = self._context.stream(self.name, entity, "operation")
         process = self._processes[worker % len(self._processes)]
         self._sim.process(_execute_and_emit(process.operation(*self._drawn(draws)), ended))
 
     def _drawn(self, draws: Stream) -> tuple[str, int, float]:
-        """Draw an operation; return its type, its size in bytes, and its relative offset in the file (0 to 1)."""
+        """Sample an operation; return its type, its size in bytes, and its relative offset in the file (0 to 1)."""
         ends = list(accumulate(getattr(self._mix, op) for op in _OPS))
         chosen = draws.uniform() * ends[-1]
         op = next(op for op, end in zip(_OPS, ends, strict=True) if chosen < end)
@@ -94,7 +94,7 @@ class _Process:
         self._made = sim.event()
 
     def make_files(self) -> Steps:
-        """Make the files that the mix needs."""
+        """Create the files that the operation mix needs."""
         if self._mix.append:
             make = self._client.create_log if self._config.appends_to == "log" else self._client.create
             self._log, self._log_path = yield from self._made_as("log", make)

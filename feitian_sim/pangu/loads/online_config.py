@@ -56,7 +56,7 @@ class MixFile(StrictModel):
 
 @dataclass(frozen=True, slots=True)
 class NamedMix:
-    """A named mix: its source file, a description, and the mix in scenario syntax."""
+    """A predefined operation mix: its source file, a description, and the mix in scenario syntax."""
 
     file: str
     what_it_is: str
@@ -129,7 +129,7 @@ Mix = Annotated[
 
 
 class OnlineLoad(PacedLoad):
-    """Small appends to log files, and reads and writes anywhere in random access files: the work of online services."""
+    """Workload of an online service: small appends to log files, and random reads and writes of blocks."""
 
     kind: Literal["online"]
     mix: Mix = Field(

@@ -31,7 +31,7 @@ class Planned:
 
 
 class Operations:
-    """Draws the operations of one client, or of one open load, in order."""
+    """Generates the random operation sequence of one client, or of one open-loop workload."""
 
     __slots__ = ("_config", "_streams")
 

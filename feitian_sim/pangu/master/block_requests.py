@@ -46,7 +46,7 @@ CopyFailed = Callable[[CloneChunk, CloneFailed, int], list[Effect]]
 
 @dataclass(slots=True)
 class Round:
-    """State of one round of messages that raises the version on the replicas of a chunk."""
+    """State of one in-progress version change: the messages that raise a chunk's version on its replicas."""
 
     version: int
     #: The servers that are to keep the chunk.
@@ -166,7 +166,7 @@ class BlockRequests:
             raise NamespaceError(f"the disks are full: {needed_bytes} bytes are needed, {free_bytes} are free", "full")
 
     def _open_all(self, ticket: int, request: CreateBlocks | OpenBlocks, now_ns: int) -> list[Effect]:
-        """Raise the version of every chunk of a file; the request is answered when all are open."""
+        """Raise the version of every chunk of a file; the request is answered when all version changes succeed."""
         effects: list[Effect] = []
         chunks = self._context.state.namespace.chunks(request.path)
         self._waiting[ticket] = (request, len(chunks))
@@ -194,7 +194,7 @@ class BlockRequests:
         return self._copy_failed(command, CloneFailed(command.chunk, "its replicas are changing"), now_ns)
 
     def _start(self, chunk: int, failed: tuple[int, ...], now_ns: int, copy: Send | None = None) -> list[Effect]:
-        """Start a round that raises the chunk's version on its replicas; do nothing if no replica is known."""
+        """Start raising the chunk's version on its replicas; do nothing if no replica is known."""
         context = self._context
         table, known = context.state.chunks, context.locations.servers(chunk)
         length_bytes, floor = int(table.lengths[chunk]), int(table.versions[chunk])

@@ -72,14 +72,14 @@ GrantReason = Literal["new", "renew", "raise", "seal", "look"]
 
 @record
 class SealOpenChunk:
-    """Internal request of the master: seal the open chunk of a file."""
+    """Internal request of the master: seal a file's last chunk, which is still open for writing."""
 
     path: str
 
 
 @dataclass(slots=True)
 class Grant:
-    """An in-progress round of :class:`NewVersion` messages for one chunk, and the requests waiting for it."""
+    """An in-progress exchange of :class:`NewVersion` messages for one chunk, and the requests waiting for it."""
 
     reason: GrantReason
     path: str
@@ -98,7 +98,7 @@ class Grant:
 
 
 class ChunkRequests:
-    """Requests about chunks that are open for writing."""
+    """Handles requests about chunks that are open for writing."""
 
     def __init__(
         self,
@@ -133,9 +133,9 @@ class ChunkRequests:
         self._suspects = SuspectList(context.config.client.avoid)
 
     def is_being_written(self, chunk: int, now_ns: int) -> bool:
-        """Whether a client may be writing to the chunk, in which case it is not cloned.
+        """Whether a client may be writing to the chunk, in which case it is not copied.
 
-        A clone of an open chunk would miss what a writer adds under a lease of the previous master, or in a write session
+        A copy of an unsealed chunk would miss writes made under a lease of the previous master, or in a write session
         that outlives its lease. It would still count as a replica when the chunk is sealed.
         """
         if bool(self._context.state.chunks.sealed[chunk]) or self._must_be_copied(chunk):
@@ -186,7 +186,7 @@ class ChunkRequests:
         return self._start(chunk, "renew", request, ticket, lease.version, servers, servers[:1], now_ns)
 
     def close(self, ticket: int, request: Any, now_ns: int) -> list[Effect] | None:
-        """Seal the open chunk of ``request.path``, then handle the request again; None if no chunk is open."""
+        """Seal the last chunk of ``request.path``, then handle the request again; None if no chunk is unsealed."""
         chunk = self.open_chunk(request.path)
         if chunk is None:
             return None
@@ -207,7 +207,7 @@ class ChunkRequests:
     # Chunks of log files
 
     def is_in_round(self, chunk: int) -> bool:
-        """Whether a version round for the chunk is in progress."""
+        """Whether the master is waiting for the chunk's replicas to answer :class:`NewVersion` messages."""
         return chunk in self._grants
 
     def finish_log_chunk(self, request: ExtendLog | SealLog, now_ns: int) -> list[Effect]:
@@ -217,14 +217,14 @@ class ChunkRequests:
         return self._context.log(ChunkAbandoned(request.path, request.finished))
 
     def next_due_ns(self, now_ns: int) -> int | None:
-        """Return the next time at which a version round times out or a log chunk is to be sealed for repair."""
+        """Return the next time at which a version change times out or a log chunk is to be sealed for repair."""
         if not self._due_ns and not self._to_seal:
             return None
         times = [at_ns for at_ns in self._due_ns.values() if at_ns > now_ns]
         return min([*times, *self._to_seal.values()], default=None)
 
     def wake(self, now_ns: int) -> list[Effect]:
-        """End the version rounds that have timed out, and seal the log chunks waiting to be repaired or moved."""
+        """End the version changes that have timed out, and seal the log chunks waiting to be repaired or moved."""
         effects: list[Effect] = []
         for chunk in [chunk for chunk, at_ns in self._due_ns.items() if at_ns <= now_ns]:
             effects += self._advance(chunk, self._grants[chunk], now_ns)
@@ -301,7 +301,7 @@ class ChunkRequests:
         return self._advance(requested.chunk, grant, now_ns)
 
     def _advance(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
-        """End a version round once all servers have answered, or enough have and the deadline has passed."""
+        """Finish a version change once all servers have answered, or enough have and the deadline has passed."""
         if grant.waiting:
             if now_ns < self._due_ns.get(chunk, now_ns + 1) or self._acknowledged_bytes(chunk, grant) is None:
                 return []
@@ -389,7 +389,7 @@ class ChunkRequests:
         return [effect for waiting in grant.tickets for effect in self._handle_again(*waiting, now_ns)]
 
     def _must_be_copied(self, chunk: int) -> bool:
-        """Return whether an open chunk must be copied before sealing, because only one replica responded.
+        """Return whether an unsealed chunk must be copied before sealing, because only one replica responded.
 
         That replica has accepted a version that fences writers.
         """

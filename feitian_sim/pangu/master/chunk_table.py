@@ -89,11 +89,11 @@ class ChunkTable:
 
     @property
     def coded(self) -> npt.NDArray[np.bool_]:
-        """Whether each chunk is a piece of a stripe."""
+        """Whether each chunk is a fragment of an erasure-coded stripe."""
         return self._coded[: self.count]
 
     def is_coded(self, chunk: int) -> bool:
-        """Whether a chunk is a piece of a stripe."""
+        """Whether a chunk is a fragment of an erasure-coded stripe."""
         return self.stripes is not None and chunk < self.count and bool(self._coded[chunk])
 
     def wanted(self, replicas: int, chunks: slice | Ints = slice(None)) -> Counts | int:
@@ -101,7 +101,7 @@ class ChunkTable:
         return replicas if self.stripes is None else np.where(self.coded[chunks], np.int8(1), np.int8(replicas))
 
     def add(self, chunk: int) -> None:
-        """Add an open chunk of version 1."""
+        """Add an unsealed chunk with version 1."""
         self._grow(chunk + 1)
         self.count = max(self.count, chunk + 1)
         self._version = written(self._version, chunk, 1)
@@ -191,7 +191,7 @@ class ChunkTable:
         return 0 <= chunk < self.count and bool(self._present[chunk])
 
     def is_complete(self, chunk: int) -> bool:
-        """Whether a chunk of the table must have all its replicas: it is sealed, placed, and still needed."""
+        """Whether a chunk must be fully replicated: it is sealed, was assigned servers, and is still needed."""
         return bool(self._present[chunk] and self._sealed[chunk]) and chunk not in self._unplaced
 
     def complete(self, chunks: slice | Ints = slice(None)) -> npt.NDArray[np.bool_]:
@@ -268,7 +268,7 @@ class Locations:
         self._touched_ns.move_to_end(chunk)
 
     def untouched_since(self, chunks: Ints, time_ns: int) -> npt.NDArray[np.bool_]:
-        """Mask of the chunks not touched after ``time_ns``, which must not decrease between calls."""
+        """Mask of the chunks with no :meth:`touch` after ``time_ns``, which must not decrease between calls."""
         touched = self._touched_ns
         while touched and touched[oldest := next(iter(touched))] <= time_ns:
             del touched[oldest]
@@ -290,7 +290,7 @@ class Locations:
         return list(map(_without_gaps, self._servers[chunks].tolist()))
 
     def add(self, chunk: int, server: int) -> bool:
-        """Record a replica on ``server``; return False if the chunk's row has no free slot."""
+        """Record a replica on ``server``; return False if the chunk has no free replica slot."""
         self.cover(chunk + 1)
         # A row is a handful of places: a list is searched faster than an array.
         row = self._servers[chunk].tolist()
@@ -307,7 +307,7 @@ class Locations:
         return True
 
     def _add_spare_place(self) -> None:
-        """Add a spare slot to every row, since a clone may finish while a lost replica's server returns."""
+        """Add a replica slot to every chunk, since a repair may finish just as the lost replica's server returns."""
         self._servers = np.pad(self._servers, ((0, 0), (0, 1)), constant_values=_NOWHERE)
 
     def remove(self, chunk: int, server: int) -> bool:
@@ -415,7 +415,7 @@ class Locations:
         self._note(chunks.tolist(), server, -int(np.count_nonzero(hits)))
 
     def add_many(self, chunks: Ints, server: int) -> None:
-        """Record a replica on ``server`` for each of the distinct ``chunks``, skipping duplicates and full rows."""
+        """Record a replica on ``server`` for each distinct chunk, unless it is known or no replica slot is free."""
         rows = self._servers[chunks]
         free = rows == _NOWHERE
         missing = ~(rows == server).any(axis=1)
@@ -431,7 +431,7 @@ class Locations:
         self._note(chunks[picked].tolist(), server, len(picked))
 
     def set_absent(self, chunks: Ints, change: int) -> None:
-        """Adjust by ``change`` the number of replicas on silent servers, for each of the distinct ``chunks``."""
+        """Adjust by ``change`` the number of replicas on unresponsive servers, for each distinct chunk."""
         self._absent[chunks] += change
 
 

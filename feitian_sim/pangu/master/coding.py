@@ -1,18 +1,18 @@
-"""Background erasure coding: final replicated chunks become stripes (Huang et al., ATC 2012, sec. 4.2). Pure.
+"""Background erasure coding: immutable chunks become stripes (Huang et al., ATC 2012, sec. 4.2). No I/O.
 
-A chunk of an ordinary file is final when it is sealed, and a chunk of a log when the log is. Chunks of random access
-files are never final. After ``coding.delay``, k final chunks of about equal length form a stripe, whichever files they
-belong to. Fewer than k wait for more, and stay replicated.
+A chunk of an ordinary file is *final* (immutable) when it is sealed, and a log chunk when the log is. Chunks of random
+access files are never final. After ``coding.delay``, k final chunks of about equal length form a stripe, whichever files
+they belong to. Fewer than k wait for more, and stay replicated.
 
-- Step 1: the master logs the numbers of the parities, so that no later master reuses them.
-- Step 2: the placement chooses a server for each piece. A chunk that has a replica on one of them keeps that one.
-- Step 3: the server of the first parity reads the chunks, and stores every piece on its server
+- Step 1: the master logs the numbers of the parity chunks, so that no later master reuses them.
+- Step 2: placement chooses a server for each fragment. A chunk that has a replica on one of them keeps that one.
+- Step 3: the server of the first parity chunk reads the data, and stores every fragment on its server
   (:mod:`feitian_sim.pangu.chunkserver.stripe_coding`).
-- Step 4: when all pieces are synced, the master logs the stripe. The commands to drop the other replicas wait for this
+- Step 4: when all fragments are synced, the master logs the stripe. The commands to drop the other replicas wait for this
   record.
 
-Before that record the chunks stay replicated, and the new pieces do not count. So an attempt can be aborted at any step,
-and a new master restarts it. Its leftovers on disks are collected like orphaned replicas.
+Before that record the chunks stay replicated, and the new fragments do not count. So an attempt can be aborted at any
+step, and a new master restarts it. Its leftovers on disks are collected like orphaned replicas.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ class _Attempt:
 
 
 class Coder:
-    """The background coding of one master. ``is_moving``: whether a replica of a chunk is being moved."""
+    """Runs a master's background erasure coding. ``is_moving``: whether a chunk's replica is being moved."""
 
     def __init__(
         self, context: MasterContext, stripes: StripeLocations, stream: Stream, is_moving: Callable[[int], bool]
@@ -73,11 +73,11 @@ class Coder:
 
     @property
     def next_due_ns(self) -> int | None:
-        """Next time at which a chunk is due; None if none is waiting."""
+        """Next time at which a chunk becomes due for erasure coding; None if none is waiting."""
         return min((queue[0][0] for queue in (self._delayed, self._put_off) if queue), default=None)
 
     def open_since(self) -> Iterator[int]:
-        """Yield, for each stripe that could be encoded but is not yet, the time its last chunk became final."""
+        """For each stripe that could be encoded but is not yet, yield when its last chunk became immutable."""
         table = self._context.state.chunks
         by_length: dict[int, list[int]] = {}
         for chunk, since_ns in self._since_ns.items():
@@ -101,7 +101,7 @@ class Coder:
     def advance(self, now_ns: int) -> list[Effect]:
         """Start encoding the stripes that are due, unless repairs are running.
 
-        Called after every input once the master has settled after its election.
+        Called after every input, once a newly elected master has finished waiting for chunk server reports.
         """
         for chunk in self._table.final[self._final_seen :]:
             if self._is_replicated(chunk) and chunk not in self._since_ns:
@@ -211,7 +211,7 @@ class Coder:
         return effects
 
     def _objection(self, attempt: _Attempt, data: list[int], reply: object) -> str:
-        """Why the stripe cannot be logged; empty if it can."""
+        """Return why the encoded stripe cannot be committed to the master's log; empty if it can."""
         if not isinstance(reply, StripeEncoded):
             return reply.reason if isinstance(reply, CloneFailed) else "no answer"
         if attempt.in_doubt or not self._context.view.accepting[list(attempt.order.targets)].all():
@@ -239,9 +239,9 @@ class Coder:
 
 
 def _assigned(servers: tuple[int, ...], holders: list[tuple[int, ...]]) -> tuple[int, ...]:
-    """Assign ``servers`` to the pieces of a stripe, preferring a server that already holds the chunk.
+    """Assign ``servers`` to the fragments of a stripe, preferring a server that already holds the chunk.
 
-    ``holders`` lists the current servers of each data chunk. The result is in piece order.
+    ``holders`` lists the current servers of each data chunk. The result is in fragment order.
     """
     left = list(servers)
     kept: dict[int, int] = {}

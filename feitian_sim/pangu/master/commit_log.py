@@ -17,7 +17,7 @@ from feitian_sim.replog import ReplicatedLog
 
 
 class CommitLog:
-    """The log of one term of a master. ``on_lost`` is called once if leadership is, or may be, lost."""
+    """A master's log for one leadership term. ``on_lost`` is called once if leadership is, or may be, lost."""
 
     def __init__(self, log: ReplicatedLog, on_lost: Callable[[], object]) -> None:
         self._log = log

@@ -98,13 +98,13 @@ class MasterContext:
         return int(self.missing(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
 
     def group(self, chunk: int) -> tuple[int, ...]:
-        """Return the servers that the placement rule covers: those holding the chunk, or its whole stripe."""
+        """Return the servers that hold the chunk or, if it is erasure-coded, any fragment of its stripe."""
         if self.stripes is not None and self.state.chunks.is_coded(chunk):
             return self.stripes.servers(chunk)
         return self.locations.servers(chunk)
 
     def policy_of(self, chunk: int) -> PlacementPolicy:
-        """Return the placement policy that applies to the chunk's :meth:`group` of servers."""
+        """Return the placement policy for the chunk: the stripe policy if it is erasure-coded."""
         return self.stripe_policy if self.state.chunks.is_coded(chunk) else self.policy
 
     @property
@@ -128,7 +128,7 @@ class MasterContext:
         return effects
 
     def drop(self, server: int, chunks: tuple[int, ...]) -> Send:
-        """Return a command that tells ``server`` to drop its replicas of ``chunks``.
+        """Return a command for ``server`` to drop its replicas of ``chunks``.
 
         A lost command is retried (:mod:`.orphaned_replicas`).
         """

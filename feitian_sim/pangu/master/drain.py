@@ -1,10 +1,10 @@
 """Drains of chunk servers: selects the next replica to move, and its target.
 
-A drain goes through the server's replicas in rounds. A chunk that cannot move now (it is being written, it is
-under-replicated and is repaired first, or no target obeys the placement rule) is skipped until the next round, so that it
-does not block the chunks behind it (HDFS-17569). If a whole round moves nothing for lack of targets, the drain is blocked
-and reports the reason. Later rounds then check only the deferred chunks, until a full server has room again or a replica
-of the drain's chunks has moved. No replica is dropped before it has been copied elsewhere.
+A drain makes repeated passes (*rounds*) over the server's replicas. A chunk cannot move while it is being written, is
+under-replicated, or has no target that obeys the placement rule. It is then skipped until the next pass, so that it does
+not block other chunks (HDFS-17569). If a whole pass finds no targets, the drain is blocked and reports the reason. Later
+passes then check only the deferred chunks, until a full server has room again or a replica of the drain's chunks has
+moved. No replica is dropped before it has been copied elsewhere.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ class Drain:
 
 
 class Drains:
-    """All drains of one master."""
+    """Tracks the chunk servers that one master is draining, and picks their next replica moves."""
 
     def __init__(
         self,
@@ -108,7 +108,7 @@ class Drains:
         return min((drain.next_ns for drain in self._drains.values()), default=None)
 
     def start_round(self, drain: Drain, now_ns: int) -> None:
-        """Start a round over all of the server's replicas, or only the deferred ones if nothing has changed."""
+        """Start a pass over all of the server's replicas, or only the deferred ones if nothing has changed."""
         conditions = self._conditions(drain)
         # The place of a piece also depends on the other pieces of its stripe.
         if drain.conditions is None or self._context.stripes is not None or not conditions.same_as(drain.conditions):
@@ -130,7 +130,7 @@ class Drains:
         return Conditions(chunks, locations.rows(chunks), np.where(view.alive & view.accepting, free_bytes, -1))
 
     def move_failed(self, server: int, now_ns: int) -> None:
-        """Delay the drain's next round after a failed move off ``server``, so the move is not retried at once."""
+        """Delay the drain's next pass after a failed move off ``server``, so the move is not retried at once."""
         drain = self._drains.get(server)
         if drain is not None:
             drain.progress = False

@@ -1,8 +1,8 @@
-"""Effects: the actions that the master's core returns and its driver (:mod:`.leader_term`) executes.
+"""Effects: the actions that the master's decision logic returns and :mod:`.leader_term` executes.
 
-The core applies a record to its state when it returns the :class:`Log`. Effects that depend on the record are listed in
-``Log.then`` and cannot happen before the record is durable. Any answer may also depend on earlier records that are not
-durable yet. So the driver holds every :class:`Reply` and :class:`Send` until all records logged before it are durable.
+A record is already applied to the master's state when its :class:`Log` is returned. Effects that depend on the record are
+listed in ``Log.then`` and run only once it is durable. Any answer may also depend on earlier records that are not durable
+yet. So every :class:`Reply` and :class:`Send` is delayed until all earlier records are durable.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from feitian_sim.pangu.master.log_records import Record
 
 @record
 class Reply:
-    """Answer the request with this ticket."""
+    """Send ``message`` as the reply to the pending request identified by ``ticket``."""
 
     ticket: int
     message: Any
@@ -50,7 +50,7 @@ class WakeAt:
 
 @record
 class Log:
-    """Log a record that the core has already applied, and run the ``then`` effects once it is durable."""
+    """Log a record that the master has already applied, and run the ``then`` effects once it is durable."""
 
     record: Record
     then: tuple[Effect, ...]

@@ -72,7 +72,7 @@ class FileRequests:
         return self._context.log(FileCreated(path, token, kind))
 
     def make_directory(self, ticket: int, request: MakeDirectory) -> list[Effect]:
-        """Make a directory, once per token; a no-op if it exists."""
+        """Create a directory; a no-op if it exists or the request is a retry."""
         check_directory(request.path)
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
@@ -80,7 +80,7 @@ class FileRequests:
         return self._context.log(DirectoryMade(request.path, request.token), Reply(ticket, Done()))
 
     def delete(self, ticket: int, request: DeleteFile, now_ns: int) -> list[Effect]:
-        """Delete a file or an empty directory, once per token.
+        """Delete a file or an empty directory; a retry has no further effect.
 
         The chunks of a file may be retained for a while before they are reclaimed (GFS, sec. 4.4).
         """
@@ -97,7 +97,7 @@ class FileRequests:
         return self._context.log(Deleted(request.path, request.token), Reply(ticket, Done()))
 
     def undelete(self, ticket: int, request: UndeleteFile) -> list[Effect]:
-        """Restore the most recently deleted file of a path, once per token."""
+        """Restore the most recently deleted file at a path; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         hidden = latest(self._context.state.namespace, request.path)
@@ -122,7 +122,7 @@ class FileRequests:
         return effects
 
     def rename(self, ticket: int, request: RenameFile, now_ns: int) -> list[Effect]:
-        """Rename a file to a free path, once per token."""
+        """Rename a file to an unused path; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         self._context.state.namespace.chunks(request.path)
@@ -136,7 +136,7 @@ class FileRequests:
         return self._context.log(Renamed(request.path, new_path, request.token), Reply(ticket, Done()))
 
     def snapshot(self, ticket: int, request: SnapshotFile, now_ns: int) -> list[Effect]:
-        """Create a snapshot of a file at a new path, once per token."""
+        """Create a snapshot of a file at a new path; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         self._context.state.namespace.chunks(request.path)
@@ -151,7 +151,7 @@ class FileRequests:
         return self._context.log(SnapshotMade(request.path, request.new_path, request.token), Reply(ticket, Done()))
 
     def truncate(self, ticket: int, request: TruncateFile, now_ns: int) -> list[Effect]:
-        """Truncate a file, once per token."""
+        """Truncate a file; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         self.check_writer(request.path, request.client, now_ns)
@@ -169,7 +169,7 @@ class FileRequests:
     # One writer at a time
 
     def open(self, ticket: int, request: OpenFile, now_ns: int) -> list[Effect]:
-        """Make a client the exclusive writer of a file, once per token."""
+        """Make a client the exclusive writer of a file; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         self._context.state.namespace.chunks(request.path)
@@ -183,7 +183,7 @@ class FileRequests:
         return [*self.give(request.path, request.client, request.token, now_ns), Reply(ticket, Done())]
 
     def give(self, path: str, holder: str, token: str, now_ns: int, *, takes_over: bool = False) -> list[Effect]:
-        """Make a client the exclusive writer of a file that has no open chunk.
+        """Make a client the exclusive writer of a file whose chunks are all sealed.
 
         Raises :class:`NamespaceError` if another client holds the lease, unless ``takes_over`` is set.
         """
@@ -197,7 +197,7 @@ class FileRequests:
             raise NamespaceError(f"{path} is written by {client_of(writer)}", "busy")
 
     def close(self, ticket: int, request: CloseFile, now_ns: int) -> list[Effect]:
-        """Release a client's file lease, once per token; a no-op if the client does not hold it."""
+        """Release a client's file lease; a no-op if the client does not hold it or the request is a retry."""
         if self.is_done(request.token) or self._context.state.namespace.writer(request.path) != request.client:
             return [Reply(ticket, Done())]
         closing = self._chunks.close(ticket, request, now_ns)

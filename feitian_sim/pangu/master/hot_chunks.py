@@ -33,7 +33,7 @@ class _Copies:
 
 
 class HotChunks:
-    """The temporary copies that one master has requested."""
+    """Tracks the temporary copies of heavily read chunks that one master has requested."""
 
     def __init__(self, context: MasterContext) -> None:
         self._context = context

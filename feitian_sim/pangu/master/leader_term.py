@@ -1,9 +1,9 @@
 """The term of the active master, from its election until it dies or is deposed.
 
-The core (:mod:`.master`) makes the decisions, and this module executes their effects. The state comes from the replicated
-log, and new records are appended to that log. A reply or command is sent only when the records that it may depend on are
-committed and no other master can have been elected (:mod:`.commit_log`). When the term ends, all its work in progress is
-cancelled, and waiting callers learn that this master is no longer the active one.
+:mod:`.master` makes the decisions, and this module executes their effects. The state comes from the replicated log, and
+new records are appended to that log. A reply or command is sent only when the records that it may depend on are committed
+and no other master can have been elected (:mod:`.commit_log`). When the term ends, all its work in progress is cancelled,
+and waiting callers learn that this master is no longer the active one.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class LeaderTerm:
         return self.core.context.incarnation
 
     def serve(self, call: IncomingCall) -> None:
-        """Pass a request to the master's core and execute the resulting effects."""
+        """Pass a request to the master's decision logic and execute the resulting effects."""
         self._tickets += 1
         self._calls[self._tickets] = call
         if self._is_traced and (received := master_report_fact(self.core.context, call.message)) is not None:
@@ -75,7 +75,7 @@ class LeaderTerm:
             call.fail(NOT_ACTIVE)
 
     def run(self, effects: list[Effect] | tuple[Effect, ...], cause: Send | None = None) -> None:
-        """Execute the core's effects, in order. The records of one decision are logged as one entry.
+        """Execute the effects of one master decision, in order. Its records are logged as one entry.
 
         ``cause``: the command whose answer led to the decision.
         """

@@ -91,7 +91,7 @@ class FileSealed:
 
 @record
 class ChunkAdded:
-    """A chunk of version 1 is appended to a file."""
+    """Log record: a new chunk with version 1 was appended to a file."""
 
     path: str
     chunk: int
@@ -132,16 +132,16 @@ class VersionRaised:
 
 @record
 class ChunksReserved:
-    """Log record: chunk numbers below ``count`` are reserved, so servers may use the new ones for parities."""
+    """Log record: chunk numbers below ``count`` are reserved; the new ones are for parity chunks."""
 
     count: int
 
 
 @record
 class StripeAdded:
-    """Log record: data and parity chunks now form a stripe.
+    """Log record: data and parity chunks now form an erasure-coded stripe.
 
-    Each piece is synced on its server and needs no other replica.
+    Each of these chunks is durable on its server and needs no other replica.
     """
 
     chunks: tuple[int, ...]
@@ -181,7 +181,7 @@ Record = (
 
 
 def size_bytes(record: Record) -> int:
-    """Return a record's size in the log: a fixed part plus its paths and writer name, or its stripe pieces."""
+    """Return a record's size in the log: a fixed part plus its paths and writer name, or its stripe's chunks."""
     if isinstance(record, StripeAdded):
         return _FIXED_BYTES + _BYTES_PER_PIECE * len(record.chunks)
     return _FIXED_BYTES + sum(len(getattr(record, name, "")) for name in ("path", "new_path", "writer"))

@@ -37,7 +37,7 @@ class LogRequests:
     def recover(self, ticket: int, request: RecoverLog, now_ns: int) -> list[Effect]:
         """Transfer a log to a new writer; a retry has no further effect.
 
-        The open chunk is sealed first, which fences the previous writer.
+        The log's last chunk is sealed first, which fences the previous writer.
         """
         if self._context.state.retries.knows(request.client):
             return [Reply(ticket, Done())]
@@ -63,10 +63,10 @@ class LogRequests:
         return effects if waits else effects + self._context.log(FileSealed(request.path, token), Reply(ticket, Done()))
 
     def _leave(self, ticket: int, request: ExtendLog | SealLog, now_ns: int) -> tuple[bool, list[Effect]]:
-        """Seal the file's open chunk; return whether the request must wait for the seal, and the effects.
+        """Seal the log's last chunk if needed; return whether the request must wait for that, and the effects.
 
-        The request waits if the open chunk is not ``request.finished`` (the reply that allocated it was lost), or if the
-        chunk is already being sealed for another reason.
+        The request waits if the unsealed chunk is not ``request.finished`` (the reply that allocated it was lost), or if
+        the chunk is already being sealed for another reason.
         """
         chunk = self._chunks.open_chunk(request.path)
         if chunk is None:

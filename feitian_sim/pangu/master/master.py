@@ -1,9 +1,9 @@
-"""The master's core: the decision logic of Pangu's metadata server, without clock, disk or network.
+"""The decision logic of Pangu's metadata server (master): a state machine without clock, disk or network.
 
 Its inputs are requests, replies of chunk servers and the current time; its outputs are effects
-(:mod:`feitian_sim.pangu.master.effects`). Separate classes handle files, open chunks, replicas, repair, moves, coding,
-hot chunks and cluster membership. :class:`Master` dispatches each input to the responsible class and keeps the repair
-slots filled.
+(:mod:`feitian_sim.pangu.master.effects`). Separate classes handle files, unsealed chunks, replicas, repair, moves,
+erasure coding, hot chunks and cluster membership. :class:`Master` dispatches each input to the responsible class and
+starts as many repairs as the limits allow.
 """
 
 from __future__ import annotations
@@ -437,7 +437,7 @@ class Master:
     def _advance(self, effects: list[Effect], now_ns: int) -> list[Effect]:
         """Start any repairs, moves and encodings that can run, and set the next wake-up; runs after every input.
 
-        A new master starts this work only once it is settled: every server has registered or been declared dead.
+        A new master starts this work only once every chunk server has registered or been declared dead.
         """
         if not self.context.settled:
             expected = self.context.view.count - self.context.state.roster.out_count

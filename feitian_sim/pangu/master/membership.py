@@ -1,4 +1,4 @@
-"""Cluster membership: which chunk servers belong to the cell. Part of the replicated state.
+"""Cluster membership: which chunk servers belong to the Pangu cluster. Part of the replicated state.
 
 A server is **in service** unless the operator requested otherwise. An **absent** server has not been added yet. A
 **draining** one takes no new replicas and moves its own to others. When it has none left it is **drained**, or
@@ -30,14 +30,14 @@ class Roster:
         self._modes: dict[int, tuple[Mode, int]] = {}
 
     def set(self, server: int, mode: Mode, at_ns: int) -> None:
-        """Set the mode of a server."""
+        """Set a server's membership mode, such as draining or retired."""
         if mode == "in-service":
             self._modes.pop(server, None)
         else:
             self._modes[server] = (mode, at_ns)
 
     def mode(self, server: int) -> Mode:
-        """The mode of a server."""
+        """Return a server's membership mode, such as in-service or draining."""
         return self._modes.get(server, ("in-service", 0))[0]
 
     def since_ns(self, server: int) -> int:

@@ -1,9 +1,9 @@
-"""Migration: the moves of replicas for balance, growth and shrinking (P6).
+"""Migration: moves replicas to rebalance, grow or shrink the cluster (P6).
 
-A move is a clone and then a drop. When the clone has arrived, the chunk has one replica too many, and that of the
-source is dropped. If a replica was lost meanwhile, the clone replaces it and nothing is dropped. So a chunk never has
-fewer replicas than before the move. The rebalancer (:mod:`feitian_sim.pangu.rebalance`) and the drains (:mod:`.drain`)
-decide which replicas move; this module gives them slots.
+A move is a clone and then a drop. When the clone has arrived, the chunk has one replica too many, and that of the source
+is dropped. If a replica was lost meanwhile, the clone replaces it and nothing is dropped. So a chunk never has fewer
+replicas than before the move. The rebalancer (:mod:`feitian_sim.pangu.rebalance`) and the drains (:mod:`.drain`) decide
+which replicas move; this module starts the moves within their concurrency limits.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ class Migration:
         self._changed = True
 
     def slots_changed(self) -> None:
-        """Note that server slots may have been freed, so that waiting moves are checked again."""
+        """Record that servers may have free transfer slots again, so that waiting moves are rechecked."""
         self._changed = True
 
     def _after(self, now_ns: int) -> int:
@@ -79,7 +79,7 @@ class Migration:
     def advance(self, now_ns: int) -> list[Effect]:
         """Run the rebalancer if it is due, start eligible moves, and set the next wake-up.
 
-        Called after every input once the master has settled after its election.
+        Called after every input, once every chunk server has registered with this master or been declared dead.
         """
         effects: list[Effect] = []
         if self._plans_ns is None and not self._changed and not self._drains.any:
@@ -200,7 +200,7 @@ class Migration:
         return effects
 
     def _end_round(self, drain: Drain, now_ns: int) -> list[Effect]:
-        """End a drain's round over its replicas: the drain is done, is blocked, or starts another round."""
+        """End a drain's pass over its replicas: the drain is done, is blocked, or starts another pass."""
         if any(running.move.source == drain.server for running in self.moves.all()):
             # The ends of these moves wake the drain; the time covers the case that none ends.
             drain.next_ns = now_ns + self._context.config.drain.retry_after
@@ -217,7 +217,7 @@ class Migration:
         return effects
 
     def _may_go(self, server: int) -> bool:
-        """Whether the server may be removed. A silent one may have the last replicas of some chunk."""
+        """Whether the server may be removed. An unresponsive one may hold the last replica of some chunk."""
         if self._context.view.alive[server]:
             return True
         leaving_for_good = self._context.state.roster.mode(server) == "decommissioning"

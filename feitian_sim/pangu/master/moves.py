@@ -1,7 +1,7 @@
-"""Moves in progress: a replica is cloned to its target and then dropped at its source. Moves have slots of their own.
+"""Replica moves in progress: a replica is copied to its target and then dropped at its source.
 
-Balancing and draining each have a limit of moves per server and per cluster. A server that takes part in a repair gets
-no new move, so that repair goes first.
+Balancing and draining each have their own concurrency limits, per server and per cluster. A server that takes part in a
+repair gets no new move, so that repair goes first.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Running:
 
 
 class Moves:
-    """All moves in progress, and the slots that they take on each server."""
+    """Tracks all replica moves in progress, and the transfer slots that they occupy on each server."""
 
     def __init__(self, view: ClusterView, limits: dict[Reason, Limits]) -> None:
         self._view = view
@@ -87,12 +87,12 @@ class Moves:
         return min(free, key=lambda server: (int(parts[server]), (server + turn) % count), default=None)
 
     def start(self, running: Running) -> None:
-        """Register a move as running and reserve its slots."""
+        """Register a replica move as running and reserve its transfer slots."""
         self._running[running.move.chunk] = running
         self._change(running, 1)
 
     def end(self, chunk: int) -> Running | None:
-        """Release the slots of the chunk's finished or failed move; return the move, or None if there is none."""
+        """End the chunk's move and release its transfer slots; return the move, or None if there is none."""
         running = self._running.pop(chunk, None)
         if running is not None:
             self._change(running, -1)

@@ -86,7 +86,7 @@ def dataset_path(number: int) -> str:
 
 
 class Namespace:
-    """All directories and files of the cell."""
+    """All directories and files of the Pangu cluster."""
 
     def __init__(self) -> None:
         self._directories: dict[str, dict[str, None]] = {"/": {}}
@@ -159,7 +159,7 @@ class Namespace:
         file.sealed, file.writer = True, ""
 
     def token(self, path: str) -> str:
-        """The token of the attempt that created a file."""
+        """Return the idempotency token of the request that created a file; empty if there is none."""
         return self._files[path].token if path in self._files else ""
 
     def names(self, path: str) -> tuple[str, ...]:

@@ -1,20 +1,18 @@
 """The repair planner: chooses the next replica to restore, and its source and target, within limits.
 
 Chunks wait in queues by number of remaining copies, fewest first (or in a single FIFO queue). With lazy repair, a chunk
-waits for a second loss. Repair may also be delayed, since most servers come back. Until its result arrives, a clone
-occupies an outbound slot of its source, an inbound slot of its target, and a cluster-wide slot. By default the source is
-the least loaded server with a good replica. The placement policy chooses the target given the remaining replicas, so that
+waits for a second loss. Repair may also be delayed, since most servers come back. Until its result arrives, a *clone*
+(repair copy) occupies three transfer slots: at its source, at its target, and cluster-wide. By default the source is the
+least loaded server with a good replica. The placement policy chooses the target given the remaining replicas, so that
 restored chunks obey the same rules as new ones (racks, power domains, disk use). After a failed clone, other servers are
-tried: the master cannot tell whether the source or the target was at fault, and a flapping server would be chosen each
-time as the emptiest.
+tried: either the source or the target may be at fault, and a flapping server would be chosen each time as the emptiest.
 
 Randomly chosen targets get unequal numbers of clones, and the busiest target finishes last. The ``spread`` option
-compares how many clones each server has received in the current recovery, that is, since the last time there was nothing
-to repair.
+compares how many clones each server has received since the last time there was nothing to repair.
 
-A missing piece of a stripe waits in the same queues, ranked by the fewest further losses that destroy data of its stripe.
-Its repair takes a slot of every server that it reads from, and ``source`` does not apply. While it waits for these slots,
-they are withheld from less urgent repairs, which would otherwise starve it. Each missing piece is rebuilt separately.
+A missing erasure-coded fragment waits in the same queues, ranked by the fewest further losses that destroy data of its
+stripe. Its repair takes a slot on every server that it reads from, and ``source`` does not apply. While it waits for
+these slots, they are withheld from less urgent repairs, which would starve it. Each fragment is rebuilt separately.
 
 A chunk for which no server has room, or that is on every live server already, is *blocked*. It leaves its queue, and
 returns when a server joins, comes back or gains space.
@@ -157,12 +155,12 @@ class RepairPlanner:
 
     @property
     def slots_used(self) -> int:
-        """Slots that the running clones need: one at the target, and one at each source."""
+        """The number of transfer slots that running repairs occupy: one at the target, and one at each source."""
         return sum(1 + len(clone.sources) for clone in self._running.values())
 
     @property
     def waiting(self) -> Collection[int]:
-        """The chunks that wait, in order of arrival."""
+        """The chunks waiting for repair, in the order in which they were queued."""
         return self._waiting.keys()
 
     def open_since(self) -> Iterator[tuple[int, int]]:
@@ -259,7 +257,7 @@ class RepairPlanner:
         return chunk in self._running
 
     def next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
-        """Return the next clone to start, with its slots reserved, or None if no clone can start now."""
+        """Return the next repair to start, with its transfer slots reserved, or None if none can start now."""
         self._ripen(now_ns)
         if not any(self._queues) or len(self._running) >= self.limit:
             return None
@@ -287,9 +285,9 @@ class RepairPlanner:
         return None
 
     def done(self, chunk: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
-        """Release the slots of the chunk's finished or failed clone, and return the clone.
+        """Release the transfer slots of the chunk's finished or failed repair, and return that repair.
 
-        ``at_fault`` lists the source servers that failed while a stripe piece was rebuilt.
+        ``at_fault`` lists the source servers that failed while an erasure-coded fragment was rebuilt.
         """
         clone = self._running.pop(chunk, None)
         if clone is not None:
@@ -403,10 +401,10 @@ class RepairPlanner:
         )
 
     def _on_taken_racks(self, chunk: int, holders: tuple[int, ...], length_bytes: int) -> npt.NDArray[np.bool_]:
-        """Return a mask of the servers to exclude as targets because their rack holds a piece of the stripe.
+        """Return a mask of the servers to exclude as targets because their rack holds a fragment of the stripe.
 
-        Servers are excluded only if the policy keeps pieces on separate racks and another rack has room. A wide stripe
-        leaves few racks unused. If the servers on those racks are busy, the piece waits rather than take a worse
+        Servers are excluded only if the policy keeps fragments on separate racks and another rack has room. A wide stripe
+        leaves few racks unused. If the servers on those racks are busy, the repair waits rather than take a worse
         placement.
         """
         view = self._view
@@ -484,7 +482,7 @@ class RepairPlanner:
         return first
 
     def _drawn(self, policy: PlacementPolicy, holders: tuple[int, ...], exclude: list[int], length_bytes: int) -> int:
-        """A server that the placement policy chooses. Raises PlacementImpossible."""
+        """Return the repair target that the placement policy chooses. Raises PlacementImpossible."""
         (target,) = chosen(
             policy, self._view, 1, self._stream, exclude=exclude, existing=holders, size_bytes=length_bytes
         )
@@ -517,7 +515,7 @@ class RepairPlanner:
         return next((server for server in best if policy.satisfied(self._view, (*holders, server))), None)
 
     def _source_near(self, target: int, chunk: int, holders: tuple[int, ...]) -> int:
-        """A free source on the target's rack, or any free source."""
+        """Return a server to copy from that has a free transfer slot, preferring the target's rack."""
         near = tuple(server for server in holders if self._view.rack[server] == self._view.rack[target])
         source = self._source(chunk, near)
         if source is None:

@@ -1,11 +1,11 @@
 """The master's replica tracker: chunk reports, dead and returned servers, damage, and their effect on redundancy.
 
 Every change is handled in the same way. Locations are corrected. Chunks that are now under-replicated are queued for
-repair. Chunks without a known replica are reported as unavailable (a silent server may bring one back) or lost (no server
-can).
+repair. Chunks without a known replica are reported as unavailable (an unresponsive server may bring one back) or lost (no
+server can).
 
-A piece of a stripe has one copy. Without it, the piece is rebuilt from the others, and its chunk is unavailable or lost
-only if these are too few.
+An erasure-coded fragment has one copy. If that is missing, the fragment is rebuilt from the rest of its stripe; it is
+unavailable or lost only if too few fragments remain.
 """
 
 from __future__ import annotations
@@ -130,10 +130,10 @@ class ReplicaTracker:
         return found
 
     def _without_coming(self, report: Holdings) -> Holdings:
-        """Return the report without the copies that the master has ordered but not yet seen confirmed.
+        """Return the chunk report without the copies that the master has requested but not yet seen confirmed.
 
-        The server will report these copies again. Such a copy would look like a surplus replica, yet may be the only copy
-        of its stripe piece a moment later.
+        The server will report these copies again. Such a copy would be mistaken for a surplus replica, yet may be the
+        only copy of an erasure-coded fragment a moment later.
         """
         context = self._context
         coming = [
@@ -164,10 +164,9 @@ class ReplicaTracker:
     def bad(self, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
         """Handle a report of a damaged replica: schedule a replacement, and drop it unless it is the last one.
 
-        If only a reader reports the damage, the replica may be intact and its server at fault, so it is kept until there
-        are enough other replicas. A stripe piece is then kept permanently: readers can decode it, and its server detects
-        real damage itself. The same applies if the chunk has just changed, because a clone may have replaced the damaged
-        replica meanwhile.
+        The report is uncertain if only a reader made it, or if the chunk has just changed (a repair may have replaced the
+        replica). The replica is then kept until there are enough others. An uncertain report about an erasure-coded
+        fragment is ignored: readers can decode the fragment, and its server detects real damage itself.
         """
         context, chunks = self._context, np.array([message.chunk], dtype=np.int64)
         is_quiet = context.locations.untouched_since(chunks, now_ns - context.config.client.call_deadline).all()
@@ -246,7 +245,7 @@ class ReplicaTracker:
         return [dead, *self._missing(name, "silent", chunks), *self._short(chunks, now_ns)]
 
     def can_do_without(self, server: int) -> bool:
-        """Whether every chunk that a silent server was known to hold has all its replicas elsewhere."""
+        """Whether every chunk that an unresponsive server was known to hold is fully replicated elsewhere."""
         absent = self._absent_on.get(server)
         if absent is None:
             return True
@@ -354,11 +353,11 @@ class ReplicaTracker:
         return exchanged
 
     def _is_better_place(self, chunk: int, server: int, holder: int) -> bool:
-        """Return whether the copy of a stripe piece on ``server`` should replace the copy on ``holder``.
+        """Return whether the copy of an erasure-coded fragment on ``server`` should replace the one on ``holder``.
 
         A new master may first learn of a replica that the previous master had no time to drop. Until all servers have
         reported, it prefers the server named in the log. After that, it prefers the copy that does not share a server or
-        rack with the other pieces.
+        rack with the other fragments.
         """
         context, rack = self._context, self._context.view.rack
         assert context.stripes is not None, f"chunk {chunk} is coded in a cell without a code"
@@ -380,7 +379,7 @@ class ReplicaTracker:
     def _missing(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
         """Account for replicas lost on ``server``, and emit :class:`ReplicasLost` for the sealed chunks.
 
-        Open chunks count only once they are sealed, because a writer may abandon them.
+        Unsealed chunks do not count yet, because a writer may abandon them.
         """
         context = self._context
         context.missing_balance += int((context.state.chunks.complete(chunks) & (context.missing(chunks) > 0)).sum())
@@ -402,7 +401,7 @@ class ReplicaTracker:
         return stripes is not None and self._context.state.chunks.is_coded(chunk) and stripes.losses_left(chunk) > 0
 
     def _evaluate_stripes(self, chunks: Ints, now_ns: int) -> list[Effect]:
-        """Re-evaluate the stripes of these chunks: queue their missing pieces, and report unreadable chunks."""
+        """Re-evaluate these chunks' stripes: queue missing fragments for repair, and report unreadable chunks."""
         context, table = self._context, self._context.state.chunks
         if context.stripes is None or not context.settled:
             return []
@@ -422,9 +421,9 @@ class ReplicaTracker:
         return effects
 
     def _spread(self, members: tuple[int, ...], now_ns: int) -> list[Effect]:
-        """If a complete stripe has two pieces on one server, schedule one of them to be rebuilt elsewhere.
+        """If a complete stripe has two fragments on one server, schedule one of them to be rebuilt elsewhere.
 
-        The old copy is kept until the piece is rebuilt.
+        The old copy is kept until the fragment is rebuilt.
         """
         seen: dict[int, None] = {}
         for chunk in members:

@@ -87,11 +87,11 @@ REQUESTS: dict[type, Need] = {
 
 @dataclass(frozen=True, slots=True)
 class MasterContext:
-    """Configuration and callbacks shared by the masters of a cell.
+    """Configuration and callbacks shared by the masters of a Pangu cluster.
 
-    ``origin()`` returns the state before the first record. ``core_of(config, state, epoch, now)`` creates the core, which
-    holds a master's decision logic. ``on_turn()`` is called when a term has started or ended, ``before_decision()``
-    before each request, and ``after_decision()`` after each input of the core and at the end of a term.
+    ``origin()`` returns the state before the first log record. ``core_of(config, state, epoch, now)`` creates a master's
+    decision logic. ``on_turn()`` is called when a leadership term has started or ended, ``before_decision()`` before each
+    request, and ``after_decision()`` after each decision and at the end of a term.
     """
 
     config: PanguConfig

@@ -1,4 +1,4 @@
-"""Known locations of stripe pieces, used to assess a stripe's risk and to choose the reads of a repair."""
+"""Known locations of erasure-coded fragments, used to assess a stripe's risk and to plan its repair."""
 
 from __future__ import annotations
 
@@ -22,21 +22,21 @@ class StripeLocations:
         self.code = table.code
 
     def members(self, chunk: int) -> list[int]:
-        """All chunks of the stripe."""
+        """Return all chunks of the stripe that contains ``chunk``."""
         return [member for member in self.table.members(self.table.place_of(chunk)[0]) if member != NONE]
 
     def servers(self, chunk: int) -> tuple[int, ...]:
-        """The servers of all pieces of the stripe."""
+        """Return the servers that hold the fragments of the stripe that contains ``chunk``."""
         return tuple([server for held in self._locations.servers_of(self.members(chunk)) for server in held])
 
     def missing(self, stripe: int) -> int:
-        """The mask of the pieces without a known copy."""
+        """Return a bitmask of the stripe's fragments that have no known copy."""
         return self.table.missing(stripe, self._locations.live(self._chunks.count))
 
     def losses_left(self, chunk: int) -> int:
-        """Return how many more losses could destroy data of the stripe, given that this piece is missing.
+        """Return how many more losses could destroy data of the stripe, given that fragment ``chunk`` is missing.
 
-        Return 0 if the piece cannot be rebuilt. The value corresponds to the number of copies of a replicated chunk.
+        Return 0 if the fragment cannot be rebuilt. The value corresponds to the number of copies of a replicated chunk.
         """
         stripe, piece = self.table.place_of(chunk)
         missing = self.missing(stripe) | 1 << piece
@@ -56,11 +56,11 @@ class StripeLocations:
     def reads(
         self, chunk: int, stripe: StripePlace, load: npt.NDArray[np.int32], full: Collection[int], tried: Collection[int]
     ) -> tuple[int, ...] | None:
-        """Choose the pieces to read to rebuild ``chunk``; return None if it must wait for ``full`` servers.
+        """Choose the fragments to read to rebuild ``chunk``; return None if it must wait for busy (``full``) servers.
 
-        Waiting is preferred to reading more pieces, so a local group is used whenever it is complete. Servers in
-        ``tried`` are excluded if the others suffice. Among the rest, the servers with the least ``load`` are used, with
-        ties broken round-robin.
+        Waiting is preferred to reading more fragments, so a local parity group is used whenever it is complete. Servers
+        in ``tried`` are excluded if the others suffice. Among the rest, the servers with the least ``load`` are used,
+        with ties broken round-robin.
         """
         piece, missing = stripe.chunks.index(chunk), stripe.missing
         suspect = stripe.on(tried)

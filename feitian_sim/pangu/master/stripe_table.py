@@ -1,8 +1,8 @@
-"""The stripe table: which chunks form which stripe. Part of the master's replicated state.
+"""The stripe table: which chunks form which erasure-coded stripe. Part of the master's replicated state.
 
-Every piece is a chunk of the chunk table with one replica; a parity is a chunk that belongs to no file. The stripes of
-the preloaded dataset are computed and take no memory: k consecutive chunks each, with the parities numbered after the
-last chunk. A deleted chunk is kept as long as a file references another chunk of its stripe.
+Every fragment is a chunk with one replica; parity chunks belong to no file. The stripes of the preloaded dataset are
+computed and take no memory: k consecutive chunks each, with the parity chunks numbered after the last data chunk. A
+deleted chunk is kept as long as a file references another chunk of its stripe.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ Ints = npt.NDArray[np.int64]
 
 
 class StripeTable:
-    """The stripes of one code, by number. Numbers are never reused."""
+    """The stripes of one erasure code, by stripe number. Numbers are never reused."""
 
     def __init__(self, code: Redundancy) -> None:
         self.code = code
@@ -52,7 +52,7 @@ class StripeTable:
         self._dataset_chunks, self._dataset_stripes = chunks, self.code.groups_for(chunks)
 
     def add(self, members: tuple[int, ...], servers: tuple[int, ...]) -> None:
-        """Add a stripe, with the chunk and the server of each piece."""
+        """Add a stripe, given the chunk number and the server of each fragment."""
         self._places.update({chunk: (self.count, piece) for piece, chunk in enumerate(members)})
         self._members.append(members)
         self._homes.append(servers)
@@ -83,7 +83,7 @@ class StripeTable:
         return list(dict.fromkeys([self.place_of(chunk)[0] for chunk in chunks]))
 
     def members(self, stripe: int) -> tuple[int, ...]:
-        """Return the chunk of each piece of the stripe; ``NONE`` pads the dataset's incomplete last stripe."""
+        """Return the stripe's chunk numbers in fragment order; ``NONE`` pads the dataset's short last stripe."""
         if stripe >= self._dataset_stripes:
             return self._members[stripe - self._dataset_stripes]
         first, parity = stripe * self.code.data_count, self._dataset_chunks + stripe * self._parities
@@ -96,18 +96,18 @@ class StripeTable:
         return self._homes[stripe - self._dataset_stripes][piece] if stripe >= self._dataset_stripes else NONE
 
     def of_files(self, stripe: int) -> dict[int, int]:
-        """Return the stripe's data chunks that still belong to a file, keyed by piece index."""
+        """Return the stripe's data chunks that still belong to a file, keyed by their index in the stripe."""
         data = self.members(stripe)[: self.code.data_count]
         return {piece: chunk for piece, chunk in enumerate(data) if chunk != NONE and chunk not in self.deleted}
 
     def without_file(self) -> Ints:
-        """Return the erasure-coded chunks that belong to no file: parities and deleted chunks."""
+        """Return the erasure-coded chunks that belong to no file: parity chunks and deleted chunks."""
         later = [chunk for members in self._members for chunk in members[self.code.data_count :]]
         dataset = self._dataset_chunks + np.arange(self._dataset_stripes * self._parities)
         return np.concatenate([dataset, np.array([*later, *self.deleted], dtype=np.int64)])
 
     def missing(self, stripe: int, copies: npt.NDArray[np.int8]) -> int:
-        """Return a bitmask of the stripe's pieces that have no copy; ``copies`` is indexed by chunk."""
+        """Return a bitmask of the stripe's fragments that have no copy; ``copies`` is indexed by chunk."""
         mask = 0
         for piece, chunk in enumerate(self.members(stripe)):
             if chunk != NONE and copies.item(chunk) <= 0:

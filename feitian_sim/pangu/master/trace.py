@@ -84,7 +84,7 @@ def tree_fact(member: str, state: MasterState, reason: str) -> TreeTold:
 
 
 def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, target: int) -> CloneOrdered:
-    """A clone command as a fact, with the counts and limits by which it is checked."""
+    """Return a trace fact for a repair command, with the concurrency counts and limits that checkers verify."""
     view, maximum = context.view, context.repair.max_clones
     clone = context.repair.running(command.chunk)
     copies = clone.copies_left if clone is not None else context.locations.copies(command.chunk)
@@ -172,7 +172,7 @@ def _copies_of(sent: Send) -> list[tuple[int, int]]:
 
 
 def master_report_fact(context: MasterContext, message: object) -> MasterHeard | None:
-    """A server's report about its own replicas as a fact; None for other messages."""
+    """Return a trace fact for a chunk server's report about its own replicas; None for other messages."""
     names = context.view.names
     match message:
         case Holdings() | ReplicasGone():

@@ -1,4 +1,4 @@
-"""Ground truth: the actual contents of the disks, regardless of what the cell's processes believe.
+"""Ground truth: the actual contents of the disks, regardless of what Pangu's processes believe.
 
 For probes, metrics and checks only.
 """
@@ -49,7 +49,7 @@ _MachineFact = MachineCrashed | MachineRestarted | MachineSwitchedOff | MachineS
 
 
 class GroundTruth:
-    """The ground truth of one cell."""
+    """Observes what the disks of one Pangu cluster actually hold, for metrics and checks."""
 
     def __init__(
         self,
@@ -173,7 +173,7 @@ class GroundTruth:
     def space(self) -> Space:
         """Return the logical size of the files and the raw bytes stored for them.
 
-        A missing replica or piece counts as stored.
+        A missing replica or erasure-coded fragment counts as stored.
         """
         state = self.state()
         table = state.chunks
@@ -332,7 +332,7 @@ class GroundTruth:
 
 
 class DurableState:
-    """State that a new master would recover: the snapshot and the records that a quorum of the masters' disks have."""
+    """Computes the state that a new master would recover: the snapshot plus the records on a quorum of disks."""
 
     def __init__(self, masters: Masters, snapshot: Callable[[], MasterState]) -> None:
         self._masters = masters
@@ -341,7 +341,7 @@ class DurableState:
         self._known: MasterState | None = None
 
     def state(self) -> MasterState:
-        """The state as of the records that are chosen and still on a quorum of disks."""
+        """Return the state after applying the committed records that are still on a quorum of disks."""
         records = self._masters.durable_records()
         if self._known is None or len(records) < self._known.records_applied:
             # The first time, or the disks of the log have failed.

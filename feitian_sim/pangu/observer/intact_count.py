@@ -57,7 +57,7 @@ class IntactCount:
         return self._found[: state.chunks.count]
 
     def shortfall(self, state: MasterState) -> Shortfall:
-        """Refresh the counts and return the :class:`Shortfall` of the sealed chunks."""
+        """Refresh the replica counts and return the sealed chunks' missing-replica statistics."""
         table = state.chunks
         if self._shortfall is None or state is not self._state:
             self._state, self._raises_seen = state, 0
@@ -85,9 +85,9 @@ class IntactCount:
 
 
 class ServerShare:
-    """One server's contribution to the replica counts.
+    """One server's contribution to the per-chunk counts of good replicas.
 
-    Replicas stored as array rows are counted in bulk, and the others individually.
+    Replicas kept in the store's compact arrays are counted in bulk, and the others individually.
     """
 
     def __init__(self, replicas: LocalReplicas) -> None:
@@ -100,7 +100,7 @@ class ServerShare:
         self._unknown: list[int] = []
 
     def load(self) -> None:
-        """Initialize for a preloaded dataset, whose replicas are all stored as array rows and already counted."""
+        """Initialize for a preloaded dataset, whose replicas are all in compact arrays and already counted."""
         self._counts = True
         self._rows, self._rows_revision = self.replicas.store.rows()[0], self.replicas.store.rows_revision
 
@@ -143,7 +143,7 @@ class ServerShare:
         return bool(self.replicas.store.untouched(np.array(raised, dtype=np.int64))[0].any())
 
     def _recheck(self, chunk: int, found: Counts, state: MasterState) -> bool:
-        """Recount a replica that is not stored as a row; returns whether the count has changed."""
+        """Recount a replica that is stored as an individual object; return whether the count has changed."""
         # A replica that turned from a row into an object has left the rows by now.
         intact = (
             chunk < state.chunks.count

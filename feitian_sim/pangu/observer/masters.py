@@ -1,4 +1,4 @@
-"""The simulator's global view of a cell's masters, for probes and for heartbeats that are not simulated.
+"""The simulator's global view of the Pangu masters, for probes and for heartbeats that are not simulated.
 
 Platform processes do not use this module; they find the active master through Nuwa.
 """
@@ -18,7 +18,7 @@ from feitian_sim.pangu.messages import Holdings
 
 
 class Masters:
-    """All masters of a cell. If several believe they are active, the one with the highest epoch counts."""
+    """All masters of a Pangu cluster. If several believe they are active, the highest epoch wins."""
 
     def __init__(self, servers: Sequence[MasterServer]) -> None:
         self.servers = tuple(servers)
@@ -34,7 +34,7 @@ class Masters:
 
     @property
     def recovering_since_ns(self) -> int | None:
-        """The time at which an elected master began recovering its state; None if no master is recovering."""
+        """The time at which an elected master started recovering its state; None if no master is recovering."""
         return next((since_ns for server in self.servers if (since_ns := server.recovering_since_ns) is not None), None)
 
     @property
@@ -45,7 +45,7 @@ class Masters:
 
     @property
     def core(self) -> Master | None:
-        """The core of the active master; None when there is none."""
+        """The decision logic (state machine) of the active master; None if no master is active."""
         term = self.term
         return term.core if term is not None else None
 
@@ -72,7 +72,7 @@ class Masters:
         return longest.records if sound > len(self.servers) // 2 else ()
 
     def run(self, effects: Sequence[Effect]) -> None:
-        """Execute the effects of the active master's core."""
+        """Execute effects returned by the active master's decision logic."""
         term = self.term
         assert term is not None, "no master is active"
         term.run(list(effects))

@@ -1,4 +1,4 @@
-"""Reports a cell's unfinished work at the end of the run (:mod:`feitian_sim.kernel.unfinished`).
+"""Reports a Pangu cluster's unfinished work at the end of the run (:mod:`feitian_sim.kernel.unfinished`).
 
 A master knows its own repairs and moves, but by the end it may be down, or replaced by a master that does not know them.
 So this observer remembers the work that the last master had in progress.
@@ -38,7 +38,7 @@ def with_open_traffic(work: Iterable[Unfinished], undetected_ns: int | None) -> 
 
 
 class OpenWork:
-    """The unfinished work of one cell. ``servers``: the machines of its chunk servers."""
+    """Tracks the unfinished work of one Pangu cluster. ``servers``: the machines of its chunk servers."""
 
     def __init__(
         self,
@@ -107,8 +107,8 @@ class OpenWork:
     def _of_masters(self) -> Iterator[Unfinished]:
         """Yield the undetected failures and the unfinished failovers, drains, repairs and moves.
 
-        A master knows the repairs and runs moves only once it has settled after its election. If no master has, the
-        missing replicas count as repairs yet to be queued, and the moves are those of the last settled master.
+        A master tracks repairs and moves only once all chunk servers have registered or been declared dead. Until then,
+        missing replicas count as repairs yet to be queued, and the moves are those of the last master that got that far.
         """
         for since_ns in self._silent.values():
             yield Unfinished(ServerDead.kind, "", "", since_ns, 1)

@@ -1,7 +1,7 @@
-"""Measures which limit constrains repair in the explicit model, as defined in :mod:`..repair_limits`.
+"""Measures which limit (:mod:`..repair_limits`) constrains repair when each transfer is simulated.
 
-The master's decisions split the time in which repairs run into three states: no chunk is waiting, chunks wait for cluster
-slots, or chunks wait for server slots. The time in each state is then divided among the bottlenecks of the transfers that
+While repairs run, the master is in one of three states: no chunk is waiting, chunks wait for the cluster-wide concurrency
+limit, or chunks wait for per-server limits. The time in each state is divided among the bottlenecks of the transfers that
 ran in that state.
 """
 
@@ -22,7 +22,7 @@ _STATES = (limits.NONE, limits.CLUSTER_SLOTS, limits.SERVER_SLOTS)
 
 
 class RepairLimitMonitor:
-    """Observer of the repairs of one cell. Its cost is constant for each decision and each transfer."""
+    """Measures what limits repair in one Pangu cluster, at constant cost per master decision and transfer."""
 
     def __init__(self, network: Network, masters: Masters, config: PanguConfig) -> None:
         self._sim = network.sim

@@ -31,7 +31,7 @@ from feitian_sim.pangu.trace_facts import (
 
 
 class ReplicaWitness:
-    """Publishes the replica contents of one cell for checkers.
+    """Publishes the replica contents of one Pangu cluster for checkers.
 
     It subscribes after the checkers, so that they see an event before the disk survey that the event triggers.
     """
@@ -54,7 +54,7 @@ class ReplicaWitness:
             facts.subscribe(BlocksFlushed, lambda _time_ns, fact: self._emit_blocks(fact.path))
 
     def emit_all(self) -> None:
-        """Publish every replica, at the end."""
+        """Publish the contents of every replica at the end of the run."""
         core, facts = self._masters.core, self._sim.facts
         for server, replicas in self._local_replicas.items() if facts.wants(ReplicaHeld) else ():
             for chunk in replicas.store.holdings()[0].tolist():

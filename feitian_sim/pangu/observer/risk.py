@@ -21,7 +21,7 @@ from feitian_sim.pangu.stripe_facts import Exposure
 
 
 class RiskObserver:
-    """Emits :class:`AtRisk`, :class:`Unserved` and, if ``emits_exposure``, :class:`Exposure` for one cell.
+    """Emits :class:`AtRisk`, :class:`Unserved` and, if ``emits_exposure``, :class:`Exposure` for one cluster.
 
     ``stores`` and ``daemons``: the replicas and the process of each chunk server, by machine index. ``state()``: the
     current metadata.
@@ -60,7 +60,7 @@ class RiskObserver:
                 sim.facts.subscribe(kind, lambda _time_ns, _fact: self.before_change())
 
     def load(self) -> None:
-        """Start from a dataset that was just placed."""
+        """Initialize the replica counts from the preloaded dataset."""
         if self._is_wanted:
             self._count.load(self._state())
 

@@ -19,9 +19,9 @@ _FEW = 64
 
 
 class Shortfall:
-    """Counts the sealed chunks of one table by the number of replicas that they are missing.
+    """Counts the sealed chunks of one chunk table by the number of replicas that they are missing.
 
-    A stripe counts as one chunk, and its pieces as replicas.
+    An erasure-coded stripe counts as one chunk, and its fragments as replicas.
     """
 
     def __init__(self, table: ChunkTable, replicas: int) -> None:
@@ -61,11 +61,11 @@ class Shortfall:
 
     @property
     def under_replicated(self) -> int:
-        """The number of file chunks that are missing a replica, or whose stripe is missing a piece."""
+        """The number of file chunks that are missing a replica, or whose stripe is missing a fragment."""
         return sum(self._chunks[1:-1]) + (0 if self._stripes is None else self._stripes.under_replicated)
 
     def short_among(self, chunks: Ints) -> int:
-        """Number of these chunks that are missing a replica, or whose stripe is missing a piece."""
+        """Count the given chunks that are missing a replica, or whose stripe is missing a fragment."""
         missing = self._is_missing[chunks[chunks < self._known]]
         pieces = 0 if self._stripes is None else self._stripes.short_among(chunks)
         return pieces + int(((missing > 0) & (missing <= self._replicas)).sum())
@@ -133,7 +133,7 @@ class Shortfall:
 
 
 class StripeShortfall:
-    """The stripes of one table that are missing pieces."""
+    """Tracks the erasure-coded stripes that are missing fragments."""
 
     def __init__(self, chunks: ChunkTable, stripes: StripeTable) -> None:
         self._chunks = chunks
@@ -148,22 +148,22 @@ class StripeShortfall:
 
     @property
     def by_level(self) -> list[int]:
-        """Numbers of stripes that are missing 0, 1, ... pieces."""
+        """Numbers of stripes that are missing 0, 1, ... fragments."""
         return [self._stripes.count - self._stripes.removed_count - len(self._short), *self._by_level[1:]]
 
     @property
     def under_replicated(self) -> int:
-        """The number of file chunks whose stripe is missing a piece."""
+        """The number of file chunks whose stripe is missing a fragment."""
         return sum(len(self._stripes.of_files(stripe)) for stripe in self._short)
 
     def short_among(self, chunks: Ints) -> int:
-        """Number of these chunks whose stripe is missing a piece."""
+        """Count the given chunks whose stripe is missing a fragment."""
         if self._members is None:
             self._members = {chunk for stripe in self._short for chunk in self._stripes.members(stripe)}
         return len(self._members.intersection(chunks.tolist()))
 
     def update(self, good: Counts, changed: Ints) -> None:
-        """Re-evaluate the stripes of these coded chunks."""
+        """Re-evaluate the stripes that contain the erasure-coded chunks in ``changed``."""
         stripes, self._members = self._stripes, None
         for stripe in stripes.stripes_of(changed.tolist()):
             self._count(self._short.pop(stripe, (0, False, 0)), -1)

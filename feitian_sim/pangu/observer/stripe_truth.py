@@ -1,4 +1,4 @@
-"""Ground truth of stripes: what their pieces on the disks really decode to. For checks only."""
+"""Ground truth of erasure-coded stripes: what the fragments on the disks decode to. For checks only."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 
 
 class StripeOnDisks:
-    """The good copies of the pieces of one stripe, on the disks of ``local_replicas``."""
+    """The good copies of one erasure-coded stripe's fragments, on the disks of ``local_replicas``."""
 
     def __init__(self, chunks: ChunkTable, number: int, local_replicas: dict[int, LocalReplicas]) -> None:
         assert chunks.stripes is not None, "the cell has no code"
@@ -41,11 +41,11 @@ class StripeOnDisks:
 
     @property
     def missing(self) -> int:
-        """The mask of the pieces without a good copy."""
+        """A bitmask of the stripe's fragments that have no good copy."""
         return self._place.missing
 
     def rebuilt(self, piece: int) -> Sequence[Extent] | None:
-        """Return the contents of ``piece`` as decoded from the other pieces, or None if too few remain."""
+        """Decode fragment ``piece`` from the others and return its contents, or None if too few remain."""
         reads = self._place.reads(self._code, piece, self.missing)
         if reads is None:
             return None
@@ -53,7 +53,7 @@ class StripeOnDisks:
         return decoded(self._code, self._place, piece, read)
 
     def told(self, locations: Locations, names: Sequence[str]) -> StripeTold:
-        """Return a trace fact that compares the stripe's pieces on disk with the master's ``locations``."""
+        """Return a trace fact that compares the stripe's fragments on disk with the master's ``locations``."""
         chunks = self._place.chunks
         listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}
         listed_up = {

@@ -66,9 +66,9 @@ def fill_in_blocks(
     draw: Callable[[ClusterView, int, int], Ints],
     block_rows: int = 1 << 16,
 ) -> Servers:
-    """Return a row of servers for each chunk size in ``sizes``, drawn with ``draw(view, count, size)``.
+    """Return a row of servers for each chunk size in ``sizes``, sampled with ``draw(view, count, size)``.
 
-    Rows that overfill a server are drawn again. If ``draw`` finds no room for the largest chunk, ``place`` is called for
+    Rows that overfill a server are resampled. If ``draw`` finds no room for the largest chunk, ``place`` is called for
     each chunk in turn. Raises :class:`PlacementImpossible`.
     """
     filling = view.copy()
@@ -94,18 +94,18 @@ def fill_in_blocks(
 
 
 def draw_fitting(free: Ints, chosen: Ints, stream: Stream, fits: Fits) -> Ints:
-    """Draw a server from ``free`` uniformly for each row of ``chosen``, retrying until ``fits`` accepts it.
+    """For each chunk (row of ``chosen``), pick random servers from ``free`` until ``fits`` accepts one.
 
-    The result is -1 for a row where a few tries all failed.
+    The result is -1 for a chunk where a few tries all failed.
     """
     return draw_again_until(lambda rows: free[_below(stream, len(rows), len(free))], chosen, fits)
 
 
 def draw_apart(view: ClusterView, free: Ints, chosen: Ints, stream: Stream, draws: int) -> Ints:
-    """For each row of ``chosen``, draw servers uniformly from ``free`` on racks that the row does not use.
+    """For each chunk (row of ``chosen``), sample servers from ``free`` on racks that it does not use yet.
 
-    Unused power domains are preferred. Returns int64[draws, rows], with -1 where no rack is left. No draw is rejected and
-    retried, so this suits wide rows, which leave few racks unused.
+    Unused power domains are preferred. Returns int64[draws, rows], with -1 where no rack is left. Sampling is uniform and
+    needs no retries, so this suits wide stripes, which leave few racks unused.
     """
     ordered = free[np.lexsort((view.power_domain[free], view.rack[free]))]
     rack, domain = view.rack[ordered], view.power_domain[ordered]
@@ -147,7 +147,7 @@ def draw_again_until(propose: Callable[[Ints], Ints], chosen: Ints, fits: Fits) 
 
 
 def apart(domain: npt.NDArray[np.integer]) -> Fits:
-    """Return a predicate that accepts a server only if no server chosen for its row is in the same domain."""
+    """Return a predicate that accepts a server only in a failure domain that its chunk does not use yet."""
     return lambda servers, chosen: _differs(domain[servers], (domain[column] for column in chosen.T))
 
 
@@ -175,7 +175,7 @@ def _bytes_by_server(view: ClusterView, rows: Ints, sizes: Ints) -> Ints:
 
 
 def _fitting(view: ClusterView, rows: Ints, sizes: Ints) -> npt.NDArray[np.bool_]:
-    """Mask of the rows that have room on all their servers; earlier rows take their space first."""
+    """Mask of the chunks (rows) that fit on all their servers; earlier chunks take their space first."""
     room = view.capacity_bytes - view.used_bytes
     servers = rows.ravel()
     order = np.argsort(servers, kind="stable")

@@ -52,7 +52,7 @@ class CellPlacement(PlacementPolicy):
     _replicas: int = PrivateAttr(default=1)
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """Assign the servers to cells round-robin, rack by rack, so that each cell spans many racks."""
+        """Split the servers into fixed groups (cells), round-robin by rack, so that each spans many racks."""
         self._replicas = replicas
         with_disks = np.flatnonzero(view.capacity_bytes > 0)
         count = max(1, min(-(-len(with_disks) // self.cell_size), len(with_disks) // max(1, replicas)))
@@ -71,7 +71,7 @@ class CellPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Choose the first replica in any cell with room, and later replicas on other racks of the same cell."""
+        """Choose the first replica in any server group (cell) with room, and the rest on its other racks."""
         free = free_servers(view, chosen, exclude, size_bytes)
         if not len(chosen):
             whole = self._in_whole_cells(view, free)
@@ -95,21 +95,21 @@ class CellPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Place chunks in bulk: the first replica anywhere, the others on different racks of the same cell."""
+        """Place chunks in bulk: the first replica anywhere, the rest on other racks of its server group (cell)."""
         return place_in_blocks(self, view, replicas, stream, sizes, self._column)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Return whether all ``servers`` are on different racks and in the same cell."""
+        """Return whether all ``servers`` are on different racks and in the same server group (cell)."""
         return distinct(view, servers, view.rack) and len(np.unique(self.cells[list(servers)])) <= 1
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are on different racks of one server group (cell)."""
         cells = self.cells[rows]
         together: Mask = (cells == cells[:, :1]).all(axis=1)
         return all_differ(view.rack[rows]) & together
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """Draw a repair target for each row of ``holders``: a free server of the same cell, on another rack."""
+        """Pick a repair target per row of ``holders``: a free server of the same server group, on another rack."""
         drawn = np.full(len(holders), -1)
         has_room = np.isin(self.cells[holders[:, 0]], self.cells[free])
         drawn[has_room] = self._column(view, free, holders[has_room], stream)
@@ -117,7 +117,7 @@ class CellPlacement(PlacementPolicy):
 
     @property
     def cells(self) -> Ints:
-        """The cell of each server: int64[servers], -1 without disks. Raises RuntimeError before ``prepare``."""
+        """Each server's group (cell) number, or -1 if it has no disks. Raises RuntimeError before ``prepare``."""
         if self._cell is None:
             raise RuntimeError("CellPlacement.prepare must be called before anything is placed")
         return self._cell
@@ -138,7 +138,7 @@ class CellPlacement(PlacementPolicy):
         return draw_again_until(propose, chosen, apart(view.rack))
 
     def _in_whole_cells(self, view: ClusterView, free: Ints) -> Ints:
-        """Return the servers in ``free`` whose cell has free servers on enough racks for all replicas."""
+        """Return the servers in ``free`` whose server group (cell) has room on enough racks for all replicas."""
         cell, rack = self.cells[free], view.rack[free]
         has_rack = np.zeros((int(self.cells.max(initial=0)) + 1, int(view.rack.max(initial=0)) + 1), dtype=np.bool_)
         has_rack[cell, rack] = True

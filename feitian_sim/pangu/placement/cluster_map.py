@@ -26,7 +26,7 @@ class GroupTable:
 
     @property
     def ranks(self) -> Ints:
-        """For each group and each of its servers, the group's index among that server's groups.
+        """For each placement group and each of its servers, the group's index among that server's groups.
 
         Shape: int64[groups, replicas].
         """
@@ -35,7 +35,7 @@ class GroupTable:
         return ranks.reshape(self.rows.shape)
 
     def holding(self, servers: Sequence[int]) -> Ints:
-        """The groups that have all these servers, ascending."""
+        """Return the placement groups that include all these servers, in ascending order."""
         first, after = np.searchsorted(self._servers, [servers[0], servers[0] + 1])
         groups: Ints = self._by_server[first:after] // self.rows.shape[1]
         for server in servers[1:]:

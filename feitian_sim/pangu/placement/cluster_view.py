@@ -82,7 +82,7 @@ class ClusterView:
     def usable(
         self, exclude: Sequence[int] = (), size_bytes: int = 0, apart_from: Sequence[int] = ()
     ) -> npt.NDArray[np.bool_]:
-        """Mask of the :meth:`candidates`."""
+        """Return a mask of the live servers that can take a new replica; see :meth:`candidates`."""
         usable = self.alive & self.accepting & (self.capacity_bytes - self.used_bytes >= max(size_bytes, 1))
         for server in apart_from:
             rack, domain = place = self.rack.item(server), self.power_domain.item(server)

@@ -27,7 +27,7 @@ class CopysetPlacement(FixedGroupsPlacement):
     scatter_width: int = Field(default=4, ge=1, description="Servers that share chunks with a server (count).")
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """Draw the copysets, over all servers that have disks."""
+        """Generate the random copysets (fixed sets of servers) from all servers that have disks."""
         rounds = max(1, -(-self.scatter_width // max(1, replicas - 1)))
         groups = [group for _ in range(rounds) for group in _one_round(view, replicas, stream)]
         self._sets = np.array(groups, dtype=np.int64).reshape(len(groups), replicas)

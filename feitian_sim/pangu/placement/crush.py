@@ -38,7 +38,7 @@ class CrushPlacement(HashedGroupsPlacement):
     )
 
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
-        """Choose ``count`` servers per group, rehashing until each replica has a usable server on an unused rack."""
+        """Choose ``count`` servers per placement group, rehashing until each is usable and on an unused rack."""
         keys = mixed(self._seed, groups)
         rows = np.full((len(groups), count), -1, dtype=np.int64)
         racks = np.full((len(groups), count), -1, dtype=np.int64)
@@ -62,7 +62,7 @@ class CrushPlacement(HashedGroupsPlacement):
 
     @staticmethod
     def _racks_for(cluster: ClusterMap, keys: npt.NDArray[np.uint64], trial: int) -> Ints:
-        """The rack of each group in one trial, as an index into the list of racks."""
+        """Return the rack that each placement group hashes to in attempt ``trial``, as a rack index."""
         # The complement keeps the hashes of racks apart from those of servers.
         trials = mixed(keys, ~np.array([trial], dtype=np.int64))[:, np.newaxis]
         drawn: Ints = np.argmax(straws(mixed(trials, cluster.numbers[np.newaxis, :]), cluster.rack_weight), axis=1)
@@ -70,7 +70,7 @@ class CrushPlacement(HashedGroupsPlacement):
 
     @staticmethod
     def _leaves_for(cluster: ClusterMap, keys: npt.NDArray[np.uint64], racks: Ints) -> Ints:
-        """Return the server that each group hashes to within its rack, whether that server is alive or dead."""
+        """Return the server that each placement group hashes to within its rack, whether alive or dead."""
         members = cluster.members[racks]
         weights = np.where(members < 0, 0.0, cluster.weight[members])
         best = np.argmax(straws(mixed(keys[:, np.newaxis], members), weights), axis=1)

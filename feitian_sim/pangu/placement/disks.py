@@ -1,11 +1,11 @@
-"""Assigns each preloaded piece to a disk of its server, in both the explicit and the batched model.
+"""Assigns each preloaded replica or fragment to a disk of its server, in the explicit and batched models.
 
-A server fills its disks in rounds of one piece per disk, and starts every round after the first at a pseudo-random disk.
+A server fills its disks in passes of one replica per disk, and starts every pass after the first at a pseudo-random disk.
 Disks therefore fill evenly (in proportion to their capacity), and the disks of one chunk on different servers are
 independent. If servers fill at the same rate, plain round robin would put a chunk on the same disk number of every
 server, and far fewer sets of disks would share data than in a real cluster.
 
-A piece's *rank* is its position in the server's fill order. Under a policy with placement groups it is the rank of its
+A replica's *rank* is its position in the server's fill order. Under a policy with placement groups it is the rank of its
 group on the server, so all chunks of a group share their disks, as in Ceph.
 """
 
@@ -19,7 +19,7 @@ import numpy.typing as npt
 
 
 def position(server: Any, rank: Any, disks: Any) -> Any:
-    """Map the ``rank``-th piece of a server to a point in [0, 1) across the capacity of its ``disks`` disks.
+    """Map a server's ``rank``-th replica or fragment to a point in [0, 1) that selects one of its ``disks`` disks.
 
     Takes integers or int64 arrays. The randomness comes from a 32-bit hash whose products stay below 2**63, so numpy,
     numba and Python give the same result. ``batched/loops.py`` compiles this function: touch that file after a change, to
@@ -36,12 +36,12 @@ def position(server: Any, rank: Any, disks: Any) -> Any:
 
 
 def boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:
-    """The :func:`position` at which each disk of a server ends; the last is 1."""
+    """Return the cumulative capacity fractions of a server's disks, which map a :func:`position` to a disk."""
     ends: npt.NDArray[np.float64] = np.cumsum(capacities, dtype=np.int64) / max(1, sum(capacities))
     return ends
 
 
 def disks_by_rank(server: int, ranks: npt.NDArray[np.integer], capacities: Sequence[int]) -> npt.NDArray[np.int64]:
-    """The disk, numbered within the server, for the pieces of these ranks."""
+    """Return the disk index on ``server`` for each replica, given its position in the fill order (``ranks``)."""
     points = position(server, ranks.astype(np.int64), max(1, len(capacities)))
     return np.asarray(np.searchsorted(boundaries(capacities), points, side="right"), dtype=np.int64)

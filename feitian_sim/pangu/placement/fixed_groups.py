@@ -25,10 +25,10 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class FixedGroupsPlacement(PlacementPolicy):
-    """All replicas of a chunk on one copyset, drawn uniformly; a subclass's ``prepare`` fixes the copysets.
+    """Places all replicas of a chunk on one uniformly random copyset; a subclass's ``prepare`` builds them.
 
-    Where no copyset has room on all its servers, or a repair finds none that holds the survivors, servers are chosen
-    one by one by ``next_server``.
+    If no copyset has room on all its servers, or a repair finds none that contains the surviving replicas, servers are
+    chosen one by one by ``next_server``.
     """
 
     #: All copysets of the cluster, int64[copysets, replicas]. Those of a dead server wait for its return.
@@ -77,13 +77,13 @@ class FixedGroupsPlacement(PlacementPolicy):
         return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
 
     def in_order(self, members: Ints) -> Ints:
-        """Members of a copyset in the order in which they take replicas: the first is the primary of the chunk."""
+        """Return a copyset's servers in replica order: the first is the chunk's primary."""
         return members
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """A copyset for each chunk, drawn uniformly among those with room for it."""
+        """Choose a copyset for each chunk, uniformly at random among those with room for it."""
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
             usable = np.zeros(view.count, dtype=np.bool_)
@@ -100,12 +100,12 @@ class FixedGroupsPlacement(PlacementPolicy):
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are all on different racks."""
         return all_differ(view.rack[rows])
 
     @property
     def copysets(self) -> Ints:
-        """All groups of servers: int64[copysets, replicas]. Raises RuntimeError before ``prepare``."""
+        """All copysets (fixed server sets): int64[copysets, replicas]. Raises RuntimeError before ``prepare``."""
         if self._sets is None:
             raise RuntimeError(f"{type(self).__name__}.prepare must be called before anything is placed")
         return self._sets

@@ -62,7 +62,7 @@ class HashedGroupsPlacement(PlacementPolicy):
 
     @abstractmethod
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
-        """Return ``count`` usable servers on distinct racks for each of ``groups``.
+        """Return ``count`` usable servers on distinct racks for each placement group in ``groups``.
 
         The result is int64[n, count], padded with -1 if there are too few.
         """
@@ -73,7 +73,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         return 1 << round(float(np.log2(wanted)))
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """Fix the hash function and the weights, and compute the servers of every group."""
+        """Seed the hash function, record the server weights, and compute every placement group's servers."""
         self._seed = np.array([int(stream.uniform() * 2**53)])
         self._replicas = replicas
         self._count = self.groups or self.default_groups(int((view.capacity_bytes > 0).sum()), replicas)
@@ -126,10 +126,11 @@ class HashedGroupsPlacement(PlacementPolicy):
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
 
     def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers:
-        """Return the rank of each row's placement group on each of its servers; -1 for a row in no group.
+        """For each chunk and each of its servers, return its placement group's index on that server; -1 if it has no
+        group.
 
-        A row's group is identified by its servers. If several groups have the same servers, a hash of the chunk picks
-        one.
+        A chunk's group is identified by its row of servers. If several groups have the same servers, a hash of the chunk
+        picks one.
         """
         table = self._table(self._map_of(view), view.alive)
         hashes, wanted = row_hashes(table.rows[:, : rows.shape[1]]), row_hashes(rows)
@@ -146,16 +147,16 @@ class HashedGroupsPlacement(PlacementPolicy):
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are all on different racks."""
         return all_differ(view.rack[rows])
 
     @property
     def copysets(self) -> Ints:
-        """Each group's servers when all servers are alive: int64[groups, replicas], -1 if racks are too few."""
+        """Each placement group's servers when all are alive: int64[groups, replicas], -1 if racks are too few."""
         return self._prepared().home.rows
 
     def lengths(self, cluster: ClusterMap, groups: Ints, servers: Ints) -> npt.NDArray[np.float64]:
-        """Return the hash score (straw length) of each server for each group: float64[groups, servers]."""
+        """Return each server's hash score (CRUSH straw length) per placement group: float64[groups, servers]."""
         keys = mixed(self._seed, groups)[:, np.newaxis]
         return straws(mixed(keys, servers[np.newaxis, :]), cluster.weight[servers])
 
@@ -189,7 +190,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         return cluster
 
     def _table(self, cluster: ClusterMap, usable: Mask) -> GroupTable:
-        """Return each group's servers when only the ``usable`` servers count; the last result is cached."""
+        """Return each placement group's servers, using only ``usable`` servers; the last result is cached."""
         usable = usable & cluster.with_disks
         if (usable == cluster.with_disks).all():
             return cluster.home

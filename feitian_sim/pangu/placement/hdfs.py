@@ -67,7 +67,7 @@ class HdfsPlacement(PlacementPolicy):
         return super().satisfied(view, servers) and (len(servers) < 2 or len(np.unique(view.rack[list(servers)])) > 1)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are distinct and, if several, span at least two racks."""
         racks = view.rack[rows]
         two_racks: Mask = (racks != racks[:, :1]).any(axis=1) | (rows.shape[1] < 2)
         return all_differ(rows) & two_racks

@@ -86,7 +86,7 @@ def _fill(
     preference: float,
     tolerance: float,
 ) -> int:
-    """Place rows until racks or room run out; returns how many were placed."""
+    """Place chunks, one per row, until racks or disk space run out; return how many were placed."""
     replicas = rows.shape[1]
     taken = np.empty(replicas, np.int64)
     for row in range(len(rows)):

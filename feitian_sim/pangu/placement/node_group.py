@@ -60,7 +60,7 @@ class NodeGroupPlacement(PlacementPolicy):
         self._position = np.argsort(self._ring, kind="stable")
 
     def rejection_reason(self, width: int) -> str:
-        """Return an error message if the window is smaller than ``width - 1`` servers, otherwise ""."""
+        """Return an error message if ``machine_window`` is below ``width - 1`` servers, otherwise ""."""
         if self.machine_window >= width - 1:
             return ""
         remedy = f"write {{kind: node-group, machine_window: {2 * width}}}"
@@ -96,21 +96,21 @@ class NodeGroupPlacement(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Place chunks in bulk: the first replica anywhere, the others on different racks within its window."""
+        """Place chunks in bulk: the first replica anywhere, the rest on other racks just after it on the ring."""
         return place_in_blocks(self, view, replicas, stream, sizes, self._column)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Return whether all ``servers`` are on different racks and within one window of the ring."""
+        """Return whether all ``servers`` are on different racks and within ``machine_window`` ring steps."""
         return distinct(view, servers, view.rack) and bool(
             self._spans(np.array([servers], dtype=np.int64))[0] <= self.machine_window
         )
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are on different racks and close enough on the ring."""
         return all_differ(view.rack[rows]) & (self._spans(rows) <= self.machine_window)
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        """Draw a repair target for each row: a free server on another rack that keeps the row in one window."""
+        """Pick a repair target per row: a free server on another rack, near the other replicas on the ring."""
         ring, position = self._order()
         usable = np.zeros(view.count, dtype=np.bool_)
         usable[free] = True

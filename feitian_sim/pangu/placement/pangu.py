@@ -51,7 +51,7 @@ class PanguPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Draw a repair target for each row: the least full of a few servers on unused racks and power domains."""
+        """Choose the least full of ``sample`` random servers on racks and power domains the chunk does not use."""
         free = view.candidates(exclude, size_bytes, apart_from=chosen)
         if not len(free):
             free = free_servers(view, chosen, exclude, size_bytes)
@@ -83,7 +83,7 @@ class PanguPlacement(PlacementPolicy):
         return distinct(view, servers, view.rack) and distinct(view, servers, view.power_domain)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are all on different racks and power domains."""
         return all_differ(view.rack[rows]) & all_differ(view.power_domain[rows])
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:

@@ -4,8 +4,8 @@ A policy sees the servers (:class:`ClusterView`), the existing replicas, and a s
 repaired ones obey the same rule. If fewer racks are left than the rule requires, a repair uses as many distinct racks as
 there are rather than leave a chunk at risk; ``satisfied`` returns whether the rule holds in full.
 
-Under an erasure code a second instance of the policy places stripes. It treats a stripe as a chunk with one replica per
-piece.
+Under an erasure code a second copy of the policy places stripes. It treats a stripe as a chunk with one replica per
+fragment.
 
 A policy may come from the user, so its answers are checked before they are used (:func:`chosen`). A duplicate, unknown or
 dead server would otherwise cause an error much later and somewhere else.
@@ -46,10 +46,10 @@ class PlacementPolicy(StrictModel):
     computes: ClassVar[bool] = False
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """Called once before anything is placed, with the policy's own stream: set up fixed state here."""
+        """Set up the policy's fixed state; called once before any placement, with its own random stream."""
 
     def rejection_reason(self, width: int) -> str:
-        """The reason why the policy cannot place stripes of ``width`` pieces, with the remedy; empty if it can."""
+        """Return why the policy cannot place stripes of ``width`` fragments, and the remedy; empty if it can."""
         return ""
 
     def place(
@@ -105,20 +105,21 @@ class PlacementPolicy(StrictModel):
         return rows
 
     def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers | None:
-        """Return the rank of each row's placement group on each of its servers, or -1 for a row in no group.
+        """For each chunk and each of its servers, return its placement group's index on that server; -1 if it has no
+        group.
 
-        ``rows`` comes from :meth:`place_many`, and ``first`` is the number of its first row. Pieces of equal rank share a
-        disk (:mod:`.disks`). Optional: the default returns None, meaning that chunks are not grouped and each piece is
-        assigned a disk independently.
+        ``rows`` comes from :meth:`place_many`, and ``first`` is the number of its first row. Replicas with the same index
+        share a disk (:mod:`.disks`). Optional: the default returns None, meaning that chunks are not grouped and each
+        replica is assigned a disk independently.
         """
         return None
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Whether these servers obey the rule in full."""
+        """Return whether replicas on these servers fully obey the policy's placement rule."""
         return len(dict.fromkeys(servers)) == len(servers)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """``satisfied`` for each row of servers: bool[n] of int64[n, servers]. Optional, see :func:`obeying`."""
+        """Apply ``satisfied`` to each row of int64[n, servers], giving bool[n]. Optional; see :func:`obeying`."""
         return all_differ(rows)
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
@@ -167,7 +168,7 @@ def on_other_domains(
 
 
 def distinct(view: ClusterView, servers: Sequence[int], domain: npt.NDArray[np.int32]) -> bool:
-    """Whether no two servers share a domain."""
+    """Whether no two servers share a failure domain, such as a rack."""
     return len(dict.fromkeys(map(domain.item, servers))) == len(servers)
 
 

@@ -43,7 +43,7 @@ class RackSpreadPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Draw a repair target for each row of ``holders``: a random free server on another rack."""
+        """Choose a random free server on a rack that the chunk does not use yet."""
         free = free_servers(view, chosen, exclude, size_bytes)
         return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
 
@@ -66,7 +66,7 @@ class RackSpreadPlacement(PlacementPolicy):
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are all on different racks."""
         return all_differ(view.rack[rows])
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:

@@ -34,7 +34,7 @@ class RandomPlacement(PlacementPolicy):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Draw a repair target for each row of ``holders``: a random free server that is not in the row."""
+        """Choose a random free server that does not hold the chunk yet."""
         return int(stream.choice(free_servers(view, chosen, exclude, size_bytes)))
 
     def place_many(

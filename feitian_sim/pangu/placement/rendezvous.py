@@ -32,11 +32,11 @@ class RendezvousPlacement(HashedGroupsPlacement):
     kind: Literal["rendezvous"] = "rendezvous"
 
     def default_groups(self, servers: int, replicas: int) -> int:
-        """Return a number of groups that puts about 100 group replicas on each server, but at most 65,536."""
+        """Return a placement group count that gives each server about 100 groups, capped at 65,536 in total."""
         return min(super().default_groups(servers, replicas), _MAX_GROUPS)
 
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
-        """Return, for each group, the ``count`` highest-scoring usable servers on distinct racks."""
+        """Return, for each placement group, the ``count`` highest-scoring usable servers on distinct racks."""
         servers = np.flatnonzero(usable)
         lengths = self.lengths(cluster, groups, servers)
         rows = np.full((len(groups), count), -1, dtype=np.int64)

@@ -1,4 +1,4 @@
-"""``tiered``: the last replica in a tier of its own, with few copysets."""
+"""The ``tiered`` policy: puts each chunk's last replica in a separate backup tier, using few copysets."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ class TieredPlacement(FixedGroupsPlacement):
         return distinct(view, servers, view.rack) and backups <= 1 and primaries <= max(1, self._replicas - 1)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are on different racks and split correctly between tiers."""
         backups = self._backup[rows].sum(axis=1)
         by_tier: Mask = (backups <= 1) & (rows.shape[1] - backups <= max(1, self._replicas - 1))
         return all_differ(view.rack[rows]) & by_tier
@@ -119,7 +119,7 @@ def _backup_tier(view: ClusterView, replicas: int, share: float, stream: Stream)
 
 
 class _Copysets:
-    """The greedy construction of copysets (algorithm 1 of the paper)."""
+    """Builds copysets greedily (algorithm 1 of Cidon et al., ATC 2015)."""
 
     def __init__(self, view: ClusterView, replicas: int, backup: Mask, stream: Stream) -> None:
         self._rack, self._backup, self._replicas = view.rack, backup, replicas

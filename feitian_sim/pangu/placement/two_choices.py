@@ -76,5 +76,5 @@ class TwoChoicesPlacement(PlacementPolicy):
         return distinct(view, servers, view.rack)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As :meth:`satisfied`, for each row."""
+        """For each row of servers, return whether they are all on different racks."""
         return all_differ(view.rack[rows])

@@ -46,15 +46,15 @@ class Plan:
         return order
 
     def above_bytes(self, server: int, level: float) -> float:
-        """Bytes by which a server is above ``level``; negative when it is below."""
+        """Return how many bytes a server holds above the disk utilization ``level``; negative if it is below."""
         return float(self.view.used_bytes[server] - level * self.view.capacity_bytes[server])
 
     def can_donate(self, server: int) -> bool:
-        """Whether the server could move another chunk in this interval."""
+        """Whether the server has enough transfer budget left in this interval to move another chunk."""
         return bool(self._left_bytes[server] >= max(1, self._smallest_bytes))
 
     def chunks(self, server: int) -> list[int]:
-        """Movable chunks of a server, in an order drawn for this plan."""
+        """Return a server's movable chunks, in a random order that is fixed for this plan."""
         found = self._chunks.get(server)
         if found is None:
             there = self._situation.chunks_on(server)

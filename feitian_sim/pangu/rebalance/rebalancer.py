@@ -1,8 +1,8 @@
 """The interface of rebalancers, which choose replicas to move from fuller servers to emptier ones.
 
 A rebalancer gets a :class:`Situation` and returns moves; it has no clock and never waits. The master calls it at every
-``interval``, starts its moves as slots become free, and discards the moves that have not started by the next call. Moves
-have their own slots and bandwidth limit. A server that is repairing takes part in no move, so that repair goes first.
+``interval``, starts its moves as concurrency limits allow, and discards those not started by the next call. Moves have
+their own concurrency and bandwidth limits. A server that is repairing takes part in no move, so that repair goes first.
 """
 
 from __future__ import annotations
@@ -113,7 +113,7 @@ class Rebalancer(StrictModel):
 
     @abstractmethod
     def plan(self, situation: Situation) -> list[Move]:
-        """The moves to start, the most useful first. The same situation and draws give the same moves."""
+        """Return the moves to start, most useful first; deterministic for a given input and random stream."""
 
     def placement(self, policy: PlacementPolicy) -> PlacementPolicy:
         """Return the placement policy for new and repaired replicas; by default ``policy`` unchanged."""
@@ -127,8 +127,8 @@ class Rebalancer(StrictModel):
     def budget_bytes(self, situation: Situation) -> int:
         """Return the maximum bytes of moves that one server can start within an interval.
 
-        These are the bytes that its bandwidth carries in an interval, plus one move per slot that continues into later
-        intervals. The budget only bounds the size of a plan; the slots and their rate enforce the bandwidth.
+        This is its bandwidth times the interval, plus one chunk per concurrent move, which may finish in a later
+        interval. The budget only bounds the size of a plan; the concurrency and rate limits enforce the bandwidth.
         """
         largest_bytes = int(situation.lengths.max(initial=0))
         return self.bandwidth * self.interval // (8 * SECOND) + self.per_server * largest_bytes

@@ -48,7 +48,7 @@ class ThresholdRebalance(Rebalancer):
 
 
 def _exchange(plan: Plan, source: int, target: int, mean: float) -> None:
-    """Move chunks until one of the two is at the mean."""
+    """Plan moves from ``source`` to ``target`` until one of them reaches the mean disk utilization."""
     while True:
         max_bytes = min(plan.above_bytes(source, mean), -plan.above_bytes(target, mean))
         move = plan.find(source, target, max_bytes) if max_bytes > 0 else None

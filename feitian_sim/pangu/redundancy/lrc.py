@@ -44,7 +44,7 @@ class LocalReconstruction(Redundancy):
 
     @property
     def width(self) -> int:
-        """The number of pieces in a stripe: data chunks plus parities."""
+        """The number of fragments in a stripe: data chunks plus parity chunks."""
         return self.k + self.local_count + self.global_count
 
     @property
@@ -54,12 +54,12 @@ class LocalReconstruction(Redundancy):
 
     @property
     def group_size(self) -> int:
-        """The number of data chunks in a local group."""
+        """The number of data chunks covered by one local parity."""
         return self.k // self.local_count
 
     @cached_property
     def local_groups(self) -> tuple[int, ...]:
-        """The mask of each local group: its chunks and its parity."""
+        """A fragment bit mask for each local parity group: its data chunks and its parity chunk."""
         size = self.group_size
         return tuple(
             mask_of((*range(group * size, (group + 1) * size), self.k + group)) for group in range(self.local_count)
@@ -67,11 +67,11 @@ class LocalReconstruction(Redundancy):
 
     @cached_property
     def _group_of(self) -> tuple[int, ...]:
-        """For each piece the mask of its local group; 0 for a global parity."""
+        """For each fragment, the bit mask of its local parity group; 0 for a global parity."""
         return tuple(sum(group for group in self.local_groups if group >> piece & 1) for piece in range(self.width))
 
     def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
-        """Return, for each mask of missing pieces, how many more losses are always survivable; -1 if data is lost."""
+        """For each mask of missing fragments, return how many more losses are always safe; -1 if data is lost."""
         wide = missing.astype(np.int64)
         # Global parities that are present and not needed yet.
         spare = self.global_count - counted(wide)
@@ -86,7 +86,7 @@ class LocalReconstruction(Redundancy):
         return np.where(spare < 0, -1, spare + ~exposed).astype(np.int8)
 
     def margin(self, missing: int) -> int:
-        """As :meth:`margins`, for one group."""
+        """Return how many more fragment losses one stripe can always survive; -1 if data is already lost."""
         if missing not in self._margins:
             self._margins[missing] = super().margin(missing)
         return self._margins[missing]
@@ -96,13 +96,14 @@ class LocalReconstruction(Redundancy):
         return {}
 
     def fatal_sets(self, losses: int) -> int:
-        """Return the number of combinations of ``losses`` missing pieces that lose data."""
+        """Return the number of combinations of ``losses`` missing fragments that lose data."""
         return self._fatal_sets(losses, self.local_count)
 
     def losing_sets(self, losses: int) -> int:
-        """Return the number of combinations of ``losses`` missing pieces that lose one given data chunk.
+        """Return the number of combinations of ``losses`` missing fragments that lose one given data chunk.
 
-        Such a combination is fatal, and includes the chunk and at least one more piece of its local group.
+        Such a combination is undecodable, and includes the chunk and at least one more fragment of its local parity
+        group.
         """
         return sum(
             comb(self.group_size, more) * self._fatal_sets(losses - 1 - more, self.local_count - 1, used=more)
@@ -110,14 +111,14 @@ class LocalReconstruction(Redundancy):
         )
 
     def covered(self, parity: int) -> range:
-        """The pieces of data from which a parity is computed."""
+        """Return the indexes of the data fragments from which parity fragment ``parity`` is computed."""
         group = parity - self.k
         return (
             range(group * self.group_size, (group + 1) * self.group_size) if group < self.local_count else range(self.k)
         )
 
     def _fatal_sets(self, losses: int, groups: int, used: int = 0) -> int:
-        """Count the fatal combinations of ``losses`` pieces from the global parities and ``groups`` local groups.
+        """Count the undecodable sets of ``losses`` fragments among the global parities and ``groups`` local groups.
 
         Other losses are assumed to need ``used`` global parities already.
         """
@@ -133,10 +134,10 @@ class LocalReconstruction(Redundancy):
         return sum(sets.get((losses, touched), 0) for touched in range(losses + used - self.global_count))
 
     def reads(self, piece: int, missing: int, order: Sequence[int] | None = None) -> tuple[int, ...] | None:
-        """Return the pieces to read to rebuild ``piece``, or None if it cannot be rebuilt.
+        """Return the fragments to read to rebuild fragment ``piece``, or None if it cannot be rebuilt.
 
-        These are the rest of its local group if that is intact; otherwise k pieces: the surviving data chunks, plus
-        parities in place of the missing ones.
+        These are the rest of its local parity group if that is intact; otherwise k fragments: the surviving data chunks,
+        plus parities in place of the missing ones.
         """
         missing |= 1 << piece
         group = self._group_of[piece]
@@ -150,7 +151,7 @@ class LocalReconstruction(Redundancy):
         return tuple(sorted(chosen)) if len(chosen) == self.k else None
 
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:
-        """Return the number of pieces that :meth:`reads` selects for each piece and mask; 0 if unrecoverable."""
+        """Return how many fragments must be read to rebuild each fragment in ``pieces``; 0 if unrecoverable."""
         own = 1 << pieces.astype(np.int64)
         gone = missing.astype(np.int64) | own
         is_local = np.array(self._group_of, dtype=np.int64)[pieces] & gone == own

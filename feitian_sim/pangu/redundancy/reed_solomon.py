@@ -1,4 +1,4 @@
-"""Maximum distance separable (MDS) schemes, where any k pieces can rebuild all the others.
+"""Maximum distance separable (MDS) schemes, where any k fragments can rebuild all the others.
 
 These are Reed-Solomon codes and replication.
 """
@@ -20,7 +20,7 @@ _MAX_REPLICAS = 8
 
 @dataclass(frozen=True)
 class _AnyPieces(Redundancy):
-    """MDS scheme: only the number of missing pieces matters."""
+    """Base class of MDS schemes, where only the number of missing replicas or fragments matters."""
 
     def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
         left: npt.NDArray[np.int8] = np.maximum(self.width - self.data_count - counted(missing), -1)
@@ -46,7 +46,7 @@ class _AnyPieces(Redundancy):
 
 @dataclass(frozen=True)
 class Replication(_AnyPieces):
-    """Replication: each piece is a whole copy of one chunk. Raises ValueError."""
+    """Replication: stores ``copies`` whole copies of each chunk. Raises ValueError for an invalid count."""
 
     copies: int
 
@@ -56,17 +56,17 @@ class Replication(_AnyPieces):
 
     @property
     def name(self) -> str:
-        """The scheme's name in a scenario, such as ``rs-6-3``."""
+        """The scheme's name in a scenario, such as ``replicas-3``."""
         return f"replicas-{self.copies}"
 
     @property
     def width(self) -> int:
-        """The number of remaining pieces in a group."""
+        """The number of replicas of a chunk."""
         return self.copies
 
     @property
     def data_count(self) -> int:
-        """The number of data chunks in a stripe."""
+        """Always 1: all replicas are copies of a single data chunk."""
         return 1
 
 
@@ -91,7 +91,7 @@ class ReedSolomon(_AnyPieces):
 
     @property
     def width(self) -> int:
-        """The number of remaining pieces in a group."""
+        """The number of fragments in a stripe: data chunks plus parity chunks."""
         return self.k + self.m
 
     @property
@@ -102,7 +102,7 @@ class ReedSolomon(_AnyPieces):
 
 @dataclass(frozen=True)
 class Punctured(_AnyPieces):
-    """The scheme of an already degraded group: ``pieces`` remain, and ``tolerated`` (maybe 0) may be lost."""
+    """Redundancy of already degraded data: ``pieces`` fragments remain, of which ``tolerated`` may be lost."""
 
     pieces: int
     tolerated: int
@@ -114,10 +114,10 @@ class Punctured(_AnyPieces):
 
     @property
     def width(self) -> int:
-        """The number of remaining pieces in a group."""
+        """The number of replicas or fragments that remain."""
         return self.pieces
 
     @property
     def data_count(self) -> int:
-        """The number of pieces that must survive."""
+        """The number of replicas or fragments that must survive for the data to be readable."""
         return self.pieces - self.tolerated

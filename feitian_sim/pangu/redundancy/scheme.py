@@ -1,4 +1,4 @@
-"""The contract of redundancy schemes."""
+"""The interface of redundancy schemes: replication and erasure codes."""
 
 from __future__ import annotations
 
@@ -17,18 +17,18 @@ Masks = npt.NDArray[np.integer]
 
 
 def mask_of(pieces: Iterable[int]) -> int:
-    """The bit mask of distinct pieces."""
+    """Return the bit mask with one bit set for each of these distinct replica or fragment indexes."""
     return sum(1 << piece for piece in pieces)
 
 
 def counted(masks: Masks) -> npt.NDArray[np.int8]:
-    """The number of pieces in each mask."""
+    """Return the number of replicas or fragments (set bits) in each mask."""
     return np.bitwise_count(masks).astype(np.int8)
 
 
 @dataclass(frozen=True)
 class Redundancy(ABC):
-    """Redundancy scheme. ``missing`` is always the bit mask of the missing pieces."""
+    """Base class of replication and erasure codes. ``missing`` is a bit mask of lost replicas or fragments."""
 
     def __post_init__(self) -> None:
         if self.width > MAX_PIECES:
@@ -42,12 +42,12 @@ class Redundancy(ABC):
     @property
     @abstractmethod
     def width(self) -> int:
-        """The number of pieces in a group: replicas, or data chunks plus parities."""
+        """The number of replicas of a chunk, or of data plus parity chunks in a stripe."""
 
     @property
     @abstractmethod
     def data_count(self) -> int:
-        """The number of data chunks in a group (k); 1 under replication."""
+        """The number of data chunks in a stripe (k); 1 under replication."""
 
     @property
     def is_code(self) -> bool:
@@ -56,48 +56,48 @@ class Redundancy(ABC):
 
     @property
     def data_share_ratio(self) -> float:
-        """The share of the stored bytes that are data, in full groups."""
+        """The fraction of stored bytes that are data rather than redundancy, assuming full stripes."""
         return self.data_count / self.width
 
     @property
     def fewest_fatal(self) -> int:
-        """The fewest missing pieces that can lose data (the minimum distance)."""
+        """The fewest missing replicas or fragments that can lose data (the code's minimum distance)."""
         return self.margin(0) + 1
 
     def groups_for(self, chunks: int) -> int:
-        """The number of groups needed for ``chunks`` chunks of data."""
+        """Return the number of stripes or replica sets needed to store ``chunks`` data chunks."""
         return -(-chunks // self.data_count)
 
     @abstractmethod
     def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
-        """Return, for each mask of missing pieces, how many more losses are always survivable; -1 if data is lost."""
+        """For each mask of missing fragments, return how many more losses are always safe; -1 if data is lost."""
 
     def margin(self, missing: int) -> int:
-        """As :meth:`margins`, for one group."""
+        """Return how many more losses one stripe or replica set can always survive; -1 if data is already lost."""
         return int(self.margins(np.array([missing], dtype=np.int64))[0])
 
     def fatal(self, missing: Masks) -> npt.NDArray[np.bool_]:
-        """For each mask whether some data cannot be rebuilt."""
+        """For each mask of missing replicas or fragments, return whether some data cannot be rebuilt."""
         return self.margins(missing) < 0
 
     def is_fatal(self, missing: int) -> bool:
-        """As :meth:`fatal`, for one group."""
+        """Return whether losing the replicas or fragments in the bit mask ``missing`` loses data."""
         return self.margin(missing) < 0
 
     @abstractmethod
     def fatal_sets(self, losses: int) -> int:
-        """Return the number of combinations of ``losses`` missing pieces that lose data."""
+        """Return the number of combinations of ``losses`` missing replicas or fragments that lose data."""
 
     @abstractmethod
     def losing_sets(self, losses: int) -> int:
-        """Return the number of combinations of ``losses`` missing pieces that lose one given data chunk."""
+        """Return the number of combinations of ``losses`` missing fragments that lose one given data chunk."""
 
     def mean_chunks_lost(self, losses: int) -> float:
-        """The mean number of data chunks lost with a fatal set of ``losses`` pieces."""
+        """Return the mean number of data chunks lost, given that ``losses`` missing fragments lose data."""
         return self.data_count * self.losing_sets(losses) / self.fatal_sets(losses)
 
     def lost_counts(self, missing: Masks) -> npt.NDArray[np.int8]:
-        """Return, for each mask, the number of data chunks that are missing and cannot be rebuilt."""
+        """For each mask of missing fragments, return the number of data chunks that cannot be rebuilt."""
         lost = np.zeros(missing.shape, dtype=np.int8)
         fatal = self.fatal(missing)
         masks = missing[fatal].astype(np.int64)
@@ -106,20 +106,20 @@ class Redundancy(ABC):
         return lost
 
     def covered(self, parity: int) -> range:
-        """The pieces of data from which a parity is computed."""
+        """Return the indexes of the data fragments from which parity fragment ``parity`` is computed."""
         return range(self.data_count)
 
     @abstractmethod
     def reads(self, piece: int, missing: int, order: Sequence[int] | None = None) -> tuple[int, ...] | None:
-        """Return the pieces to read to rebuild ``piece``, in ascending order; None if it cannot be rebuilt.
+        """Return the fragments to read to rebuild fragment ``piece``, ascending; None if it cannot be rebuilt.
 
-        Used for repairs and degraded reads. ``piece`` counts as missing. ``order`` lists all pieces, most preferred
+        Used for repairs and degraded reads. ``piece`` counts as missing. ``order`` lists all fragments, most preferred
         first; the default is by number.
         """
 
     @abstractmethod
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:
-        """Return the number of pieces that :meth:`reads` selects for each piece and mask; 0 if unrecoverable.
+        """Return how many fragments must be read to rebuild each fragment in ``pieces``; 0 if unrecoverable.
 
         ``pieces`` and ``missing`` have the same shape.
         """

@@ -123,7 +123,7 @@ def _pairs_alike(codes: Ints) -> int:
 
 
 def _drawn(layout: Layout, failures: int, stream: Stream, expected: float) -> BurstRisk:
-    """Estimate the risk of a burst with the Karp-Luby estimator.
+    """Estimate the risk of data loss from simultaneous server failures (a burst) with the Karp-Luby estimator.
 
     Each sampled burst contains a random copyset, and is weighted by the inverse of the number of copysets that it
     contains.
@@ -155,7 +155,7 @@ def estimated_risk(failures: int, first: float, expected: float, held: Callable[
 
 
 def _bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
-    """Sample one burst per copyset in ``sets``: its servers plus random others, ``failures`` in total.
+    """Sample one set of ``failures`` failed servers per copyset in ``sets``: its servers plus random others.
 
     Returns int64[sets, failures], with each row in ascending order.
     """
@@ -166,7 +166,7 @@ def _bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
 
 
 def _held(layout: Layout, bursts: Ints) -> Ints:
-    """Return the number of copysets that each burst destroys."""
+    """Return the number of copysets destroyed by each set of simultaneously failed servers in ``bursts``."""
     subsets = math.comb(bursts.shape[1], layout.replicas)
     # Looking up a subset costs about as much as scanning sixteen sets, and 64 bursts share one scan.
     if 64 * subsets * 16 < len(layout.codes):
@@ -186,9 +186,9 @@ def _subsets(members: int, size: int) -> Ints:
 
 
 def _passed(layout: Layout, bursts: Ints) -> Ints:
-    """Return the number of copysets that each of up to 64 bursts destroys, like :func:`_found`.
+    """Return the number of copysets destroyed by each of up to 64 sets of failed servers, like :func:`_found`.
 
-    Each burst is one bit in a per-server mask; it destroys a copyset if all the copyset's servers have that bit.
+    Each set is one bit in a per-server mask; it destroys a copyset if all the copyset's servers have that bit.
     """
     bits = np.zeros(layout.view.count, dtype=np.uint64)
     for number, burst in enumerate(bursts):

@@ -2,8 +2,8 @@
 
 The imbalance of a small dataset is mostly sampling noise, which shrinks as the disks fill, so it must not be scaled up.
 Placing every chunk of a full cluster takes minutes. Instead, the policy fills the empty cluster with a few thousand
-large pieces per server. That shows its systematic imbalance (mixed disks, uneven racks, placement groups), which stays
-at any fill. The noise of this trial is that of balls in bins, and is scaled to the real number of pieces per server.
+oversized chunks per server. That shows its systematic imbalance (mixed disks, uneven racks, placement groups), which
+stays at any fill. The noise of this trial is that of balls in bins, and is scaled to the real chunk count per server.
 
 The result does not depend on the size of the dataset. Rebalancers and reserved space are not considered.
 """
@@ -62,7 +62,7 @@ def full_capacity(
 ) -> Capacity:
     """Estimate how full ``policy`` can fill the servers of ``view``, from empty, before one server is full.
 
-    The policy must be prepared, and is not modified. ``width``: replicas of a chunk, or pieces of a stripe. ``lengths``:
+    The policy must be prepared, and is not modified. ``width``: replicas per chunk, or fragments per stripe. ``lengths``:
     bytes of the dataset's chunks; only their distribution matters. Raises ScenarioError for an invalid answer of the
     policy.
     """
@@ -124,8 +124,8 @@ def _alike(view: ClusterView, servers: Ints) -> list[Ints]:
 def _peak(relative: Floats, pieces: float, noise_scale: float, *, is_whole_cluster: bool) -> tuple[float, float]:
     """Extrapolate the highest relative fill among similar servers to full disks; also return its uncertainty.
 
-    ``pieces`` is the number of pieces per server in the trial. ``noise_scale`` is the variance of the sampling noise with
-    full disks divided by that in the trial.
+    ``pieces`` is the number of chunks per server in the trial placement. ``noise_scale`` is the variance of the sampling
+    noise with full disks divided by that in the trial.
     """
     mean, degrees = float(relative.mean()), len(relative) - 1
     noise = mean * mean / pieces

@@ -34,7 +34,7 @@ class Layout:
 
     @property
     def replicas(self) -> int:
-        """Copies of each chunk, or pieces of each stripe."""
+        """The number of replicas per chunk, or of fragments per erasure-coded stripe."""
         return int(self.rows.shape[1])
 
     @property

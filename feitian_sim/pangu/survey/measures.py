@@ -113,7 +113,7 @@ def domain_risk(layout: Layout, domain: npt.NDArray[np.int32], lost: int) -> Dom
 
 
 def apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
-    """Share of the chunks whose copies all lie in different domains; 1 where there is no chunk."""
+    """Return the fraction of chunks whose copies are all in different failure domains; 1 if there are none."""
     if not layout.chunks:
         return 1.0
     where = np.sort(domain[layout.rows], axis=1)
@@ -164,7 +164,7 @@ _HOURS_PER_YEAR = 8766
 
 
 def usable_tb(cluster: ClusterConfig, usable_ratio: float) -> float:
-    """The terabytes of user data that the cluster can hold. Machines that an operation adds later count."""
+    """Return the terabytes of user data that the cluster can hold, including machines to be added later."""
     return cluster.capacity_bytes / _TB * usable_ratio
 
 

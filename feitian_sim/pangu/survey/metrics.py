@@ -1,4 +1,4 @@
-"""Metrics of a data layout, from the facts of its survey: counted, not simulated."""
+"""Metrics of the dataset's placement, computed from the replica locations without simulation."""
 
 from __future__ import annotations
 

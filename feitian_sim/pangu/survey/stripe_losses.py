@@ -1,8 +1,8 @@
-"""Data loss of an erasure-coded layout from simultaneous server failures and from failed domains.
+"""Data loss of an erasure-coded layout from simultaneous server failures and from lost failure domains.
 
-A stripe loses data when the failed servers hold a fatal set of its pieces. If F of N servers fail at once (a burst), this
-probability is the same for every stripe: the sum over j of the hypergeometric probability of losing j pieces, times the
-fraction of j-piece sets that are fatal.
+A stripe loses data when too few fragments survive to decode it. If F of N servers fail at once (a burst), this
+probability is the same for every stripe: the sum over j of the hypergeometric probability of losing j fragments, times
+the fraction of j-fragment losses that cannot be decoded.
 
 P(any loss) is estimated as in :mod:`.bursts` (Karp and Luby, FOCS 1983), with stripes in the place of copysets. The last
 stripe of a dataset counts as full.
@@ -69,7 +69,7 @@ def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
 
 
 def _burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int, stream: Stream) -> Ints:
-    """Sample ``failures`` failed servers: ``hits`` that are fatal for the stripe ``row``, the rest outside it."""
+    """Sample ``failures`` failed servers: ``hits`` that together destroy stripe ``row``, the rest outside it."""
     pieces = stream.permutation(code.width)[:hits]
     while not code.is_fatal(mask_of(pieces.tolist())):
         pieces = stream.permutation(code.width)[:hits]
@@ -78,7 +78,7 @@ def _burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int
 
 
 def _fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: list[Ints]) -> Ints:
-    """Return the number of stripes that each of up to 64 bursts destroys, using one bit per burst."""
+    """Return the number of stripes destroyed by each of up to 64 sets of failed servers (``bursts``)."""
     bits = np.zeros(layout.view.count, dtype=np.uint64)
     for number, burst in enumerate(bursts):
         bits[burst] |= np.uint64(1 << number)

@@ -73,7 +73,7 @@ class Survey:
     moved_tb_usd: float
 
     def burst_of(self, failures: int) -> BurstRisk | None:
-        """The risk of a burst of ``failures`` servers; None if that size was not surveyed."""
+        """Return the data-loss risk when ``failures`` servers fail at once; None if that was not computed."""
         return next((risk for risk in self.bursts if risk.failures == failures), None)
 
     def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
@@ -164,7 +164,7 @@ def _rack_risk(layout: Layout, lost: int) -> DomainRisk:
 def made_layout(
     sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig
 ) -> tuple[Layout, Dataset]:
-    """The initial layout of a run of this simulation, without running it. Raises ScenarioError."""
+    """Compute the replica placement that this simulation would start with. Raises ScenarioError."""
     dataset, rows = laid_out(sim, view, policy, config)
     if rows is None:
         rows = np.zeros((0, config.scheme.width), dtype=np.int32)

@@ -30,7 +30,7 @@ _SLOWEST_RATIO = 0.1
 
 
 def rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
-    """Return the indices of each kind's facts from ``from_s`` to ``to_s`` inclusive, omitting empty kinds."""
+    """Return the row indices of the facts from ``from_s`` to ``to_s`` inclusive, for each fact kind found."""
     found = {
         kind: np.flatnonzero((columns["time_s"] >= from_s) & (columns["time_s"] <= to_s))
         for kind, columns in run.facts.items()
@@ -39,7 +39,7 @@ def rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
 
 
 def thinned(run: StoredRun, rows: Mapping[str, Ints], maximum: int) -> dict[str, Ints]:
-    """Downsample to at most ``maximum`` rows. Kinds get equal shares; a rare kind's unused share goes to the others."""
+    """Downsample to ``maximum`` rows, split equally among fact kinds; unused shares go to the other kinds."""
     kept = {}
     for place, kind in enumerate(sorted(rows, key=lambda kind: len(rows[kind]))):
         kept[kind] = _chosen(run.facts[kind], rows[kind], max(1, maximum // (len(rows) - place)))

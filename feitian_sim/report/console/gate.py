@@ -1,4 +1,4 @@
-"""Builds Dayu's page for a rollout: the steps, the gate's findings and the operator's possible answers."""
+"""Builds Dayu's rollout page: the steps, the health check results and the operator's choices."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
 
 
 def _to_come(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Batch]:
-    """The batches of a plan that have not been issued yet. A role's batches are issued in plan order."""
+    """Return the planned rollout batches not issued yet. Each role's batches are issued in plan order."""
     ordered = Counter(batch.role for batch in started if not batch.is_back)
     found = []
     for batch in plan:

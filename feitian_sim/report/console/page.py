@@ -34,7 +34,7 @@ _SCRIPTS = ("words", "columns", "facts", "address", "racks", "timebar", "plots",
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """A written page, with the notices for its reader."""
+    """The path of a generated console page, and the notices to show to the user."""
 
     path: Path
     notices: tuple[str, ...]

@@ -1,8 +1,8 @@
-"""Flask server of Dayu's page: it shows a step-by-step rollout and takes the operator's answers.
+"""Flask server for Dayu's page, which shows a step-by-step rollout and accepts the operator's decisions.
 
-It listens on loopback only. The page itself holds no data of the run. Every other request needs the token, as a header,
-which the pages of other sites cannot send. The rollout folder is the only state, so the page and the command line can be
-used in turn.
+It listens on loopback only. The page itself contains no run data. Every other request needs the token in a header, which
+pages of other sites cannot send. All state is in the rollout folder, so the operator can switch between the page and the
+command line.
 """
 
 from __future__ import annotations

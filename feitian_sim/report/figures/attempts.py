@@ -1,4 +1,4 @@
-"""Figure ``attempts``: the attempts of a compromised machine, by the reason for their rejection."""
+"""Figure ``attempts``: the attack attempts of a compromised machine, by rejection reason."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _THROUGH = "LET THROUGH"
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """For each kind of attempt, the number of rejections for each reason."""
+    """Draw a bar for each kind of attack attempt, split by rejection reason."""
     found: dict[str, dict[str, int]] = {}
     for run in data.runs:
         columns = run.columns(_ATTEMPT)

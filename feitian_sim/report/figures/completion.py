@@ -1,4 +1,4 @@
-"""Figure ``completion``: distributions of job completion times and of slowdowns against the critical path."""
+"""Figure ``completion``: distributions of job completion time and slowdown (time / critical path)."""
 
 from __future__ import annotations
 
@@ -99,7 +99,7 @@ def completions(run: Tables) -> tuple[Floats, Floats]:
 
 
 def ideal_s(run: Tables) -> dict[str, float]:
-    """Duration of each job if nothing had waited: the length of its critical path."""
+    """Return each job's ideal duration without any waiting: the length of its critical path."""
     columns = run.columns("fuxi.job_ended")
     if not columns:
         return {}

@@ -29,7 +29,7 @@ _ALL = "all faults"
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """A metric with its interval over runs; ``is_bound``: the value is only a lower bound (censored)."""
+    """A metric with its interval over runs. ``is_bound`` means that the value is only a lower bound."""
 
     value: float
     low: float

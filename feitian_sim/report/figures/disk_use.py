@@ -24,7 +24,7 @@ _OF_KINDS = (BLUE, GREEN, PURPLE, ORANGE, SKY, BLACK)
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Used share of each machine's disks at the start and at the end of run 0, machines in order of racks."""
+    """Draw each machine's disk utilisation at the start and end of run 0, with machines ordered by rack."""
     columns = data.runs[0].columns("hardware.disk_use") if data.runs else {}
     if not columns:
         return Omitted("disk use was not sampled: there is no hardware.disk_use")
@@ -75,7 +75,7 @@ def _points(builder: FigureBuilder, names: list[str], shares: list[Floats], both
 
 
 def _shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> Floats:
-    """Disk use of each machine at a time, as a share; NaN where it had no working disk in service."""
+    """Return each machine's disk utilisation at ``time_s``; NaN if it had no working disk in service."""
     place = {name: index for index, name in enumerate(names)}
     used, capacity = np.zeros(len(names)), np.zeros(len(names))
     now = columns["time_s"] == time_s

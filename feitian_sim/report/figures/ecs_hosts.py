@@ -1,4 +1,4 @@
-"""Figure ``instances``: use of ECS hosts, capacity sold, and instances that are down or rejected, over time."""
+"""Figure ``instances``: ECS host use, capacity sold, VM outages and rejected VM requests over time."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ _SHARES = MappingProxyType(
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw host and instance counts, vCPU and memory shares, and any outages and rejected requests."""
+    """Draw host and VM counts, sold and stranded vCPUs and memory, and any outages and rejected requests."""
     if not any(run.count(_SAMPLED) for run in data.runs):
         return Omitted("there were no hosts of instances: there is no ecs.sampled")
     windows = window_edges(data)
@@ -95,7 +95,7 @@ def _each(data: RunData, windows: Floats, count: Callable[[Tables, Floats], Floa
 
 
 def _down(run: Tables, windows: Floats) -> Floats:
-    """The peak number of instances that were down at the same time, in each window."""
+    """Return the peak number of VMs that were down at the same time, in each time window."""
     started_s, back_s = outages(run)
     back_s = back_s[np.isfinite(back_s)]
     steps = np.concatenate([np.ones(len(started_s)), -np.ones(len(back_s))])

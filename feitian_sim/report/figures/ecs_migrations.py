@@ -22,7 +22,7 @@ _PAUSED, _WHOLE = SeriesStyle(VERMILLION, SOLID), SeriesStyle(BLUE, DASHED)
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """The rounds of a few migrations of run 0, and the distributions of downtimes and durations in all runs."""
+    """Draw the pre-copy rounds of a few migrations in run 0, and downtime and duration CDFs for all runs."""
     moved = [rows(run.columns(_MIGRATED), error="") for run in data.runs]
     moved = [migrations for migrations in moved if len(migrations.get("time_s", ()))]
     if not moved:
@@ -61,7 +61,7 @@ def _rounds(builder: FigureBuilder, run: Tables, moved: dict[str, Column]) -> No
 
 
 def _left(run: Tables, moved: dict[str, Column]) -> Series:
-    """Return the memory left to copy over time for one migration, through the pause until it reaches 0."""
+    """Return the memory left to copy over time for one migration, including the final pause of the VM."""
     found = rows(run.columns(_ROUND), instance=moved["instance"])
     since_s = found["start_s"]
     chosen = (since_s >= moved["start_s"]) & (since_s <= moved["time_s"])

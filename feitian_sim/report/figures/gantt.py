@@ -1,4 +1,4 @@
-"""Figure ``job-gantt``: Gantt chart of one job: its instances by machine, with retries, backups and kills."""
+"""Figure ``job-gantt``: one job's task instances by machine, with retries, backup attempts and kills."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ KILLED = ("raced", "revoked", "taken back", "machine lost", "stopped")
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw run 0's job with the most failed and backup attempts, one row per concurrent worker of a machine."""
+    """Draw a Gantt chart of the job in run 0 that has the most failed and backup attempts."""
     run = data.runs[0]
     job = most_eventful_job(run)
     if job is None:
@@ -49,7 +49,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def some_machines(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, Column], int]:
-    """Keep the attempts of every n-th machine, about ``maximum`` in total. Return them and n (1 keeps all)."""
+    """Downsample to about ``maximum`` task attempts by keeping every n-th machine. Return them and n."""
     step = max(1, -(-len(attempts["machine"]) // maximum))
     if step == 1:
         return attempts, 1
@@ -60,9 +60,9 @@ def some_machines(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, 
 
 
 def lanes(machines: list[str], started_s: Floats, ended_s: Floats) -> tuple[Floats, list[tuple[str, int, int]]]:
-    """The row of each attempt, and for each machine its first row and number of rows.
+    """Return the chart row of each task attempt, and each machine's first row and row count.
 
-    Attempts that run on a machine at the same time get different rows, as few as possible.
+    Attempts that overlap in time on a machine get different rows, using as few rows as possible.
     """
     order = sorted(
         range(len(machines)), key=lambda index: (natural(machines[index]), started_s[index], ended_s[index], index)
@@ -134,7 +134,7 @@ def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
 
 
 def _tries(attempts: dict[str, Column]) -> Floats:
-    """For each attempt, the number of earlier attempts of the same instance, without backups."""
+    """For each attempt, count the earlier attempts of the same task instance, excluding backup attempts."""
     tasks, instances = attempts["task"].tolist(), attempts["instance"].tolist()
     keys = [f"{task}\x1f{instance}" for task, instance in zip(tasks, instances, strict=True)]
     backup = attempts["backup"].astype(bool)

@@ -1,4 +1,4 @@
-"""Figure ``job-queue``: the numbers of jobs and instances that wait and that run, over time."""
+"""Figure ``job-queue``: the numbers of waiting and running jobs and task instances over time."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _STYLES = {"running": SeriesStyle(BLUE, SOLID), "waiting": SeriesStyle(VERMILLIO
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw the numbers of running and waiting jobs, and below them the same for instances."""
+    """Draw the numbers of running and waiting jobs, and below them the same for task instances."""
     if not any(run.count(_QUEUE) for run in data.runs):
         return Omitted("jobs were not counted: there is no fuxi.queue")
     if not any(run.column(_QUEUE, f"jobs_{state}").any() for run in data.runs for state in _STYLES):

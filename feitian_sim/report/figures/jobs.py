@@ -57,12 +57,12 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
 
 
 def attempts_of(run: Tables, job: str) -> dict[str, Column]:
-    """Return all ended attempts of the job's instances."""
+    """Return all ended attempts of the job's task instances."""
     return _of_job(run, ATTEMPTS, job)
 
 
 def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
-    """Every attempt of the job's instances; ``is_open`` marks those that had not ended at the end of the run."""
+    """Return all task attempts of the job; ``is_open`` marks those still running when the run ended."""
     ended, still = _of_job(run, ATTEMPTS, job), _of_job(run, OPEN, job)
     count = len(still["time_s"]) if still else 0
     if still:

@@ -133,7 +133,7 @@ def _windows(data: RunData) -> Floats:
 
 
 def percentile_windows(data: RunData, busiest: int) -> Floats:
-    """Return window edges wide enough for percentiles, given the count ``busiest`` of the commonest operation."""
+    """Return time window edges wide enough for percentiles, given a total of ``busiest`` operations."""
     count = min(max(busiest // 150, _FEWEST_WINDOWS), _MAX_WINDOWS)
     return edges(data.duration_s, round_window_s(data.duration_s, count))
 

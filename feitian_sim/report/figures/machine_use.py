@@ -1,4 +1,4 @@
-"""Figure ``machine-use``: utilisation of cores, memory, GPUs, disks and NIC, by kind of machine."""
+"""Figure ``machine-use``: utilisation of CPU cores, memory, GPUs, disks and NIC, by kind of machine."""
 
 from __future__ import annotations
 

@@ -73,7 +73,7 @@ def _queries_panel(builder: FigureBuilder, data: RunData) -> None:
 
 
 def _summed(run: Tables, column: str, at_s: Floats) -> Floats:
-    """The sum over all projects at each sample."""
+    """Return ``column`` summed over all ODPS projects, at each time in ``at_s``."""
     found = run.columns(_PROJECTS)
     if not found:
         return np.zeros(len(at_s))

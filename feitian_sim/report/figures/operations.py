@@ -72,7 +72,7 @@ def slowest(columns: Mapping[str, Column], windows: Floats) -> Floats:
 
 
 def step_series(windows: Floats, runs: list[Floats]) -> Series:
-    """Values per window as a step curve: the last value is held to the right edge."""
+    """Convert per-window values to a step curve that extends to the end of the last window."""
     return over_runs(windows, [np.append(values, values[-1]) for values in runs])
 
 

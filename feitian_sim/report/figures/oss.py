@@ -1,4 +1,4 @@
-"""Figure ``objects``: operations on objects of OSS, their latency, and the space that they take, over time."""
+"""Figure ``objects``: OSS operation rates, latency and stored bytes over time."""
 
 from __future__ import annotations
 

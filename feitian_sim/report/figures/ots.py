@@ -1,4 +1,4 @@
-"""Figure ``tables``: operations on tables of OTS, their latency, and the partitions, over time."""
+"""Figure ``tables``: OTS operation rates, latency and partition counts over time."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Figure ``quota``: the share of each quota group over time, with its guarantee."""
+"""Figure ``quota``: each quota group's actual and guaranteed resource share over time."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _SHOWN = 6
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """The dominant share of each group; thin lines of the same colour show its guarantee."""
+    """Draw each quota group's dominant resource share, and its guaranteed share as a thin line."""
     groups = _groups(data)
     if len(groups) < 2:
         return Omitted("there were fewer than two quota groups: there is no fuxi.quota of a second one")

@@ -47,7 +47,7 @@ def redundancy_panel(builder: FigureBuilder, data: RunData) -> Panel:
 
 
 def levels(data: RunData) -> tuple[int, ...]:
-    """The numbers of missing replicas that occurred for any chunk, ascending."""
+    """Return the distinct per-chunk counts of missing replicas seen in any sample, in ascending order."""
     seen = set()
     for run in data.runs:
         columns = run.columns("pangu.redundancy")

@@ -24,7 +24,7 @@ _RUNNING = SeriesStyle(PURPLE, SOLID)
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Bytes cloned per second; below, the replicas that are still to be restored and the running clones."""
+    """Draw the repair throughput, and below it the repair backlog and the number of running chunk copies."""
     if not repaired(data):
         return Omitted("nothing was repaired")
     builder = FigureBuilder([1.6, 1.1], width_in)
@@ -54,7 +54,7 @@ def repair_panel(builder: FigureBuilder, data: RunData) -> Panel:
 
 
 def backlog_panel(builder: FigureBuilder, data: RunData) -> Panel:
-    """The panel of replicas to restore, with the maximum in each window."""
+    """Draw the panel of the repair backlog: the peak number of replicas to restore in each window."""
     windows = window_edges(data)
     series = step_series(windows, [_backlog(run, windows) for run in data.runs])
     panel = builder.panel("backlog", time_scale(data), Scale(1.0, ""), "replicas" + builder.label_break + "to restore")
@@ -74,7 +74,7 @@ def caption(data: RunData) -> str:
 
 
 def _backlog(run: Tables, windows: Floats) -> Floats:
-    """The repair backlog: exact from finished repairs, and from samples for repairs that did not finish."""
+    """Return the peak repair backlog per window, from finished repairs and from repair queue samples."""
     columns = run.columns("pangu.repair")
     chunks = run.column("pangu.repair", "chunks").astype(np.float64)
     highest = np.zeros(len(windows) - 1)

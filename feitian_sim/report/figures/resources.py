@@ -38,7 +38,7 @@ _MAXIMUM = 3.0
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """One panel for each resource that the cell has."""
+    """Draw one panel for each Fuxi resource that the cluster has and that was requested."""
     names = resource_names(data)
     if not names:
         return Omitted("resources were not sampled: there is no fuxi.usage")
@@ -79,7 +79,7 @@ def _mark_cut(panel: Panel, label: str, series: Series, series_style: SeriesStyl
 
 
 def resource_names(data: RunData) -> tuple[str, ...]:
-    """The sampled resources that the cell has and that were requested, in the order of the samples."""
+    """Return the names of the resources that the cluster has and that were requested, in sample order."""
     found: dict[str, None] = {}
     for run in data.runs:
         columns = run.columns(_USAGE)

@@ -119,7 +119,7 @@ def _summed(steps: list[tuple[float, int]]) -> tuple[Floats, Floats]:
 def _versions_panel(builder: FigureBuilder, data: RunData, modules: Mapping[str, _Running]) -> None:
     """Draw each module's row as stacked shares of its processes by version, newest at the bottom.
 
-    The unfilled part of a row stands for processes that have no version installed yet.
+    The unfilled part of a row represents processes that have no version installed yet.
     """
     panel = builder.panel("versions", time_scale(data), _COUNT, "processes\nby version")
     versions = sorted({version for running in modules.values() for version in running if version}, key=version_numbers)

@@ -71,7 +71,7 @@ def _took(run: Tables) -> tuple[Floats, Floats]:
 
 
 def partitions_panel(builder: FigureBuilder, data: RunData) -> None:
-    """A panel with the partitions that are served, and how often they were split and moved."""
+    """Draw a panel with the number of served partitions and the cumulative numbers of splits and moves."""
     panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
     for name, (steps, series_style) in _PARTITIONS.items():
         series = _counted(data, steps)
@@ -96,7 +96,7 @@ def _levels(run: Tables, steps: dict[str, int]) -> tuple[Floats, Floats]:
 
 
 def _when(run: Tables, kind: str) -> Floats:
-    """Times of the facts of one kind; placing a partition that had no worker before does not count as a move."""
+    """Return the times of the facts of ``kind``. Moves exclude placing a partition that had no worker."""
     times_s: Floats = run.column(kind, "time_s")
     if kind == _MOVED:
         times_s = times_s[run.column(kind, "reason").astype(str) != "placed"]

@@ -1,4 +1,4 @@
-"""Figure ``traffic``: traffic by class of link: NICs, racks, the core and the disks."""
+"""Figure ``traffic``: traffic by link class: NICs, rack uplinks, the core network and disks."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _TRAFFIC = "hardware.traffic"
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Bytes per second summed over all links of a class."""
+    """Draw the traffic in bytes per second for each link class, summed over its links."""
     classes = _classes(data)
     if not classes:
         return Omitted("no traffic was sampled: there is no hardware.traffic")

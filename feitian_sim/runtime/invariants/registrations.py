@@ -1,4 +1,4 @@
-"""Liveness invariants of all servers: they serve, have a leader, are registered with it, and are found by their name."""
+"""Liveness invariants for all servers: leader election, worker registration and service discovery."""
 
 from __future__ import annotations
 
@@ -134,7 +134,7 @@ class NamesLeadToServers(EventualInvariant):
         self._missing_ns[fact.machine] = now_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Yield agents without a session, unlisted candidates and servers, and listed addresses that are stale."""
+        """Yield discovery problems: agents without a session, unlisted candidates or servers, stale addresses."""
         core = self.core
         for machine, time_ns in self._missing_ns.items():
             if time_ns == now_ns and machine in core.machines:
@@ -186,7 +186,7 @@ class NodesComeBack(EventualInvariant):
         self._away.pop(fact.machine, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Yield the healthy-core machines that Dayu counts as offline, except those needed for a quorum."""
+        """Yield the healthy machines that Dayu still counts as offline, except those needed for a quorum."""
         core = self.core
         self.evaluated += 1
         nodes = core.running("dayu.node")
@@ -195,6 +195,6 @@ class NodesComeBack(EventualInvariant):
                 yield Open((machine, steps), f"{machine} answers, and Dayu counts it as offline")
 
     def _is_needed(self, machine: str) -> bool:
-        """Whether a group would lose its majority in the core without this machine."""
+        """Whether an elected role would lose its majority of healthy machines without ``machine``."""
         groups = [(self.core.running(status.role), status) for status in self.core.roles.values() if status.is_elected]
         return any(machine in up and 2 * (len(up) - 1) <= len(status.installed.split()) for up, status in groups)

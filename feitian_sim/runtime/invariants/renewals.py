@@ -99,7 +99,7 @@ class CapabilitiesAreRenewed(EventualInvariant):
         self._due.append(fact)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Yield the capability renewals that are due on machines of the healthy core."""
+        """Yield the capability renewals that are due but not done, on machines in the checker's healthy set."""
         for due in self._due if now_ns == self._due_at_ns and self.core.running(_AUTHORITY) else ():
             if due.machine in self.core.machines and due.subject not in self._revoked:
                 text = f"{due.subject} on {due.machine} has not renewed what expires at {due.expires_ns / 1e9:.1f} s"
@@ -132,7 +132,7 @@ class KeyUpdatesArrive(EventualInvariant):
         self._known[fact.machine] = fact.version
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Yield the machines of the healthy core that have not received the latest key or revocation update."""
+        """Yield the healthy machines that have not received the latest key or revocation update."""
         for machine in self.core.running("zhongkui.agent") if self._made_ns and self.core.running(_AUTHORITY) else ():
             known = self._known.get(machine, 0)
             if known < len(self._made_ns):
@@ -201,5 +201,5 @@ class LeasesAreRenewed(Invariant):
             )
 
     def settled(self, now_ns: int) -> bool:
-        """Always true: only runs that continue to their end are evaluated."""
+        """Always return True: this invariant applies only to runs that continue to their end."""
         return True

@@ -8,7 +8,7 @@ from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 
 
 class UnpackConfig(StrictModel):
-    """The unpacking of a package that has arrived."""
+    """Settings for unpacking a downloaded package."""
 
     ratio: float = Field(
         default=3.15,
@@ -25,7 +25,7 @@ class UnpackConfig(StrictModel):
 
 
 class SpreadConfig(StrictModel):
-    """The distribution of a package to machines."""
+    """Settings for distributing a package to machines."""
 
     peers: bool = Field(
         default=True,
@@ -70,9 +70,9 @@ class SpreadConfig(StrictModel):
 
 
 class OneSourceSpreadConfig(SpreadConfig):
-    """The distribution of a package that only one machine has at first.
+    """Settings for distributing a package that only one machine has at first.
 
-    Pieces are sent one at a time. Parallel pieces would share the NICs, arrive later, and be forwarded later.
+    Package blocks are sent one at a time. Parallel blocks would share the NICs, arrive later, and be forwarded later.
     """
 
     piece: Size = Field(

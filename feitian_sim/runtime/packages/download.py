@@ -1,4 +1,4 @@
-"""The download of one package to a machine's disk: piecewise from peers, or entirely from the source."""
+"""Downloads one package to a machine's disk: block by block from peers, or entirely from the source."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ _TRACKERS = 2
 
 
 class DownloadSlots:
-    """Limits concurrent piece downloads on a machine, for one incarnation of its process.
+    """Limits the number of package blocks that one process downloads concurrently.
 
     Downloads share the machine's NIC and disk, so fetching all packages at once would delay every package. The package
-    that was requested first therefore has priority. If none of its pieces is available, other packages may go first.
+    that was requested first therefore has priority. If none of its blocks is available, other packages may go first.
     """
 
     def __init__(self, sim: Simulation, at_once: int) -> None:
@@ -58,7 +58,7 @@ class DownloadSlots:
 
 @dataclass(frozen=True, slots=True)
 class DownloadContext:
-    """The environment of a download: connections of one incarnation of a process, and the machine's package store."""
+    """The dependencies of a download: the running process's connections and the machine's package store."""
 
     datacenter: DataCenter
     endpoint: Endpoint
@@ -70,7 +70,7 @@ class DownloadContext:
 
 
 class Download:
-    """Fetches the missing pieces of a package. ``done(ok)`` is called when the download completes or fails."""
+    """Fetches the missing blocks of a package. ``done(ok)`` is called when the download completes or fails."""
 
     def __init__(
         self,
@@ -102,7 +102,7 @@ class Download:
         self._is_over = False
 
     def start(self) -> None:
-        """Fetch the missing pieces."""
+        """Start fetching the missing package blocks."""
         if self._has == self._all:
             self._end(True)
             return
@@ -114,7 +114,7 @@ class Download:
         return self._context.store.pieces_of(self._package) & self._all
 
     def _fetch_pieces(self) -> Steps:
-        """Fetch one piece after the other."""
+        """Fetch package blocks one after another, until none is left to fetch."""
         ended, failed, since_ns = -1, "", self._requested_ns
         while not self._is_over:
             yield self._context.slots.take(since_ns)
@@ -133,7 +133,7 @@ class Download:
                 since_ns = self._sim.now
 
     def _place(self, ended: int, failed: str) -> Steps:
-        """Return the next piece to fetch and its source, asking the tracker if there is one."""
+        """Return the next package block to fetch and its source, querying the tracker if there is one."""
         endpoint, settings = self._endpoint, self._settings
         message = SeekPiece(
             self._package, endpoint.machine.name, endpoint.incarnation, self._count, self._has, ended, failed
@@ -153,7 +153,7 @@ class Download:
         return PieceAt(_lowest(missing >> turn << turn or missing))
 
     def _fetch(self, place: PieceAt) -> Steps:
-        """Fetch a piece. Returns whether it is on the disk."""
+        """Fetch one package block, and return whether it arrived."""
         first_byte = place.piece * self._piece_bytes
         size_bytes = min(self._piece_bytes, self._size_bytes - first_byte)
         bit = 1 << place.piece
@@ -176,7 +176,7 @@ class Download:
         return came
 
     def _arrived(self, piece: int) -> None:
-        """Store a piece that has arrived, making it available to peers. End the download if it is complete."""
+        """Store a received package block, making it available to peers. End the download if it is complete."""
         self._context.store.put(self._package, piece)
         if self._has == self._all:
             took_ns = self._sim.now - self._requested_ns
@@ -186,7 +186,7 @@ class Download:
             self._end(True)
 
     def _end(self, ok: bool) -> None:
-        """End the download. After success, the fetch loops continue until the tracker knows of the last piece."""
+        """End the download. After success, the fetch loops still report the last block to the tracker."""
         if not self._is_over:
             self._is_over = not ok
             self._done(ok)

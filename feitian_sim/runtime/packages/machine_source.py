@@ -55,7 +55,7 @@ class PackageFiles:
 
 
 class MachineSource:
-    """A client of the source machine, used by one incarnation of a process on another machine.
+    """A client that downloads packages from the source machine, for one process on another machine.
 
     ``address`` is the address of the process that serves the :class:`PackageFiles`.
     """

@@ -7,11 +7,11 @@ from feitian_sim.kernel import record
 
 @record
 class SeekPiece:
-    """Machine to tracker: ask which piece to fetch next and from where. The ``PieceAt`` reply may be delayed.
+    """Machine to tracker: request the next package block to fetch. The ``PieceAt`` reply may be delayed.
 
-    ``have`` is a bitmask of the machine's pieces. ``ended`` is the piece that the machine was last assigned, or -1.
-    ``failed`` is the source that failed to deliver that piece. A new ``incarnation`` of the process ends the downloads of
-    the previous incarnation.
+    ``have`` is a bitmask of the machine's blocks. ``ended`` is the block that the machine was last assigned, or -1.
+    ``failed`` is the source that failed to deliver that block. A new ``incarnation`` means that the process has
+    restarted, which ends its earlier downloads.
     """
 
     package: str
@@ -30,7 +30,7 @@ class SeekPiece:
 
 @record
 class PieceAt:
-    """Tracker to machine: fetch ``piece`` from the machine ``source``, or from the origin if that is empty.
+    """Tracker to machine: fetch package block ``piece`` from machine ``source`` (empty: from the origin).
 
     A ``piece`` of -1 means that there is nothing to fetch.
     """
@@ -46,7 +46,7 @@ class PieceAt:
 
 @record
 class SendPiece:
-    """Machine to machine: request a piece for the caller's disk. Answered by ``PieceSent`` once written."""
+    """Machine to machine: request a package block for the caller's disk. Answered by ``PieceSent``."""
 
     package: str
     piece: int
@@ -61,7 +61,7 @@ class SendPiece:
 
 @record
 class PieceSent:
-    """Reply that confirms that the piece was written to the requested disk."""
+    """Reply that confirms that the package data was written to the requested disk."""
 
     @property
     def wire_bytes(self) -> int:

@@ -1,6 +1,6 @@
-"""Tracks the packages on a machine's disks: which pieces are stored, and whether they are unpacked.
+"""Tracks the packages on a machine's disks: which blocks are stored, and whether they are unpacked.
 
-Stored pieces survive machine crashes, so no piece needs to be fetched twice. They are lost when their disk is lost. The
+Stored blocks survive machine crashes, so no block needs to be fetched twice. They are lost when their disk is lost. The
 store is not notified of a disk loss, so each query checks the disk.
 """
 
@@ -36,7 +36,7 @@ class PackageStore:
         return place
 
     def pieces_of(self, package: str) -> int:
-        """Return a bitmask of the package's pieces that are stored on this machine."""
+        """Return a bitmask of the package's blocks that are stored on this machine."""
         self._find(package)
         return self._pieces.get(package, 0)
 
@@ -46,14 +46,14 @@ class PackageStore:
         return package in self._unpacked
 
     def put(self, package: str, piece: int) -> None:
-        """Record that a piece has been written to the package's disk."""
+        """Record that package block ``piece`` has been written to the package's disk."""
         self._pieces[package] = self._pieces.get(package, 0) | 1 << piece
         if self._sim.facts.wants(self._facts.stored):
             disk = self._places[package].disk.name
             self._sim.emit(self._facts.stored(self._machine.name, disk, package, piece))
 
     def unpacked(self, package: str, pieces: int) -> None:
-        """Record that a package of ``pieces`` pieces is complete and unpacked."""
+        """Record that a package, consisting of ``pieces`` blocks, is complete and unpacked."""
         self._unpacked[package] = None
         if self._sim.facts.wants(self._facts.unpacked):
             disk = self._places[package].disk.name

@@ -1,4 +1,4 @@
-"""A peer in package distribution: runs its machine's trackers and sends pieces to other machines.
+"""A peer in package distribution: runs its machine's trackers and sends package blocks to other machines.
 
 A hash of the package's name selects the machine that tracks it. So no lookup is needed, and trackers are spread over all
 machines. If that machine does not answer, the next machine becomes the tracker.
@@ -18,7 +18,7 @@ from feitian_sim.runtime.packages.transfer import send_to_disk
 
 
 class Peer:
-    """The peer of one incarnation of a process. ``store``: the packages on its machine's disks."""
+    """Runs trackers and serves package blocks until its process dies. ``store`` has the machine's packages."""
 
     def __init__(self, datacenter: DataCenter, endpoint: Endpoint, store: PackageStore, settings: CacheSettings) -> None:
         self._datacenter = datacenter
@@ -33,7 +33,7 @@ class Peer:
         endpoint.serve(SendPiece, self._send, settings.need)
 
     def tracker_of(self, package: str, turn: int) -> str:
-        """The address of a package's tracker; ``turn``: how many trackers have not answered."""
+        """Return the address of a package's tracker, skipping the first ``turn`` unresponsive candidates."""
         machines = self._datacenter.machines
         return self._settings.address_of(machines[(google_crc32c.value(package.encode()) + turn) % len(machines)].name)
 
@@ -73,7 +73,7 @@ class Peer:
     # As a source
 
     def _send(self, call: IncomingCall) -> None:
-        """Send a piece from memory, without reading a disk: this machine has received or sent it recently."""
+        """Send a package block from memory, without a disk read, since it was received or sent recently."""
         wanted: SendPiece = call.message
         if not self._has(wanted):
             call.fail(f"piece {wanted.piece} of {wanted.package} is not here")

@@ -30,8 +30,8 @@ class PackageFacts:
 class CacheSettings:
     """Settings of the package caches of a subsystem. Each cache belongs to one process of its machine.
 
-    ``address_of``: the address of that process by the name of its machine; ``need``: the permission of messages between
-    these processes.
+    ``address_of`` maps a machine name to the address of that process. ``need`` is the permission required for messages
+    between these processes.
     """
 
     spread: SpreadConfig
@@ -54,7 +54,7 @@ class CacheSettings:
     imports: int | None = None
 
     def pieces_in(self, size_bytes: int) -> int:
-        """The number of pieces of a package of this size."""
+        """Return the number of blocks in a package of ``size_bytes``."""
         return -(-size_bytes // self.spread.piece)
 
 

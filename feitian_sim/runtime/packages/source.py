@@ -1,4 +1,4 @@
-"""The source of packages: the origin of the pieces that no peer can send."""
+"""The source of packages: the origin that supplies package blocks when no peer can send them."""
 
 from __future__ import annotations
 

@@ -1,16 +1,16 @@
-"""Pure logic of a package tracker: records which machines have each piece, and assigns downloads.
+"""Pure logic of a package tracker: records which machines have each package block, and assigns downloads.
 
-While few machines are fetching from the source, a machine is told to fetch from the source a piece that no machine has
-yet. Otherwise it fetches the rarest available piece, from a machine in its own rack if possible. If no piece is
-available, its request waits. The tracker keeps its state in memory only: each request lists the machine's pieces, so
-another tracker can take over.
+If the source has a free slot, a machine is assigned a block that no machine has yet, to fetch from the source. Otherwise
+it fetches the rarest available block, from a machine in its own rack if possible. If no block is available, its request
+waits. The tracker keeps its state in memory only: each request lists the machine's blocks, so another tracker can take
+over.
 
-Speed: distributing a file of M pieces to N machines with equal NICs takes at least (1 + floor(log2 N) / M) times as long
+Speed: distributing a file of M blocks to N machines with equal NICs takes at least (1 + floor(log2 N) / M) times as long
 as one machine needs to send the file (Mundinger, Weber and Weiss, Journal of Scheduling, 2008). With one seed, upload and
 download at a time (:class:`~.config.OneSourceSpreadConfig`), this tracker is about 10 % above that bound.
 
 Two things limit the speed. Where rack uplinks are narrow, ``imports`` bounds the concurrent downloads into a rack. Also,
-a tracker receives one message per piece and machine, and Kuafu takes 20 us for each. Transferring a piece must take
+a tracker receives one message per block and machine, and Kuafu takes 20 us for each. Transferring a block must take
 longer than handling these messages for all machines, which is 20 ms for 1,000 machines.
 """
 
@@ -29,7 +29,7 @@ NOTHING = PieceAt(-1)
 
 @dataclass(slots=True)
 class _Member:
-    """One machine that has sent a request."""
+    """The tracker's record of one machine that has requested the package."""
 
     name: str
     rack: str
@@ -49,7 +49,7 @@ class _Member:
 class Tracker:
     """The tracker of one package. Downloads without a message for ``timeout_ns`` time out.
 
-    ``imports``: how many pieces the machines of a rack fetch from other racks at a time; None: any number.
+    ``imports`` limits the concurrent block downloads into one rack from other racks; None means no limit.
     """
 
     def __init__(self, pieces: int, config: SpreadConfig, timeout_ns: int, imports: int | None = None) -> None:
@@ -78,7 +78,7 @@ class Tracker:
         self.requested_ns = 0
 
     def seek(self, ticket: int, request: SeekPiece, now_ns: int) -> list[Answer]:
-        """Handle a machine's request. Return (ticket, answer) pairs for it and for waiting requests now served."""
+        """Handle a block request. Return (ticket, answer) for each request that can now be answered."""
         self.requested_ns = now_ns
         self._give_up(now_ns)
         if request.failed:
@@ -118,7 +118,7 @@ class Tracker:
         return member
 
     def _learn(self, member: _Member, have: int) -> None:
-        """Note that a machine has these pieces and no others."""
+        """Record that a machine has exactly the package blocks in the bitmask ``have``."""
         if have == member.have:
             return
         for piece in _bits(have & ~member.have):
@@ -134,19 +134,19 @@ class Tracker:
             self._list(member, fresh)
 
     def _note_missing(self, member: _Member) -> None:
-        """Update a machine's missing pieces, after its pieces or downloads have changed or it has started to wait."""
+        """Recompute the package blocks that a machine neither has nor is fetching."""
         member.missing = self._all & ~(member.have | member.fetching)
         if member.waits:
             self._wanted |= member.missing or self._all
 
     def _has_not(self, name: str) -> None:
-        """Stop using a machine as a source after a failed upload, until it reports its pieces again."""
+        """Stop using a machine as a source after a failed upload, until it reports its package blocks again."""
         member = self._members.get(name)
         if member is not None:
             self._learn(member, 0)
 
     def _end(self, member: _Member, piece: int) -> None:
-        """Record that a machine's download of a piece has ended, and free the upload slot of its source."""
+        """Record that a machine's download of a package block has ended, and free its source's upload slot."""
         coming = member.coming.pop(piece, None)
         if coming is None:
             return
@@ -172,7 +172,7 @@ class Tracker:
             self._end(self._members[name], piece)
 
     def _list(self, member: _Member, pieces: int) -> None:
-        """Note that a machine can send these pieces, given as bits."""
+        """Record that a machine can send the package blocks in the bitmask ``pieces``."""
         name, rack = member.name, member.rack
         for piece in _bits(pieces):
             self._free[piece].setdefault(rack, {})[name] = None
@@ -180,7 +180,7 @@ class Tracker:
         self._near[rack] = self._near.get(rack, 0) | pieces
 
     def _unlist(self, member: _Member, pieces: int) -> None:
-        """Note that a machine cannot send these pieces, given as bits."""
+        """Record that a machine cannot send the package blocks in the bitmask ``pieces``."""
         name, rack = member.name, member.rack
         for piece in _bits(pieces):
             racks = self._free[piece]
@@ -195,7 +195,7 @@ class Tracker:
     # Decisions
 
     def _serve_waiting(self, now_ns: int) -> list[Answer]:
-        """Answer the waiting requests for which a piece is now available, in order of arrival."""
+        """Answer the waiting requests for which a package block is now available, in order of arrival."""
         answers = []
         wanted, may_seed = 0, self._may_seed
         for ticket, member in self._waiting.items():
@@ -229,7 +229,7 @@ class Tracker:
         return answer
 
     def _givable(self, member: _Member) -> int:
-        """Return a bitmask of the pieces that peers can currently send to ``member``."""
+        """Return a bitmask of the package blocks that peers can currently send to ``member``."""
         if self._max_imports is None or self._imports.get(member.rack, 0) < self._max_imports:
             return self._available
         return self._near.get(member.rack, 0)
@@ -239,7 +239,7 @@ class Tracker:
         return self._seeding < self._config.seeds
 
     def _choose(self, member: _Member, missing: int) -> PieceAt:
-        """The piece that a machine fetches next, and its source. The caller guarantees that one exists."""
+        """Choose a machine's next package block and its source. The caller guarantees that one exists."""
         givable = missing & self._givable(member)
         # Machines that request at the same time start with different pieces.
         turn = len(self._in_flight) % self._pieces

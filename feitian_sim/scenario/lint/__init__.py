@@ -1,1 +1,1 @@
-"""Rules of `feitian lint` that read several subsystems, or the faults."""
+"""Rules of `feitian lint` that check faults or span several subsystems."""

@@ -33,7 +33,7 @@ def _rules(draft: PartialScenario) -> Sequence[RuleOptions]:
 
 
 def rules_have_figures(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that each metric in an alarm rule is reported, and that compared metrics have matching subjects."""
+    """Check that an alarm rule's metrics are reported, and that those it combines describe the same entity."""
     parts = draft.scenario.configured()
     for place, rule in enumerate(_rules(draft)):
         named = [(key, getattr(rule, key)) for key in _FIGURES if hasattr(rule, key)]
@@ -51,7 +51,7 @@ def rules_have_figures(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _is_given(metric: str, parts: Container[str]) -> bool:
-    """Whether one of these subsystems exports the gauge. Any name is accepted for a user's own subsystem."""
+    """Whether a subsystem in ``parts`` exports ``metric``. A user's own subsystem may export any name."""
     of, _, name = metric.partition(".")
     return of in parts and bool(name) and (metric in GAUGES or of not in [one.name for one in SUBSYSTEMS])
 

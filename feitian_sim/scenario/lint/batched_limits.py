@@ -50,7 +50,7 @@ def chunk_count(config: PanguConfig) -> int:
 
 
 def batched_bytes(scenario: Scenario, tables: int = 1) -> int:
-    """Estimate the bytes of memory that the batched model needs with ``tables`` group tables.
+    """Estimate the batched model's memory use in bytes, with ``tables`` copies of its placement table.
 
     See :mod:`feitian_sim.pangu.batched.group_table`.
     """
@@ -72,9 +72,9 @@ def machine_bytes() -> int:
 
 
 def check_memory(scenario: Scenario, tables: int | None = None) -> None:
-    """Raises ScenarioError if the dataset needs more memory than there is.
+    """Raise ScenarioError if simulating the dataset needs more memory than this machine has.
 
-    ``tables``: group tables of the batched model; None for the explicit model.
+    ``tables`` is the number of placement tables in the batched model, or None for the explicit model.
     """
     config = scenario.pangu
     if config is None or config.dataset is None:

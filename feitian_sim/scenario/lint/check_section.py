@@ -77,7 +77,7 @@ def check_is_possible(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
-    """Return an error message with remedies if the fault budget can break a group's quorum; otherwise ""."""
+    """Return an error message if the fault budget can break the quorum of ``role``; otherwise ""."""
     down, lost, maximum = budget.down_of(members), budget.disks_lost, (members - 1) // 2
     # A member that has lost its disk no longer votes.
     if down + lost <= maximum:

@@ -1,8 +1,8 @@
 """Warnings for options that are accepted but have no effect in the rest of the scenario (DESIGN rule 8).
 
-:data:`RULES` lists the combinations; those of a tenant service are in its ``lint.py``.
-A key gets a warning only if its value differs from the default. The keys that the
-batched model ignores are in :mod:`.batched_limits`, because ``feitian durability`` uses that model for any scenario.
+:data:`RULES` lists the ineffective combinations; each tenant service lists its own in its ``lint.py``. A key gets a
+warning only if its value differs from the default. The keys that the batched model ignores are in :mod:`.batched_limits`,
+because ``feitian durability`` uses that model for any scenario.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ _SCRUB_SHARE = 0.05
 
 
 def _operations(load: object) -> set[str] | None:
-    """The Pangu data operations of a load: read, write, log-append, block-read, block-write. None if not known."""
+    """Return a workload's Pangu operations (read, write, log-append, block-read, block-write), if known."""
     weights: dict[str, float]
     match load:
         case ReadLoad():
@@ -215,7 +215,7 @@ def options_have_an_effect(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def replicas_are_not_overridden(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: ``pangu.redundancy: replicas-N`` has replaced another value of ``pangu.replicas``."""
+    """Warn if ``pangu.redundancy: replicas-N`` overrides a different value of ``pangu.replicas``."""
     pangu, path = draft.scenario.pangu, ("pangu", "replicas")
     if pangu is None or path not in draft.source.values:
         return

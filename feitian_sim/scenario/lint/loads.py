@@ -1,4 +1,4 @@
-"""Checks of the loads of a scenario, before anything is built. Pure."""
+"""Pure checks of a scenario's workloads, which run before anything is built."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def check_load(
     configs: Mapping[str, Any],
     kinds: Iterable[LoadKind] = KINDS,
 ) -> list[str]:
-    """The problems of load ``position`` of a scenario, each with its remedy.
+    """Return the problems of the workload at index ``position``, each with a suggested fix.
 
     ``configs`` are the configurations of the scenario's subsystems, by name.
     """
@@ -50,7 +50,7 @@ def check_load(
 
 
 def missing_files(load: Load, base_dir: Path | None, data_dirs: Sequence[Path]) -> list[str]:
-    """A message for each data file of a load that is missing, with a description of the file where there is one."""
+    """Return a message for each missing data file of a workload, describing the file if possible."""
     problems = []
     for file in load.data_files():
         try:

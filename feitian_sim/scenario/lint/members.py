@@ -13,9 +13,9 @@ from feitian_sim.scenario.roles import NUWA_ROLE, roles
 
 
 def members_can_change(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that leaving servers are members but not the last, and that new servers get an unused machine.
+    """Check each Nuwa membership change against the membership that the earlier changes produce.
 
-    The machine of a new server must have a disk.
+    A leaving server must be a member, and not the last one. A new server needs an unused machine with a disk.
     """
     scenario = draft.scenario
     if not draft.is_valid(("cluster",), ("cluster", "machine"), ("nuwa",), ("dayu",), ("operations",), ("duration",)):

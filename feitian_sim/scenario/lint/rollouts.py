@@ -100,7 +100,7 @@ def rollouts_have_ended(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def gates_can_see_defects(draft: PartialScenario) -> Iterator[Problem]:
-    """Warn if no Shennong rule can detect a release's defect in time for the rollout's gates."""
+    """Warn if no Shennong alarm rule can detect a release's defect before the rollout proceeds."""
     plans, config, shennong = _plans(draft), draft.scenario.dayu, draft.scenario.shennong
     if plans is None or config is None:
         return
@@ -142,7 +142,7 @@ def _has_defect(release: PackageConfig, key: str) -> bool:
 
 
 def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batch]) -> bool:
-    """Return whether ``rule`` could fire at the gates of ``batches`` for a defect seen in metrics ``figures``."""
+    """Return whether ``rule`` could detect, in ``batches``, a defect that shows in the metrics ``figures``."""
     if rule.group == "rack":
         return False
     if any(figure not in METRICS or figure == "process.failed_calls_ratio" for figure in rule.figures):

@@ -1,7 +1,7 @@
-"""Checks between the sections of a scenario; each is a small function over a partial scenario.
+"""Lint checks that span several scenario sections; each is a small function over a partial scenario.
 
-A check yields problems, and reads only sections without errors. A warning is about something that is possible but
-probably not meant.
+A check yields problems, and reads only sections without errors. A warning flags a setting that is valid but probably
+unintended.
 """
 
 from __future__ import annotations
@@ -287,7 +287,7 @@ def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _widest_group(pangu: PanguConfig) -> tuple[int, str]:
-    """Return the maximum number of servers per chunk or stripe, and the word "replicas" or "pieces"."""
+    """Return the most servers that one chunk or stripe spans, and the noun for its parts in messages."""
     code = pangu.code
     return (code.width, "pieces") if code is not None and code.width > pangu.replicas else (pangu.replicas, "replicas")
 
@@ -341,7 +341,7 @@ def renamed_metrics(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _unmeasurable(draft: PartialScenario, name: str) -> Iterator[str]:
-    """Yield the reasons why the scenario can never measure the metric ``name``."""
+    """Yield the reasons why this scenario can never produce a value for the metric ``name``."""
     scenario = draft.scenario
     metric = library(scenario.subsystems).split(name)[0]
     for absent in (subsystem for subsystem in scenario.subsystems if subsystem not in scenario.measured):
@@ -355,7 +355,7 @@ def _unmeasurable(draft: PartialScenario, name: str) -> Iterator[str]:
 
 
 def _kind_problem(draft: PartialScenario, metric: str) -> str:
-    """Return an error message if ``metric`` selects a machine, module or fault kind that is absent; else ""."""
+    """Return an error message if ``metric`` filters by a machine kind, module or fault kind that is absent."""
     kind, scenario = kind_of(metric), draft.scenario
     kinds = library(scenario.subsystems).split(metric)[0].kinds
     if not kind or kinds is None:
@@ -405,7 +405,7 @@ def published_metrics_exist(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def faults_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: a fault or an operation after the end never happens."""
+    """Warn if a fault or an operation is scheduled after the end of the run."""
     duration = draft.scenario.duration
     if not draft.is_valid(("duration",)):
         return
@@ -448,7 +448,7 @@ def blocks_divide_chunks(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def loads_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: a load that starts after the end sends no requests."""
+    """Warn if a workload starts after the end of the run, and so sends no requests."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
         if draft.is_valid(("duration",)) and load.start >= duration:
@@ -503,7 +503,7 @@ def files_are_there(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def move_slots_can_be_filled(draft: PartialScenario) -> Iterator[Problem]:
-    """Warn if a server has more move slots than chunks, which leaves part of the move bandwidth unused."""
+    """Warn if a server's limit on concurrent chunk moves exceeds its chunk count, which wastes bandwidth."""
     pangu = draft.scenario.pangu
     if pangu is None or pangu.dataset is None:
         return
@@ -587,7 +587,7 @@ def _apply(draft: PartialScenario, general: Sequence[Check], references: Sequenc
 
 
 def _target_path(draft: PartialScenario, path: KeyPath, message: str) -> KeyPath:
-    """The key of the target that the message is about."""
+    """Return the path of the key under ``target`` that an error ``message`` refers to."""
     target = (*path, "target")
     for key in ("role", "leader", "rack", "power_domain", "machine", "disk", "switch", "link", "value"):
         about = message.startswith((f"there is no {key.replace('_', ' ')} ", f"target.{key} "))

@@ -32,7 +32,7 @@ def sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def drawn_sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: some of the sizes that are drawn, or read from a data file, will be rejected."""
+    """Warn if some sizes from a random distribution or a data file may exceed their limit."""
     return size_warnings(draft, _limits(draft))
 
 

@@ -41,7 +41,7 @@ def _is_sound(draft: PartialScenario) -> bool:
 
 
 def masters_leave_room(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: the masters of the jobs that run at once can fill all machines, so that no worker ever starts."""
+    """Warn if the application masters of concurrent jobs can fill all machines, leaving no room for workers."""
     fuxi, cluster = _fuxi(draft), draft.scenario.cluster
     if fuxi is None or not _is_sound(draft):
         return
@@ -64,7 +64,7 @@ def masters_leave_room(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, worker: Vector) -> int:
-    """Return how many masters it takes to leave no room for a worker on any machine; 0 if that cannot happen."""
+    """Return how many job masters it takes to leave no room for a worker on any machine; 0 if impossible."""
     total = 0
     for there, count in offered:
         if fits(worker, there):
@@ -76,7 +76,7 @@ def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, w
 
 
 def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
-    """Return how many masters it takes to leave no room for a worker on one machine; 0 if that cannot happen."""
+    """Return how many job masters it takes to leave no room for a worker on one machine; 0 if impossible."""
     free, count = there, 0
     while fits(master, free):
         free = tuple(left - needed for left, needed in zip(free, master, strict=True))
@@ -109,7 +109,7 @@ def groups_admit(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def groups_have_room(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: the maximum of a quota group is less than a worker needs."""
+    """Warn if a quota group's maximum is too small for one of its application masters or workers."""
     fuxi, cluster = _fuxi(draft), draft.scenario.cluster
     if fuxi is None or not fuxi.schedule.groups or not _is_sound(draft):
         return
@@ -140,14 +140,14 @@ def _admits(group: QuotaGroupConfig, user: str) -> bool:
 
 
 class _Submitter(NamedTuple):
-    """A service as an application of Fuxi: it submits under its own name."""
+    """The user and quota group under which a platform service submits its Fuxi application."""
 
     user: str
     group: str = ""
 
 
 def _applications(draft: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
-    """Yield each application of the loads and services, in the same form as :func:`_requesting`."""
+    """Yield (key path, submitter, worker resources) for each Fuxi application of workloads and services."""
     for path, load in draft.items("load"):
         yield from _requesting(draft, path, load)
     fuxi, odps = _fuxi(draft), draft.scenario.odps
@@ -166,7 +166,7 @@ def _applications(draft: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[V
 
 
 def _requesting(draft: PartialScenario, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
-    """Yield the key path, the model with user and group, and the worker resources of a load's applications."""
+    """Yield (key path, submitter, worker resources) for each Fuxi application of one workload."""
     if load.kind == "fuxi-trace":
         yield path, load, []
     elif load.kind == "fuxi-service":
@@ -209,7 +209,7 @@ def services_fit(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def requests_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: a service whose ``warm`` time is longer than the run never gets a request."""
+    """Warn if a service's ``warm`` delay lasts to the end of the run, so that it gets no requests."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
         warm = getattr(load, "warm", 0)
@@ -219,7 +219,7 @@ def requests_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def readers_have_files(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: a load reads the files of another load, and ends before that load starts to write."""
+    """Warn if a workload reads another workload's files, but ends before those are written."""
     duration, loads = draft.scenario.duration, draft.items("load")
     if not draft.is_valid(("duration",), ("load",)):
         return
@@ -236,7 +236,7 @@ def readers_have_files(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def first_machines_hold_replicas(draft: PartialScenario) -> Iterator[Problem]:
-    """Warning: until machines are added, there are too few for a chunk's replicas, and nothing can be written."""
+    """Warn if the cluster starts with too few machines or racks for a chunk's replicas, so writes fail."""
     scenario, pangu = draft.scenario, draft.scenario.pangu
     if pangu is None or not draft.is_valid(("cluster",), ("pangu",), ("operations",)):
         return

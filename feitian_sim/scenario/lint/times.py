@@ -1,4 +1,4 @@
-"""Checks for periods so short that their fractions round to zero, and timeouts that no call can meet.
+"""Lint checks for periods so short that timers round to zero, and for timeouts that no call can meet.
 
 Both checks walk all values of the scenario, so they cover new keys automatically.
 """
@@ -66,7 +66,7 @@ def _round_trip_ns(draft: PartialScenario) -> int:
 
 
 def _positive_durations(path: KeyPath, value: object, below_ns: int) -> Iterator[tuple[KeyPath, int]]:
-    """The durations in ``value`` that must be above zero and are less than ``below_ns``."""
+    """Yield the key path and value of each positive-only duration in ``value`` that is below ``below_ns``."""
     if isinstance(value, BaseModel):
         for name, field in type(value).model_fields.items():
             found, key = getattr(value, name), (*path, field.alias or name)

@@ -90,9 +90,9 @@ class Outcome:
 class BatchedRuns:
     """Runs a scenario repeatedly in Pangu's batched model, reusing the data layout of run ``run``.
 
-    Machines that operations choose at random are also those of that run. ``tables`` is the number of group tables that
-    will be in memory at once. Raises ScenarioError if the scenario has no Pangu, or if the dataset cannot be placed or
-    does not fit in memory.
+    The machines that operations choose at random are also taken from that run. ``tables`` is the number of placement
+    tables that will be in memory at once. Raises ScenarioError if the scenario has no Pangu, or if the dataset cannot be
+    placed or does not fit in memory.
     """
 
     def __init__(self, loaded: Loaded, run: int = 0, *, sim: Simulation | None = None, tables: int = 2) -> None:
@@ -123,7 +123,7 @@ class BatchedRuns:
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
 
     def observed(self) -> BatchedCell:
-        """Build and start a cell on the layout's original hardware and table, recording all facts and samples."""
+        """Start the batched Pangu model on the original layout, not a copy, recording all facts and samples."""
         sim, scenario = self.datacenter.sim, self._loaded.scenario
         # The hardware does not see the copies, so its samples of traffic and energy would be wrong.
         sim.probes.clear()
@@ -147,7 +147,7 @@ class BatchedRuns:
         """Simulate the failures of run ``run`` on a copy of the layout, without recording samples or facts.
 
         ``faults`` and ``duration_ns`` override the scenario's values. With ``until_loss``, the run ends at the first data
-        loss. ``table`` overrides the layout's table (see :meth:`table_on`).
+        loss. ``table`` overrides the layout's placement table (see :meth:`table_on`).
         """
         with no_collection():
             outcome = self._simulated(run, faults, duration_ns, until_loss, keep_repairs, keep_table, table)
@@ -193,7 +193,7 @@ class BatchedRuns:
         return replace(outcome, lost_groups=tuple(np.diff(lost_so_far).tolist()))
 
     def table_on(self, disks: Column) -> GroupTable:
-        """Return a table of the layout's groups with their pieces placed on ``disks``, shaped [groups, width]."""
+        """Return a placement table that puts each replica or fragment on the disk given by ``disks[group, i]``."""
         first, count = self.layout.table, len(self.layout.server_of)
         table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths)
         # Each disk is treated as a separate server.
@@ -211,7 +211,7 @@ class BatchedRuns:
         return BatchedCell(datacenter, self._config, self.layout, table, self._rebalancer, masters, on_log, merges=merges)
 
     def _start(self, datacenter: DataCenter, cell: BatchedCell, injecting: Sequence[Fault], duration_ns: int) -> None:
-        """Schedule faults and operations. Roles that faults target but this model lacks get idle processes."""
+        """Schedule faults and operations, adding idle processes for targeted roles that this model omits."""
         if duration_ns > _MAX_YEARS * YEAR:
             raise ScenarioError(
                 f"duration or durability.horizon: the batched model can simulate at most {_MAX_YEARS} years; "

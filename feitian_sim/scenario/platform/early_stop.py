@@ -1,10 +1,10 @@
 """Early stop: ends a checked run when the platform has visibly recovered from its faults.
 
-After recovery only heartbeats and pings are left, which make up a fifth of a seed's events. So a check may end its second
-phase once there is evidence of recovery: every operation was answered, silent sessions have ended, notices have arrived,
-the leader is stable (:meth:`Invariant.settled`), and the loads that start within the convergence bound are done. A
-platform that does not recover never gives this evidence, and is evaluated at the bound. A platform that recovers and
-breaks again is caught by the share of seeds that always run to their end, and by loads that start after the bound.
+After recovery only heartbeats and pings are left, which make up a fifth of a run's events. So a check may end its
+liveness phase once there is evidence of recovery: every operation was answered, dead sessions have expired, notifications
+have arrived, the leader is stable (:meth:`Invariant.settled`), and the workloads that start before the convergence
+deadline are done. A platform that does not recover is evaluated at that deadline. One that recovers and breaks again is
+caught by the seeds that always run to their end, and by workloads that start after the deadline.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.workloads.context import Finite, RunningLoad
 
 
 class Evidence:
-    """Decides when a run may end early, by polling whether its invariants have settled and its loads ended."""
+    """Decides when a run may end early, by polling whether it has recovered and its workloads have ended."""
 
     def __init__(self, checker: Checker, loads: Sequence[RunningLoad], config: EndEarlyConfig, healed_ns: int) -> None:
         self._checker = checker

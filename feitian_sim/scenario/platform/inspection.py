@@ -1,6 +1,6 @@
-"""Inspections: periodically publish the status of the platform during the second phase of a check.
+"""Inspections: periodically publish the status of the platform during the liveness phase of a check.
 
-Liveness invariants use them to find conditions that stay wrong for the whole convergence bound
+Liveness invariants use them to find conditions that stay wrong for the whole time allowed for convergence
 (:mod:`feitian_sim.checking.eventual_invariant`). An inspection only reads state, between two events, so it does not
 change the run.
 """
@@ -20,7 +20,7 @@ _PER_BOUND = 8
 
 
 class Inspections:
-    """The inspections of one run, from the time at which its core is healed."""
+    """The periodic status inspections of one run, which start when the check's liveness phase does."""
 
     def __init__(self, context: CellContext, config: CheckConfig, end_ns: int) -> None:
         assert config.liveness is not None

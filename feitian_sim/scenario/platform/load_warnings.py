@@ -26,7 +26,7 @@ _JOBS = ("fuxi.app_ended", "odps.statement")
 def load_warnings(
     loads: Sequence[Any], load_kinds: Sequence[LoadKind], facts: FactTables, tables: Tables
 ) -> Iterator[str]:
-    """A warning for each load that was due to start and has no successful request, with the reason."""
+    """Yield a warning with a reason for each workload that should have started but completed no request."""
     kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
     disruptive = [kind.name for kind in load_kinds if kind.disruptive]
     for load, name in zip(loads, load_names(loads), strict=True):
@@ -38,7 +38,7 @@ def load_warnings(
 
 
 def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> list[str] | None:
-    """The error of each request of the load that ended; None if one succeeded."""
+    """Return the errors of a workload's ended requests, or None if any request succeeded."""
     errors: list[str] = []
     # To a recorded history, an error such as "no such file" is a result; its invariants decide whether it is right.
     kinds = () if isinstance(load, HistoryLoad) else kinds

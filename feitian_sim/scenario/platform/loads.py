@@ -22,11 +22,11 @@ def set_up(
     duration_ns: int | None = None,
     kinds: Sequence[LoadKind] = KINDS,
 ) -> list[RunningLoad]:
-    """Set up and return all loads. The caller must ``start()`` each load, and ``check()`` it after the run.
+    """Set up and return all workloads. The caller must ``start()`` each, and ``check()`` it after the run.
 
-    ``duration_ns`` is the end of the run: a trace that begins later is refused. Raises ScenarioError for bad input files.
-    An object that is not the configuration of a known kind but has ``setup``, ``start`` and ``check`` is treated as a
-    user-defined load and run unchanged.
+    ``duration_ns`` is the end of the run: a trace that starts later is rejected. Raises ScenarioError for bad input
+    files. An object of no known workload kind is run unchanged as a user-defined workload, if it has ``setup``, ``start``
+    and ``check``.
     """
     context = LoadContext(cells, base_dir, data_dirs, duration_ns)
     running = [_running(load, name, kinds) for load, name in zip(loads, load_names(loads), strict=True)]

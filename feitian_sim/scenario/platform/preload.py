@@ -1,4 +1,4 @@
-"""Preloading: data that exists before the run, which subsystems compute before any cell is built."""
+"""Preloading: computes the data that exists at the start of a run, before any subsystem is built."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from feitian_sim.scenario.roles import bare_machines, roles
 
 
 def preload_options(scenario: Scenario, context: CellContext) -> dict[str, dict[str, Any]]:
-    """Keyword arguments for the builders of cells, by subsystem. Raises ScenarioError for unusable input files.
+    """Return the preloaded data as build arguments, by subsystem. Raises ScenarioError for bad input files.
 
-    Empty if Pangu is yet to be installed: the loads then write their data.
+    The result is empty if Pangu is not installed at the start: the workloads then write their own data.
     """
     configs = scenario.configured()
     hooks = [subsystem.preload for subsystem in scenario.subsystems if subsystem.name in configs and subsystem.preload]

@@ -1,8 +1,8 @@
 """Builds and wires all components of a runnable platform from a loaded scenario.
 
-The order is fixed, since events of one instant run in the order in which they were scheduled: simulation, hardware,
-Kuafu, the subsystems (each after its dependencies), loads, faults, operations. Checkers and fact tables subscribe before
-the first fact.
+The order is fixed, since simultaneous events run in the order in which they were scheduled: simulation, hardware, Kuafu,
+the subsystems (each after its dependencies), workloads, faults, operations. Checkers and fact tables subscribe before the
+first fact.
 """
 
 from __future__ import annotations
@@ -244,7 +244,7 @@ class Platform:
         return operator
 
     def _set_clocks(self, core: tuple[str, ...]) -> None:
-        """Correct the wall clocks of the ``core`` machines that are off by more than ``zhongkui.skew``.
+        """Correct wall clocks that are off by more than ``zhongkui.skew`` on the healthy machines ``core``.
 
         Such a machine would reject capabilities that are renewed during the run, so it would not be healthy.
         """
@@ -301,8 +301,8 @@ class Platform:
     def dissolve(self) -> None:
         """Free the memory of a run that is over and no longer needed.
 
-        The objects of a platform refer to each other in cycles. Python frees cycles only after a search, which takes as
-        long as building a short run. So the central objects drop their references here.
+        The platform's objects form reference cycles, and garbage-collecting them takes as long as building a short run.
+        So this method breaks the cycles by clearing the central objects.
         """
         parts = (self.sim.facts, self.kuafu, self.datacenter.network, self.datacenter, self.authorizer, self.identities)
         cells = [cell for cell in self.context.cells.values() if hasattr(cell, "__dict__")]
@@ -370,7 +370,7 @@ class Platform:
 
 
 class BatchedPlatform(Platform):
-    """Run of a scenario with ``pangu.model: batched``: hardware, faults, operations and the batched cell."""
+    """A platform for ``pangu.model: batched``: only hardware, faults, operations and batched Pangu."""
 
     def __init__(
         self,

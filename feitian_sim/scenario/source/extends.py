@@ -1,8 +1,8 @@
-"""``extends: other.yaml``: a scenario as the difference from another.
+"""``extends: other.yaml``: defines a scenario by its differences from another scenario.
 
-The name is relative to the extending file. Mappings merge key by key, everything else (lists, values) is replaced; so is
-a mapping whose ``kind`` changes, since the options of one kind mean nothing to another. Positions keep pointing to the
-file in which a value is written.
+The name is relative to the extending file. Mappings merge key by key; lists and scalars are replaced. A mapping whose
+``kind`` changes is also replaced, since each kind has its own options. Source positions keep pointing to the file in
+which a value is written.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ KEY = "extends"
 
 
 def read_extended(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
-    """The scenario at ``path`` with what it extends merged in, and the problems so far.
+    """Read the scenario at ``path`` and merge in the files that it extends. Return it and any problems.
 
     Raises ScenarioProblems when a file of the chain cannot be read, or extends itself.
     """

@@ -68,7 +68,7 @@ def annotation_of(field: FieldInfo) -> Any:
 
 
 def inner(branch: Branch, part: str | int) -> list[Any]:
-    """Return the annotation of a branch's key or list index ``part``, as a list of at most one item."""
+    """Return the type annotation of key or index ``part`` inside ``branch``, as a list of zero or one item."""
     if branch.model is not None:
         field = field_names(branch.model).get(str(part))
         return [annotation_of(field)] if field is not None else []

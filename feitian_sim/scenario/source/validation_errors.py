@@ -1,4 +1,4 @@
-"""Turns pydantic's errors into problems: each with its place, the value found, the allowed ones and the nearest name.
+"""Converts pydantic errors to scenario problems, with source position, allowed values and closest name.
 
 Each error's ``loc`` is followed through the data to the key or value that it is about. An unknown key is reported at the
 key, a wrong value at the value, a missing key at the mapping that should contain it.
@@ -21,7 +21,7 @@ from feitian_sim.scenario.source.yaml_nodes import Source
 
 
 def problems_of(source: Source, model: type[BaseModel], errors: Iterable[ErrorDetails]) -> list[Problem]:
-    """One problem for each error. Where a value may have several types, only errors of the intended type are kept."""
+    """Convert pydantic errors to problems, dropping errors that are only side effects of other errors."""
     placed = [(locate(model, source.data, error["loc"]), error) for error in errors]
     return [
         _problem(source, place, error)

@@ -39,7 +39,7 @@ class Source:
         return self._nearest(path, self.values)
 
     def part(self, path: KeyPath) -> Source:
-        """The mapping at ``path`` as a source of its own."""
+        """Return the mapping at ``path`` as a separate :class:`Source`, with key paths relative to it."""
         data, depth = self.data, len(path)
         for key in path:
             data = data[key]  # type: ignore[index]
@@ -85,7 +85,7 @@ class Walk:
         self._open: list[Node] = []
 
     def plain(self, node: Node, path: KeyPath) -> Any:
-        """The data of ``node``, which is at ``path``."""
+        """Convert the YAML ``node`` at key path ``path`` to plain data."""
         position = mark(self.name, node.start_mark)
         self._spend(position)
         if any(node is outer for outer in self._open):

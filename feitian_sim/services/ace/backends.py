@@ -27,7 +27,7 @@ _WRITERS = 8
 
 
 class CellBackends:
-    """The services of a cell; see :class:`~.page_steps.Backends`."""
+    """Gives web pages access to the platform's OTS, OSS and RDS; see :class:`~.page_steps.Backends`."""
 
     def __init__(self, context: CellContext) -> None:
         self._context = context

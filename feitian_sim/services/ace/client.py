@@ -32,7 +32,7 @@ class Visitor(NamedTuple):
 
 
 class Browser:
-    """The browsers of one application's users, sharing a process. ``writing`` names the pages that write."""
+    """Simulates the browsers of one application's users. ``writing`` names the pages that write data."""
 
     def __init__(
         self,

@@ -17,7 +17,7 @@ _NAME = r"^[a-z][a-z0-9-]{0,30}[a-z0-9]$"
 
 
 class HealthConfig(StrictModel):
-    """The health checks that routers run on instances."""
+    """Settings for the health checks that routers run on an application's VM instances."""
 
     every: Duration = Field(
         default=written("5s"),
@@ -190,7 +190,7 @@ class RolloutConfig(StrictModel):
 
 
 class VersionConfig(StrictModel):
-    """A version of an application. Its differences from the application's settings are stated here."""
+    """One version of an application, with the settings in which it differs from the application's."""
 
     version: Version = Field(description="Its number: numbers with dots, in quotes ('1.10').")
     start: DurationDistribution = Field(
@@ -267,7 +267,7 @@ class ApplicationConfig(StrictModel):
 
     @property
     def writing(self) -> dict[str, None]:
-        """The pages that write something, in any of its versions."""
+        """The names of the pages that write data in any version of the application."""
         pages = [page for entry in self.versions for page in self.pages_of(entry.version).items()]
         return dict.fromkeys(name for name, page in pages if page.writes)
 

@@ -104,7 +104,7 @@ class ReleaseEnded(Fact):
 
 @fact("ace.sampled", canonical=False)
 class Sampled(Fact):
-    """The number of instances of an application's version that are starting, healthy, unhealthy and leaving."""
+    """Sample of how many instances of an application version are starting, healthy, unhealthy or draining."""
 
     application: str
     version: str
@@ -151,7 +151,7 @@ class RequestEnded(Fact):
 
 @fact("ace.page_began", canonical=False, detail=True)
 class PageBegan(Fact):
-    """An instance has started to execute a request's page. ``writes``: whether the page has side effects."""
+    """An instance has started to execute a page request. ``writes``: whether the page has side effects."""
 
     address: str
     request: str

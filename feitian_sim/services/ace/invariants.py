@@ -241,17 +241,17 @@ class RequestsEndOnce(Invariant):
             self.violate(now_ns, f"request {fact.request} has ended {(now_ns - until_ns) / 1e9:.3f} s too late")
 
     def at_end(self, now_ns: int) -> None:
-        """Check the requests that never ended."""
+        """Report each request that is past its deadline and still unfinished at the end of the run."""
         for request, until_ns in self._open.items():
             if until_ns < now_ns:
                 self.violate(now_ns, f"request {request} has not ended, and should have at {until_ns / 1e9:.3f} s")
 
 
 class PagesAreServedAgain(AnsweredAgain):
-    """AC5: with a healthy core, every page request succeeds (NW15 for pages); checked at the browsers.
+    """AC5: every page request succeeds while the core (the machines kept fault-free) is healthy.
 
-    Responses from a router outside the core are not checked. A router or an instance outside the core may die with a
-    request in flight, which is not retried if its page writes.
+    This is NW15 for pages, checked at the browsers. Responses from routers outside the core are exempt. So are writing
+    requests lost when a router or instance outside the core dies, because they are not retried.
     """
 
     id = "AC5"
@@ -266,7 +266,7 @@ class PagesAreServedAgain(AnsweredAgain):
         self._writes: dict[str, bool] = {}
 
     def subscriptions(self) -> Mapping[str, Handler]:
-        """Subscribe to the browsers' facts instead of a history."""
+        """Subscribe to the browsers' request facts instead of a client operation history."""
         return {"ace.asked": self._on_request, "ace.ended": self._ended}
 
     def _on_request(self, now_ns: int, fact: facts.PageAsked) -> None:

@@ -1,4 +1,4 @@
-"""Lint checks of the section ``ace``: page backends, released versions and the pages of loads must exist."""
+"""Lint checks of the ``ace`` section: backends, versions and pages that are referenced must exist."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def releases_start_in_time(draft: LintContext) -> Iterator[Problem]:
 
 
 def releases_get_requests(draft: LintContext) -> Iterator[Problem]:
-    """Warning: a version with errors is released to an application without users, so ``rollout.errors`` cannot act."""
+    """Warn if a faulty version is released with no web load, so ``rollout.errors`` cannot roll it back."""
     ace = draft.config(AceConfig)
     if ace is None or not draft.is_valid(("ace",), ("load",)):
         return

@@ -107,7 +107,7 @@ class Started:
 
 @record
 class TargetReport:
-    """A router's report on an instance. Counts are since its last report."""
+    """A router's health and load report for one VM. Counts cover the time since the previous report."""
 
     address: str
     is_healthy: bool
@@ -153,7 +153,7 @@ class ReleaseVersion:
 
 @record
 class Done:
-    """Control server: the request is recorded durably."""
+    """Reply from the control server: the request has been recorded durably."""
 
 
 # The operator

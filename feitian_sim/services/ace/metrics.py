@@ -41,7 +41,7 @@ def _in_flight_s(tables: Tables, **values: object) -> Floats:
 
 
 def _outcomes(tables: Tables) -> tuple[int, int, int]:
-    """Numbers of requests after the warm-up: served, failed, and overdue (in flight for longer than any page took)."""
+    """Count the served, failed and overdue requests after the warm-up (overdue: outlasting every served page)."""
     served = tables.settled(_PAGE, error="")
     took_s = served["time_s"] - served["start_s"] if served else np.zeros(0)
     overdue = np.count_nonzero(tables.duration_s - _in_flight_s(tables) > np.max(took_s, initial=_OVERDUE_S))

@@ -1,4 +1,4 @@
-"""Executes the steps of pages in one instance, through its clients of OTS, OSS and RDS."""
+"""Executes page steps inside one application VM, using its OTS, OSS and RDS clients."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ class Backends(Protocol):
 
 
 class PageSteps:
-    """Page execution in one instance: its backend clients, created on first use, and its row cache."""
+    """Executes pages in one VM; holds its row cache and its lazily created backend clients."""
 
     def __init__(
         self, instance: RunningInstance, endpoint: Endpoint, name: str, slower: float, backends: Backends

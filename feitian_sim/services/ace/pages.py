@@ -1,7 +1,7 @@
 """Configuration of an application's pages, each defined in the scenario as a list of steps.
 
-A request is for an *item* (a product, an article) and comes from a *user*; both are numbers that the load draws. The
-steps of a page use the item's row and object, or the user's row.
+A request is for an *item* (a product, an article) and comes from a *user*; both are numbers that the load picks at
+random. The steps of a page use the item's row and object, or the user's row.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ Statement = Literal["select", "select-range", "update", "insert", "delete"]
 
 
 class ComputeStep(StrictModel):
-    """Page step that uses CPU time on one core of the instance."""
+    """Page step that uses CPU time on one vCPU of the VM."""
 
     kind: Literal["compute"]
     time: DurationDistribution = Field(description="CPU time: 5ms, or a distribution.")

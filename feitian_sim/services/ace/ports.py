@@ -16,5 +16,5 @@ ROUTERS, CONTROL = "ace", "ace.control"
 
 
 def pool_of(application: str) -> str:
-    """The service in Nuwa that lists the addresses of the instances to which routers may send requests."""
+    """Return the Nuwa service name under which an application's routable instance addresses are listed."""
     return f"ace.pool.{application}"

@@ -33,10 +33,10 @@ _ERROR_BYTES = 500
 
 
 class ApplicationProgram:
-    """The program that runs in the instances of all applications.
+    """The guest program that runs in every application VM.
 
-    An instance's settings are its application, its version, and its name within the application. ``control``: returns the
-    directory in which a machine looks up the control server.
+    A VM's settings are its application, its version, and its name within the application. ``control(machine)`` returns
+    the directory through which that machine finds the control server.
     """
 
     #: Routers have connections to its port.
@@ -78,7 +78,7 @@ class ApplicationProgram:
 
 
 class ApplicationServer:
-    """Server of one version of an application in one instance."""
+    """Web server that runs one application version inside one VM."""
 
     def __init__(
         self, instance: RunningInstance, config: ApplicationConfig, version: str, name: str, backends: Backends

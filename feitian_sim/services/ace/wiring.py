@@ -1,4 +1,4 @@
-"""Wiring of ACE: control servers, routers, the program in the instances of ECS, and browsers."""
+"""Assembles ACE: control servers, routers, the guest program of application VMs, and browsers."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class Ground:
 
 
 class AceCell:
-    """The ACE deployment in one cell: its control servers, routers and instance program."""
+    """The ACE deployment in one cluster: its control servers, routers and guest program."""
 
     def __init__(self, context: CellContext, config: AceConfig, ground: Ground) -> None:
         self._context = context
@@ -175,7 +175,7 @@ class AceCell:
 
 
 def build(context: CellContext, config: AceConfig) -> AceCell:
-    """Build ACE on top of ECS, and schedule the writing of the content that pages fetch."""
+    """Build ACE on top of ECS, and schedule the upload of the OSS objects that pages fetch."""
     ecs = context.cell(EcsCell)
     ground = Ground(
         ecs=lambda process: ecs.client_of(process.endpoint, _USER, name=f"ace@{process.machine.name}"),
@@ -193,7 +193,7 @@ def build(context: CellContext, config: AceConfig) -> AceCell:
 
 
 def _vacate(operator: Endpoint, machine: str, is_back: bool, done: Callable[[], object]) -> None:
-    """See :data:`~feitian_sim.runtime.cell_context.Vacate`. A router re-registers when it starts."""
+    """Drain a machine's router (:data:`~feitian_sim.runtime.cell_context.Vacate`); it re-registers on restart."""
     if is_back:
         done()
         return

@@ -86,7 +86,7 @@ class RecordLog:
         self._since_checkpoint = len(values)
 
     def all(self, kind: type[R]) -> dict[str, R]:
-        """The records of a kind, by id."""
+        """Return all records of class ``kind``, keyed by id."""
         return self._tables[kind]
 
     def write(self, changes: Iterable[Change], then: Callable[[], object] | None = None) -> None:

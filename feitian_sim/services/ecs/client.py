@@ -115,7 +115,7 @@ class InstanceClient:
             self._sim.trace(InstanceRequested, self.load, 0 if flavour is None else flavour.cores, error)
 
     def change(self, instance: str, change: Literal["start", "stop", "reboot", "delete"], *, waits: bool = True) -> Steps:
-        """Start, stop, restart or delete an instance."""
+        """Start, stop, reboot or delete a VM. If ``waits``, return only when it has reached the target state."""
         state = {"start": "running", "stop": "stopped", "reboot": "running", "delete": "gone"}[change]
         yield from self._operation(change, self._change(instance, change, state if waits else ""))
 
@@ -140,7 +140,7 @@ class InstanceClient:
         return name
 
     def describe(self, name: str, until: str = "") -> Generator[Any, Any, tuple[Instance | Disk | Snapshot | None, str]]:
-        """The record and state of an instance, a disk or a snapshot; ``until``: wait for this state first."""
+        """Return the record and state of a VM, disk or snapshot, first waiting for state ``until`` if given."""
         found: m.Described = yield from self.query(m.Describe(self.user, name, until))
         return found.found, found.state
 
@@ -155,7 +155,7 @@ class InstanceClient:
         return name
 
     def attach(self, disk: str, instance: str) -> Steps:
-        """Attach a free disk to an instance."""
+        """Attach a currently unattached disk to a VM."""
         yield from self._operation("attach", self.query(m.ChangeDisk(self.user, disk, "attach", instance)))
 
     def detach(self, disk: str) -> Steps:

@@ -35,7 +35,7 @@ class FlavourConfig(StrictModel):
 
 
 class ImageConfig(StrictModel):
-    """Image from which instances boot."""
+    """Disk image from which VMs boot."""
 
     size: Size = Field(
         default=written("256MiB"),
@@ -55,7 +55,7 @@ class ImageConfig(StrictModel):
 
 
 class HostsConfig(StrictModel):
-    """Hosts: the machines on which instances run. Fuxi chooses them, and holds their resources for ECS."""
+    """Hosts: the machines on which VMs run. Fuxi chooses them and reserves their resources for ECS."""
 
     count: int | None = Field(
         default=None,
@@ -98,7 +98,7 @@ class HostsConfig(StrictModel):
     )
 
     def resources_in(self, cluster: ClusterConfig) -> ResourceConfig:
-        """The resources of a host in this cluster."""
+        """Return each host's resources: as configured, or else three quarters of the smallest machine."""
         if self.resources is not None:
             return self.resources
         kinds = [kind.machine for kind in cluster.kinds]

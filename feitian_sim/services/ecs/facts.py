@@ -31,7 +31,7 @@ class RequestRefused(Fact):
 
 @fact("ecs.instance_running")
 class InstanceRunning(Fact):
-    """The program of an instance is running. ``start_ns``: when the host received the boot command."""
+    """A VM has booted and its guest program is running. ``start_ns``: when the host got the boot command."""
 
     instance: str
     boot: int
@@ -68,14 +68,14 @@ class InstanceRecovered(Fact):
 
 @fact("ecs.instance_deleted")
 class InstanceDeleted(Fact):
-    """An instance is gone, with its system disk."""
+    """A VM has been deleted, together with its system disk."""
 
     instance: str
 
 
 @fact("ecs.host_lost", due_to="no ecs.heartbeat from {item.host}")
 class HostLost(Fact):
-    """The master declared a host dead. ``instances``: the number that ran there."""
+    """The master declared a host dead. ``instances``: the number of VMs that ran on it."""
 
     host: str
     instances: int
@@ -101,7 +101,7 @@ class InstanceMigrated(Fact):
 
 @fact("ecs.migration_round", canonical=False)
 class MigrationRound(Fact):
-    """A round of a live migration has ended.
+    """One pre-copy round of a live migration has ended.
 
     ``dirty_bytes``: the memory that was written during the round and must be sent again.
     """
@@ -125,7 +125,7 @@ class SnapshotReady(Fact):
 
 @fact("ecs.disk_compared")
 class DiskCompared(Fact):
-    """An instance of the program ``load`` rebooted and read back the data that it had flushed.
+    """A VM running the ``load`` guest program rebooted and read back the data that it had flushed.
 
     ``blocks``: the flushed blocks of its system disk. ``lost``: those that were missing or changed.
     """
@@ -138,7 +138,7 @@ class DiskCompared(Fact):
 
 @fact("ecs.operation")
 class Operation(Fact):
-    """A request of a client has ended. ``error``: its code; empty if it has succeeded."""
+    """A client request has ended. ``error``: the error code; empty on success."""
 
     client: str
     load: str
@@ -180,7 +180,7 @@ class CpuTime(Fact):
 
 @fact("ecs.instance_requested", canonical=False)
 class InstanceRequested(Fact):
-    """The request of a load for a new instance was accepted, or has failed with the code ``error``."""
+    """A load's request for a new VM was accepted, or failed with the code ``error``."""
 
     load: str
     cores: int
@@ -229,7 +229,7 @@ class BootBegan(Fact):
 
 @fact("ecs.boot_ended", canonical=False, detail=True)
 class BootEnded(Fact):
-    """A host does not run an instance any more."""
+    """A VM has stopped running on a host."""
 
     instance: str
     boot: int
@@ -238,7 +238,7 @@ class BootEnded(Fact):
 
 @fact("ecs.instance_recorded", canonical=False, detail=True)
 class InstanceRecorded(Fact):
-    """The master's log has durably recorded an instance with this boot and this host."""
+    """The master's log has durably recorded a VM's boot number and host."""
 
     instance: str
     boot: int
@@ -262,7 +262,7 @@ class DiskFailed(Fact):
 
 @fact("ecs.host_opened", canonical=False, detail=True)
 class HostOpened(Fact):
-    """The vCPUs and memory that a host offers to instances; 0 when it is no longer a host."""
+    """The vCPUs and memory that a host offers to VMs; 0 once the machine stops serving as a host."""
 
     host: str
     cores: int
@@ -311,7 +311,7 @@ class DiskMade(Fact):
 
 @fact("ecs.disk_opened", canonical=False, detail=True)
 class DiskOpened(Fact):
-    """A program starts to use a disk."""
+    """A guest program starts to use a disk. ``holder`` identifies this use by one boot of a VM."""
 
     holder: str
     path: str
@@ -320,9 +320,9 @@ class DiskOpened(Fact):
 
 @fact("ecs.disk_sent", canonical=False, detail=True)
 class DiskSent(Fact):
-    """A program is about to write ``contents`` to a disk, starting at block ``first``.
+    """A guest program is about to write ``contents`` to a disk, starting at block ``first``.
 
-    ``number``: the sequence number of the write among those of ``holder``.
+    ``number``: the write's sequence number within ``holder`` (one use of the disk by one VM boot).
     """
 
     holder: str
@@ -334,7 +334,7 @@ class DiskSent(Fact):
 
 @fact("ecs.disk_written", canonical=False, detail=True)
 class DiskWritten(Fact):
-    """A write was acknowledged."""
+    """A guest program's disk write was acknowledged."""
 
     holder: str
     path: str
@@ -352,7 +352,7 @@ class DiskFlushed(Fact):
 
 @fact("ecs.disk_read", canonical=False, detail=True)
 class DiskRead(Fact):
-    """A program has read these values from block ``first`` on."""
+    """A guest program has read ``contents`` from a disk, starting at block ``first``."""
 
     holder: str
     path: str
@@ -363,9 +363,9 @@ class DiskRead(Fact):
 
 @fact("ecs.host_told", canonical=False)
 class HostTold(Fact):
-    """At the end of the run: the instances allocated on a host, according to the active master.
+    """The VMs allocated on a host at the end of the run, according to the active master.
 
-    Their ids are separated by spaces. ``needed``: those that should run there or are migrating there.
+    Both fields are space-separated VM ids. ``needed``: the VMs that should run there or are migrating there.
     """
 
     host: str

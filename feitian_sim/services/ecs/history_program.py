@@ -51,7 +51,7 @@ class HistoryProgram(IdleProgram):
 
 
 class _DiskUser:
-    """User of a disk: one process that reads and writes it."""
+    """A guest process that randomly reads, writes and flushes one disk."""
 
     def __init__(self, instance: Guest, disk: LayeredDisk, name: str) -> None:
         self._instance = instance

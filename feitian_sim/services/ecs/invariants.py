@@ -1,7 +1,7 @@
-"""Invariants of instances of ECS: where they run, what is on their disks, and that they recover from faults.
+"""Invariants of ECS VMs: where they run, what is on their disks, and that they recover from faults.
 
-They are evaluated from the boots that hosts start and end, the reads and writes of programs in instances, and the
-requests of users. The master is never queried.
+They are checked against VM starts and stops on hosts, guest programs' disk I/O, and user requests. The master is never
+queried.
 """
 
 from __future__ import annotations
@@ -50,14 +50,14 @@ class _FaultEnded(Protocol):
 
 
 def _instance_of(holder: str) -> str:
-    """Return the instance id from a holder name of the form ``instance#boot/use``."""
+    """Return the VM id from a disk holder's name, which has the form ``instance#boot/use``."""
     return holder.partition("#")[0]
 
 
 class OneBootRuns(Invariant):
-    """EC1: one running boot per instance.
+    """EC1: at most one copy (boot) of a VM runs at any time.
 
-    A host whose process is paused runs nothing. When it resumes, it must stop its instances before they do anything.
+    A host whose process is paused runs nothing. When it resumes, it must stop its VMs before they do anything.
     """
 
     id = "EC1"
@@ -76,7 +76,7 @@ class OneBootRuns(Invariant):
 
     @property
     def running(self) -> list[Any]:
-        """The start facts of the boots that are running now."""
+        """The ``BootBegan`` facts of the VMs that are running now, excluding those on paused hosts."""
         return [boot for boot in self._there.values() if not self._pauses[boot.host]]
 
     @on("ecs.boot_began")
@@ -118,9 +118,9 @@ class OneBootRuns(Invariant):
 
 
 class OneHostWrites(Invariant):
-    """EC2: only the last holder to open a disk can write to it.
+    """EC2: only the client that opened a disk most recently can write to it.
 
-    It is checked against the writes of programs to disks, and the writes of hosts to the disks' files.
+    It is checked against guest programs' writes to disks, and hosts' writes to the disks' backing files.
     """
 
     id = "EC2"
@@ -246,7 +246,7 @@ class _Version:
 
 @dataclass(slots=True)
 class _Copy:
-    """A disk made from a snapshot, with the bounds on the snapshot's time that the reads so far imply."""
+    """A disk created from a snapshot, with the time window in which reads show the snapshot was taken."""
 
     source: str
     after_ns: int
@@ -334,7 +334,7 @@ class SnapshotsAreOfOneInstant(Invariant):
 
 
 class InstancesInTime(Invariant):
-    """Base of the liveness invariants of instances, with a time bound after the core is healed."""
+    """Base class of VM liveness invariants, whose time bound starts once the core machines are fault-free."""
 
     needs = _LOADS
     when: ClassVar[When] = "liveness"
@@ -348,9 +348,9 @@ class InstancesInTime(Invariant):
 
 
 class InstancesRunAgain(InstancesInTime):
-    """EC6: with a healthy core, every instance that should run is running.
+    """EC6: once the core (the machines kept fault-free) is healthy, every VM that should run is running.
 
-    It is checked against the disk activity of programs. Instances that never emitted a fact are skipped.
+    It is checked against the disk activity of guest programs. VMs that never showed disk activity are skipped.
     """
 
     id = "EC6"
@@ -382,7 +382,7 @@ class InstancesRunAgain(InstancesInTime):
             self._wanted[instance] = now_ns
 
     def settled(self, now_ns: int) -> bool:
-        """Whether all instances were active recently, and after the core was healed."""
+        """Whether every VM that should run has used its disk recently, and since the core machines healed."""
         times = [last_ns for instance, last_ns in self._wanted.items() if instance in self._received]
         return all(now_ns - last_ns < self._bound_ns // 8 and last_ns > self._healed_ns for last_ns in times)
 
@@ -396,7 +396,7 @@ class InstancesRunAgain(InstancesInTime):
 
 
 class InstanceRequestsEnd(InstancesInTime):
-    """EC7: with a healthy core, every request finishes; checked at the clients of ECS."""
+    """EC7: every ECS client request finishes once the core (the machines kept fault-free) is healthy."""
 
     id = "EC7"
     name = "ecs.requests-finish"
@@ -425,15 +425,15 @@ class InstanceRequestsEnd(InstancesInTime):
             self.violate(now_ns, f"{fact.op} of {fact.client}, started in a healthy core, was not answered in time")
 
     def settled(self, now_ns: int) -> bool:
-        """Whether no request is still open that started before the core was healed."""
+        """Whether all requests started before now have finished; always true until the core machines heal."""
         return next(self._late(now_ns, 0), None) is None
 
     def _late(self, now_ns: int, bound_ns: int) -> Iterator[tuple[str, str, int]]:
-        """Open requests that have waited longer than the bound in a healthy core."""
+        """Return the pending requests that have waited longer than ``bound_ns`` since the core machines healed."""
         return (key for key in self._open if key[2] < now_ns - bound_ns and self._healed_ns <= now_ns - bound_ns)
 
     def at_end(self, now_ns: int) -> None:
-        """Report each request that has been open for longer than the time bound."""
+        """Report each request that has been pending for longer than the time bound."""
         for client, op, start_ns in self._late(now_ns, self._bound_ns):
             if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - max(start_ns, self._healed_ns)) / 1e9

@@ -19,7 +19,7 @@ _HOSTS = ("ecs", "hosts")
 
 @runtime_checkable
 class RunsInstances(Protocol):
-    """The section of a service that runs on instances of ECS."""
+    """Protocol for the config section of a service that runs on ECS VMs."""
 
     def initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
         """Yield the service's initial instances as (key path within the section, flavour, count)."""
@@ -84,7 +84,7 @@ def instances_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def service_instances_fit_a_host(draft: LintContext) -> Iterator[Problem]:
-    """Check that a member of each database and an instance of each application fit on a host."""
+    """Check that the VM flavour of each database and each application fits on a host."""
     for path, _, flavour, count in _service_instances(draft):
         if count and (message := _misfit(draft, flavour)):
             yield draft.problem(path, message)

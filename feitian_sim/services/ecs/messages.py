@@ -48,7 +48,7 @@ class RunInstance:
 
 @record
 class Created:
-    """Master to client: the id of the resource created with this token, now or earlier."""
+    """Master to client: the id of the resource that this request, or an earlier try of it, created."""
 
     id: str
 
@@ -90,7 +90,7 @@ class MigrateInstance:
 
 @record
 class Migrated:
-    """Master to client: the instance runs on this host."""
+    """Master to client: the migration has finished, and the VM now runs on ``host``."""
 
     host: str
 
@@ -107,7 +107,7 @@ class CreateDisk:
 
 @record
 class ChangeDisk:
-    """Client to master: attach a free disk to an instance, detach it, or delete it. Answered by :class:`Done`."""
+    """Client to master: attach a disk to a VM, detach it, or delete it. Answered by :class:`Done`."""
 
     user: str
     disk: str
@@ -137,9 +137,9 @@ class DeleteSnapshot:
 
 @record
 class Describe:
-    """Client to master: the state of an instance, a disk or a snapshot. Answered by :class:`Described`.
+    """Client to master: get the state of a VM, disk or snapshot. Answered by :class:`Described`.
 
-    ``until``: wait for this state: ``running``, ``stopped`` or ``gone`` of an instance, ``ready`` of a snapshot.
+    ``until``: delay the reply until this state: ``running``, ``stopped`` or ``gone`` (VM), or ``ready`` (snapshot).
     """
 
     user: str
@@ -174,7 +174,7 @@ class VacateHost:
 
 @record
 class HelloHost:
-    """Host to master: register with the host's resources and running boots. Answered by :class:`Welcome`.
+    """Host to master: register, reporting its resources and running VMs. Answered by :class:`Welcome`.
 
     Zero ``millicores`` means that the machine is not a host at present, because Fuxi has allocated it to others.
     """
@@ -251,7 +251,7 @@ class EndInstance:
 
 @record
 class SendInstance:
-    """Master to host: move an instance to another host by pre-copy."""
+    """Master to host: live-migrate a VM to the host ``target`` by pre-copy."""
 
     session: int
     instance: str
@@ -276,8 +276,11 @@ class PlugDisk:
 
 @record
 class CopyDisk:
-    """Master to host: copy all but the last file of a disk into a new layer. The last file is new, and takes all writes
-    from now on. Answered by :class:`Copied` at the end."""
+    """Master to host: for a snapshot, redirect a disk's writes to its last (new) file, and copy its older files into a
+    new layer.
+
+    Answered by :class:`Copied` when the copy is complete.
+    """
 
     session: int
     disk: Disk
@@ -286,16 +289,16 @@ class CopyDisk:
 
 @record
 class Copied:
-    """Host to master: the layer is written; ``size_bytes`` is its size."""
+    """Host to master: the snapshot layer has been written; ``size_bytes`` is its size."""
 
     size_bytes: int
 
 
 @record
 class DropFiles:
-    """Master to host: switch a disk of an instance to its newest record.
+    """Master to host: after a snapshot, switch a VM's disk to the files and layers that ``disk`` lists.
 
-    Files that the record no longer lists are about to be deleted.
+    Files that it no longer lists are about to be deleted.
     """
 
     session: int
@@ -306,7 +309,7 @@ class DropFiles:
 
 @record
 class InstanceBooted:
-    """Host to master: the program of an instance runs. Answered by :class:`Wanted`."""
+    """Host to master: a VM has booted and its guest program is running. Answered by :class:`Wanted`."""
 
     machine: str
     instance: str
@@ -325,7 +328,7 @@ class InstanceEnded:
 
 @record
 class SwitchHost:
-    """Host to master: the target has all memory of a paused instance, and should become its host.
+    """Source host to master: a migrating VM is paused and fully copied, so make ``target`` its host.
 
     Answered by :class:`RunsOn`.
     """
@@ -338,14 +341,14 @@ class SwitchHost:
 
 @record
 class Wanted:
-    """Master to host: whether this boot of the instance should run there."""
+    """Master to host: whether the VM that the host reported should run there under that boot number."""
 
     is_wanted: bool
 
 
 @record
 class RunsOn:
-    """Master to host: the host on which this boot of an instance resumes; empty for none."""
+    """Master to source host: where a VM that is paused for migration must resume; empty if nowhere."""
 
     host: str
 
@@ -363,7 +366,7 @@ class TakeInstance:
 
 @record
 class Taken:
-    """Target host to source host: the instance was received, now or earlier."""
+    """Target host to source host: the migrating VM was received, by this call or an earlier try."""
 
 
 def error_codes_in(answer: object) -> tuple[str, ...]:

@@ -63,7 +63,7 @@ def unreachable_hosts(tables: Tables) -> dict[str, list[Interval]]:
 
 
 def _outages_of(history: list[tuple[str, dict[str, Any]]], unreachable: dict[str, list[Interval]]) -> list[Interval]:
-    """The outages of one instance, from its facts in the order of time."""
+    """Return one VM's outage intervals, computed from its facts in chronological order."""
     found: list[Interval] = []
     boot, host, since_s, is_down = 0, "", 0.0, False
 

@@ -23,7 +23,7 @@ _WITNESSES = 7
 
 
 class ActiveMaster(ActiveLeader[Term]):
-    """The active master of one cell."""
+    """The simulator's direct view of whichever ECS master is currently the leader."""
 
     def elide(self, server: str, elided: bool) -> None:
         """Set whether a host's heartbeats are elided (assumed to arrive) or simulated explicitly."""
@@ -35,7 +35,7 @@ class ActiveMaster(ActiveLeader[Term]):
                 term.controller.check()
 
     def record_contact(self, server: str, at_ns: int) -> None:
-        """Record that the last elided heartbeat of a host arrived at ``at_ns``."""
+        """Record that a host's last elided (assumed, not simulated) heartbeat arrived at ``at_ns``."""
         term = self.term
         if term is not None:
             term.controller.roster.record_contact(server, at_ns)
@@ -55,7 +55,7 @@ class ActiveMaster(ActiveLeader[Term]):
         sim.emit(WorkersStatus(HOST_ROLE, MASTER_ROLE, " ".join(registered), every_ns, timeout_ns, " ".join(closed)))
 
     def emit_places(self, sim: Simulation) -> None:
-        """Emit the master's allocations, for checkers."""
+        """Emit the VMs that the master has allocated on each host, for the invariant checkers."""
         if self.term is None or not sim.facts.wants(HostTold):
             return
         controller = self.term.controller
@@ -125,7 +125,7 @@ class HostObserver:
                 self._sim.emit(HostReachability(name, is_unreachable))
 
     def _is_unreachable(self, host: EcsHost) -> bool:
-        """Return whether a live host is paused or reaches fewer than half of the witness machines that are up."""
+        """Return whether a live host is paused, or reaches fewer than half of a fixed sample of running machines."""
         if not host.daemon.alive or host.daemon.paused:
             return host.daemon.alive
         network, machine = self._network, host.machine

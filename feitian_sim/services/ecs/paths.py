@@ -11,10 +11,10 @@ def image_path(image: str) -> str:
 
 
 def disk_path(disk: str, number: int) -> str:
-    """Return the Pangu path of a disk's thin file with the given number."""
+    """Return the Pangu path of a disk's thin-provisioned backing file with the given number."""
     return f"{FOLDER}disks/{disk}.{number}/"
 
 
 def layer_path(name: str) -> str:
-    """Return the Pangu path of the layer that holds the blocks copied by a snapshot."""
+    """Return the Pangu path of the layer (immutable file) that holds the blocks copied by a snapshot."""
     return f"{FOLDER}layers/{name}"

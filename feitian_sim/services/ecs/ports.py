@@ -17,5 +17,5 @@ HOST_ROLE = "ecs.host"
 
 @cache
 def host_at(machine: str) -> str:
-    """The address of the host on a machine."""
+    """Return the address of the ECS host agent on a machine."""
     return f"tcp://{machine}:{HOST_PORT}"

@@ -1,8 +1,8 @@
-"""The interface between an instance and its program: a load, or the server of another service.
+"""The interface between a VM and its guest program: a load, or the server of another service.
 
-A host starts the program at every boot of the instance, on whichever host that is. State that must survive a reboot has
-to be stored on the instance's disks. All activity that the program starts belongs to the instance's owner, and ends with
-the instance.
+A host starts the program at every boot of the VM, on whichever host that is. State that must survive a reboot has to be
+stored on the VM's disks. All activity that the program starts belongs to the VM's simulated process (``owner``), and ends
+with the VM.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class BlockDevice(Protocol):
         ...
 
     def preload(self, offset: int, length: int) -> Steps:
-        """Mark one range of whole blocks as written before the simulation, without the time to write it.
+        """Mark a range of whole blocks as holding pre-existing data, without simulating the writes.
 
         The blocks read as empty until they are overwritten, but take space and cost a disk read like written ones.
         Repeating the call changes nothing.
@@ -54,7 +54,7 @@ class BlockDevice(Protocol):
 
 
 class RunningInstance(Protocol):
-    """One boot of an instance, as its program sees it."""
+    """A running VM, from boot until it stops, as its guest program sees it."""
 
     @property
     def sim(self) -> Simulation:

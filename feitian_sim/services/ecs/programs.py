@@ -1,4 +1,4 @@
-"""Programs of instances that come with ECS: one that does nothing, and one that is a steady load."""
+"""Built-in guest programs for ECS VMs: one that does nothing, and one that generates a steady load."""
 
 from __future__ import annotations
 

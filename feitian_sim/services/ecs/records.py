@@ -18,7 +18,7 @@ Goal = Literal["running", "stopped", "deleted"]
 
 @record
 class Instance:
-    """The record of an instance. ``host`` is empty while unplaced; ``boot`` is the latest boot's number."""
+    """The stored record of a VM. ``host`` is empty while unplaced; ``boot`` is the latest boot's number."""
 
     id: str
     user: str

@@ -43,7 +43,7 @@ _GATHER_NS = 20 * SECOND
 
 
 class EcsCell:
-    """The ECS deployment in one cell: its masters, hosts and instance programs."""
+    """The ECS deployment in one cluster: its masters, hosts and guest programs."""
 
     def __init__(self, context: CellContext, config: EcsConfig) -> None:
         self._context = context

@@ -1,4 +1,4 @@
-"""The tables of one project, as the compiler of SQL sees them."""
+"""Table catalogue of one ODPS project, as the SQL compiler sees it."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class ProjectCatalogue:
         return TableSchema(found.table.name, columns, keys, found.table.lifecycle_days or None)
 
     def names(self) -> tuple[str, ...]:
-        """All tables, in order."""
+        """Return the names of all tables in the project."""
         return self._names()
 
     def statistics(self, name: str) -> TableStatistics | None:

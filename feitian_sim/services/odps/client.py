@@ -1,7 +1,7 @@
-"""OdpsClient, the interface of ODPS for other packages: it runs statements and reads their answers.
+"""OdpsClient, the interface of ODPS for other packages: it runs SQL statements and reads their results.
 
-``answer = yield from client.run("SELECT ...")`` in a SimPy process. It raises :class:`OdpsError` with a ``code`` of the
-real service (:mod:`.errors`). A statement has an idempotency token, so it is executed once, however often it is sent.
+Use ``answer = yield from client.run("SELECT ...")`` in a SimPy process. It raises :class:`OdpsError` with a ``code`` of
+the real service (:mod:`.errors`). An idempotency token ensures that a resent statement runs only once.
 """
 
 from __future__ import annotations
@@ -69,9 +69,9 @@ class OdpsClient:
         self._tokens = 0
 
     def run(self, text: str, *, name: str = "", wants_rows: bool = True) -> Generator[Any, Any, Answer]:
-        """Run a statement and return its answer. ``wants_rows``: reject it if the rows of its answer are unknown.
+        """Run a statement and return its result. ``name``: the statement's name in facts.
 
-        ``name``: the statement's name in facts.
+        With ``wants_rows``, the statement is rejected if a table that it reads has only statistics and no actual rows.
         """
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         self._tokens += 1
@@ -108,7 +108,7 @@ class OdpsClient:
         return Answer(query.id, (yield from self._rows(query)))
 
     def _rows(self, query: Query) -> Generator[Any, Any, pa.Table | None]:
-        """Read the files of an answer."""
+        """Read a query's result files from Pangu; return None if there are none or their rows are not modelled."""
         if not query.files:
             return None
         pangu = self._pangu()

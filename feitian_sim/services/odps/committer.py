@@ -70,7 +70,7 @@ class QueryCommitter:
         return answer.reason
 
     def _check(self, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, list[WrittenFile]]:
-        """The files that belong to the committed attempts, with their sizes and rows."""
+        """Return the result files written by the job's committed task attempts, with their sizes and row counts."""
         folder = files[0].rpartition("/")[0]
         names = yield from pangu.list(f"{folder}/")
         order = {path.rpartition("/")[2]: number for number, path in enumerate(files)}

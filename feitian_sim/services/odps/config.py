@@ -116,7 +116,7 @@ class TableConfig(StrictModel):
 
 
 class CostConfig(StrictModel):
-    """CPU cost of an instance of a stage, on one core."""
+    """CPU cost model for one task instance of a query stage, on one CPU core."""
 
     start: Duration = Field(
         default=written("470ms"),
@@ -135,7 +135,7 @@ class CostConfig(StrictModel):
 
 
 class OdpsConfig(StrictModel):
-    """The data warehouse."""
+    """Configuration of ODPS, the data warehouse service."""
 
     servers: int = Field(
         default=3, ge=1, description="Masters, one of which leads (count); default 3. Source: as Pangu's masters."

@@ -14,7 +14,7 @@ _NAMES = ("stage", "reads", "instances", "input", "rows out", "bytes out", "seco
 def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:
     """Return the output of EXPLAIN: the column names, and one row per stage.
 
-    The times are those of the average and the slowest instance, on an idle machine.
+    The times are those of the stage's average and slowest task instance, on an idle machine.
     """
     if compiled.plan is None:
         return ("statement",), (("it runs on the master alone",),)

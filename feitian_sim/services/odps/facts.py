@@ -53,7 +53,7 @@ class QueryBegun(Fact):
 
 @fact("odps.query_ended")
 class QueryEnded(Fact):
-    """A query has ended in the master's records."""
+    """The master has durably recorded that a query finished or failed."""
 
     query: str
     project: str
@@ -100,7 +100,7 @@ class TableTold(Fact):
 
 @fact("odps.statement_began", canonical=False, detail=True)
 class StatementBegan(Fact):
-    """A client sends a statement: for checkers."""
+    """A client is sending a SQL statement. Emitted for the invariant checkers."""
 
     query: str
     text: str
@@ -108,7 +108,7 @@ class StatementBegan(Fact):
 
 @fact("odps.rows_read", canonical=False, detail=True)
 class RowsRead(Fact):
-    """A client has read the answer of a query, all of it, in the form of a CSV file: for checkers."""
+    """A client has read a query's complete result, given as CSV in ``text``. For the invariant checkers."""
 
     query: str
     text: str
@@ -116,7 +116,7 @@ class RowsRead(Fact):
 
 @fact("odps.files_committed", canonical=False, detail=True)
 class FilesCommitted(Fact):
-    """The files of a query are committed: for checkers. ``files``: paths, in order."""
+    """A query's result files have been committed. ``files``: their paths, in order. For the invariant checkers."""
 
     query: str
     files: str
@@ -124,7 +124,7 @@ class FilesCommitted(Fact):
 
 @fact("odps.quota_stands", canonical=False, detail=True)
 class QuotaStands(Fact):
-    """A project's usage after a change, and its quota: for checkers. ``max_bytes`` is -1 without a limit."""
+    """A project's usage after a change, and its quota, for checkers. ``max_bytes`` is -1 if unlimited."""
 
     project: str
     running: int

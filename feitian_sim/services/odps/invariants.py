@@ -172,7 +172,7 @@ def _matches(reported: list[list[str]], right: list[tuple[Any, ...]], *, is_orde
 
 
 class OneOutputCounts(Invariant):
-    """OD2: a query's committed result contains the files of only one attempt per instance."""
+    """OD2: a query's committed result contains the files of only one attempt per task instance."""
 
     id = "OD2"
     name = "odps.one-attempt-commits"
@@ -219,7 +219,7 @@ class QuotasHold(Invariant):
 
 
 class StatementsEnd(Invariant):
-    """OD4: with a healthy core, every statement is answered; checked at the clients of ODPS."""
+    """OD4: clients get a result for every statement once the core (the machines kept fault-free) is healthy."""
 
     id = "OD4"
     name = "odps.statements-finish"
@@ -250,17 +250,17 @@ class StatementsEnd(Invariant):
             self.violate(now_ns, f"{fact.name}, sent in a healthy core, ended with {fact.error}")
 
     def settled(self, now_ns: int) -> bool:
-        """Whether no statement is still open that started before the core was healed."""
+        """Whether the core machines are yet to heal, or else no statement is pending."""
         return not self._late(now_ns, 0)
 
     def _late(self, now_ns: int, bound_ns: int) -> list[str]:
-        """Open statements that have waited longer than the bound in a healthy core."""
+        """Return the pending statements that have waited at least ``bound_ns`` since the core machines healed."""
         return [
             query for query, started_ns in self._open.items() if max(started_ns, self._healed_ns) <= now_ns - bound_ns
         ]
 
     def at_end(self, now_ns: int) -> None:
-        """Report each statement that has been open for longer than the time bound."""
+        """Report each statement that has been pending for longer than the time bound."""
         for query in self._late(now_ns, self._bound_ns):
             if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - max(self._open[query], self._healed_ns)) / 1e9

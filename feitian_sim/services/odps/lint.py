@@ -32,7 +32,7 @@ def statements_compile(draft: LintContext) -> Iterator[Problem]:
 
 
 def loads_have_projects(draft: LintContext) -> Iterator[Problem]:
-    """Check that each query load names an existing project, and requests results only if rows are known."""
+    """Check that each query load's project exists, and has actual table rows if the load wants results."""
     odps = draft.config(OdpsConfig)
     if odps is None or not draft.is_valid(("odps",)):
         return

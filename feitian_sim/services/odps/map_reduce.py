@@ -35,7 +35,7 @@ _PAIR_BYTES = 8
 
 @runtime_checkable
 class MapReduceProgram(Protocol):
-    """A user's program over a table. Both methods must be pure, since an instance that fails runs again."""
+    """A user's MapReduce program over a table. Both methods must be pure, since failed tasks are rerun."""
 
     def map(self, row: Mapping[str, Any]) -> Iterable[tuple[Any, Any]]:
         """Pairs of key and value for a row of the input table."""
@@ -47,7 +47,7 @@ class MapReduceProgram(Protocol):
 
 
 class Pairs:
-    """Pairs of key and value, as the content of an output. See :class:`~feitian_sim.fuxi.job.data_program.Content`."""
+    """Key-value pairs output by a map task. See :class:`~feitian_sim.fuxi.job.data_program.Content`."""
 
     def __init__(self, pairs: Sequence[tuple[str, Any, Any]]) -> None:
         #: The key as text, by which pairs are partitioned and sorted; the key; the value.

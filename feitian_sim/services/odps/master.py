@@ -1,6 +1,6 @@
-"""Server of the master of ODPS on its machine, across all its restarts.
+"""The ODPS master server on one machine, across all its restarts.
 
-The elected master takes over the record log, reads it, resumes the unfinished queries, and serves.
+The elected master takes over the record log, reads it, resumes the unfinished queries, and serves requests.
 """
 
 from __future__ import annotations
@@ -109,7 +109,7 @@ class OdpsMaster(ElectedServer[Term]):
         self.machine.cpu.submit(self._parts.queries.config.compile, self.process.owner, compiled)
 
     def elected(self) -> None:
-        """Read the records, then serve."""
+        """Start a leadership term: load the records from the log, then serve requests."""
         self.process.owner.process(self._start(self.epoch))
 
     def _start(self, epoch: int) -> Generator[Any, Any, None]:

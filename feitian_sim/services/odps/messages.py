@@ -19,7 +19,7 @@ class RunStatement:
     """Client to master: execute one statement. Answered by :class:`StatementIs`.
 
     ``token``: idempotency token; a statement that is sent again is executed once. ``wants_rows``: whether the client
-    wants the rows of the answer; the statement is rejected if they are unknown.
+    needs the result rows; if so, the statement is rejected when a table that it reads has only statistics.
     """
 
     token: str
@@ -72,7 +72,7 @@ class WrittenFile:
 
 @record
 class CommitQuery:
-    """JobMaster of a query to master: these files are its result. Answered by :class:`Committed`."""
+    """A query's JobMaster to the ODPS master: commit these result files. Answered by :class:`Committed`."""
 
     project: str
     query: str

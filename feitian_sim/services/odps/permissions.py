@@ -15,7 +15,7 @@ def _project(message: Any) -> str:
 
 
 def _commits(message: Any) -> str:
-    """The resource for commits, which only the jobs of queries use."""
+    """Return the access-control resource that guards a project's commits; only query jobs use it."""
     return f"{CELL}projects/{message.project}/.commits"
 
 

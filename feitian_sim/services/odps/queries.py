@@ -1,4 +1,4 @@
-"""Queries of one term of the master: each is compiled, waits for its project's quota, and runs as a job of Fuxi.
+"""Query execution in the ODPS master: each query is compiled, waits for project quota, and runs as a Fuxi job.
 
 A query is recorded before its client gets a reply. After a failover the new master resumes the unfinished queries: job
 submission is idempotent, and a job ends only after its result is committed here.
@@ -85,7 +85,7 @@ class Queries:
         return len(self._waiting[project]), len(self._running[project])
 
     def _advance(self, query: Query) -> None:
-        """Resume a query of an earlier master."""
+        """Resume a query that a previous master left unfinished."""
         try:
             compiled = self._parts.compiler.compile(query.project, query.text, self._warehouse)
         except OdpsError as error:
@@ -195,7 +195,7 @@ class Queries:
             self._sim.emit(QueryEnded(query.id, query.project, query.started_ns, query.code, rows))
 
     def _ended(self, query: Query) -> None:
-        """Finish a query whose end is durable: admit the project's next query, and answer waiting calls."""
+        """Clean up after a query's outcome is durable: admit the next queued query and answer waiting calls."""
         project = query.project
         self._compiled.pop(query.id, None)
         if query.id in self._running[project]:

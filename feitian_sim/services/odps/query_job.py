@@ -1,4 +1,4 @@
-"""The job of a query: each stage is a task, with as many instances as its data needs."""
+"""Builds a query's Fuxi job: each stage becomes a task, with parallelism sized to its data."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from feitian_sim.services.odps.stored_table import StoredTable
 
 @dataclass(frozen=True, slots=True)
 class StageCost:
-    """Expected cost of a stage: its instances, the bytes read, and the mean and maximum CPU time of an instance."""
+    """Expected cost of a query stage: task instance count, bytes read, and mean and maximum CPU time each."""
 
     instances: int
     read_bytes: int
@@ -36,7 +36,7 @@ class JobBuilder:
         self._vector = vector
 
     def instances(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> dict[str, int]:
-        """The number of instances of each stage."""
+        """Return the number of parallel task instances for each query stage."""
         found: dict[str, int] = {}
         stages = {stage.name: stage for stage in plan.stages}
         for stage in plan.stages:
@@ -103,7 +103,7 @@ class JobBuilder:
         target: Target | None = None,
         own: MapReduceProgram | None = None,
     ) -> JobPlan:
-        """The job that computes a query and leaves its answer in a folder of Pangu."""
+        """Build the Fuxi job that computes a query and writes its result to a Pangu folder."""
         counts = self.instances(plan, tables)
         places = {stage.name: number for number, stage in enumerate(plan.stages)}
         by_size = any(not stored.table.has_rows for stored in tables.values())

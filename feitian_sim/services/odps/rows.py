@@ -1,4 +1,4 @@
-"""Rows of a table or of a stage's output, as the content of files and of local outputs."""
+"""Rows of a table or of a query stage's output, as stored in Pangu files or on workers' local disks."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ _TEXT_BYTES = 20.0
 class Rows:
     """A set of rows with its shuffle keys. See :class:`~feitian_sim.fuxi.job.data_program.Content`.
 
-    The size is computed from the column types and string lengths. So it depends neither on how a library stores the rows,
-    nor on the last digit of a double.
+    The size is computed from the column types and string lengths, so it does not depend on a library's memory layout or
+    on floating-point rounding.
     """
 
     __slots__ = ("_parts", "keys", "size_bytes", "table")

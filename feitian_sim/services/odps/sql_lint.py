@@ -68,8 +68,8 @@ def _lint_loads(
 ) -> Iterator[Problem]:
     """Check loads that start at the same time, and update ``tables``.
 
-    The order of statements is known only for a single load that runs them in turn. Otherwise a statement may use any
-    table that another one creates, and no table counts as dropped.
+    The order of statements is known only for a single round-robin load. Otherwise a statement may use any table that
+    another one creates, and no table counts as dropped.
     """
     pending: list[_Source] = []
     for path, load in loads:
@@ -117,7 +117,7 @@ def _sources(draft: LintContext, path: KeyPath, load: OdpsQueriesLoad) -> Iterat
 def _compile(text: str, schemas: tuple[TableSchema, ...]) -> Statement | SqlError | None:
     """Compile a statement and return it, or return its error; return None for a valid ``jar`` statement.
 
-    The result is cached, since a study loads its scenario once for each point.
+    The result is cached, since a parameter study reloads its scenario for each parameter combination.
     """
     tables = Tables({schema.name: schema for schema in schemas})
     if program := PROGRAM_STATEMENT.match(text):

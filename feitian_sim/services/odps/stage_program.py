@@ -1,7 +1,7 @@
-"""Programs of a query's tasks: what the instances of a stage read, compute and write.
+"""Programs of a query's tasks: what the task instances of a stage read, compute and write.
 
-If the tables' rows are known, an instance runs its stage's SQL over its input. If only statistics are known, its CPU time
-and output size come from the estimates.
+If the tables have actual rows, an instance runs its stage's SQL over its input. If they have only statistics, its CPU
+time and output size come from the estimates.
 """
 
 from __future__ import annotations
@@ -31,12 +31,12 @@ Taken = Mapping[tuple[str, Pattern], Sequence[Any]]
 
 
 def pattern_of(stage: Stage, stage_input: StageInput) -> Pattern:
-    """The pattern of the edge from an earlier stage. A stage with a single instance receives all rows."""
+    """Return how an earlier stage's rows reach this stage; always broadcast if it has one task instance."""
     return "broadcast" if stage.single else stage_input.exchange
 
 
 def compute_time_ns(costs: CostConfig, scanned_bytes: int, taken_bytes: int) -> int:
-    """CPU time of an instance that reads the given bytes of tables and of earlier stages."""
+    """Return the CPU time of a task instance, given the bytes it reads from tables and from earlier stages."""
     return costs.start + int(costs.scan * scanned_bytes + costs.exchange * taken_bytes)
 
 
@@ -63,7 +63,7 @@ class Target:
 class SizedStage:
     """The program of a stage that is simulated from size estimates only, without actual rows.
 
-    ``width``: the share of a table's bytes that is in the columns that the stage reads.
+    ``width``: the fraction of the table's bytes taken up by the columns that the stage reads.
     """
 
     def __init__(self, stage: Stage, costs: CostConfig, width: float) -> None:
@@ -72,15 +72,15 @@ class SizedStage:
         self._width = width
 
     def read_bytes(self, instance: InstanceSight) -> int:
-        """Return the bytes that an instance reads from table files, counting only the columns that it needs."""
+        """Return the bytes that a task instance reads from table files, counting only the columns it needs."""
         return int(self._width * sum(split.length_bytes for split in instance.files))
 
     def compute_ns(self, instance: InstanceSight) -> int:
-        """Return an instance's CPU time, computed from the bytes that it reads."""
+        """Return a task instance's CPU time, computed from the bytes that it reads."""
         return compute_time_ns(self._costs, self.read_bytes(instance), sum(instance.taken.values()))
 
     def output_bytes(self, instance: InstanceSight) -> int:
-        """Return an instance's share of the stage's estimated output bytes, allowing for key skew."""
+        """Return a task instance's share of the stage's estimated output bytes, allowing for key skew."""
         if shares := instance_shares(self.stage.output_skew, instance.instances):
             return max(1, int(self.stage.bytes_estimate * shares[instance.number]))
         return max(1, int(self.stage.bytes_estimate) // instance.instances)
@@ -110,7 +110,7 @@ class DataStage(SizedStage):
         self._target = target
 
     def run(self, instance: InstanceSight, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
-        """See :class:`~feitian_sim.fuxi.job.data_program.DataProgram`. An error fails the instance, not the run."""
+        """See :class:`~feitian_sim.fuxi.job.data_program.DataProgram`. An error fails only this task instance."""
         try:
             return self._run(instance, files, taken)
         except SimulatedError:
@@ -135,7 +135,7 @@ class DataStage(SizedStage):
         return self._written(compute_ns, table, self._target)
 
     def _scanned(self, scan: TableInput, files: Sequence[tuple[Split, Any]]) -> pa.Table:
-        """Return the rows in an instance's splits of a table, with the partition columns filled in."""
+        """Return the rows in a task instance's file splits of a table, with the partition columns filled in."""
         types = self._types[scan.name]
         schema = pa.schema([(name.lower(), arrow_type(types[name.lower()])) for name in scan.columns])
         parts = [schema.empty_table()]

@@ -1,4 +1,4 @@
-"""Handling of clients' statements in the master, which runs each as a query or answers it directly."""
+"""The master's handling of client statements: each runs as a Fuxi job or is answered directly."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ class Statements:
     def _is_there(self, requested: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
         """Return whether the table to create already exists, and if so, reply to the call.
 
-        Raises :class:`OdpsError` if the table exists and the statement lacks IF NOT EXISTS.
+        Raises :class:`OdpsError` if the table exists and the statement has no IF NOT EXISTS.
         """
         name = statement.schema.name
         if self._warehouse.find(requested.project, name) is None:

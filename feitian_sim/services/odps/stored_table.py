@@ -20,7 +20,7 @@ class StoredTable:
     partitions: Sequence[Partition]
 
     def files_for(self, scan: TableInput) -> dict[str, TableFile]:
-        """The files that an input of a stage reads, by path."""
+        """Return the table files that a scan reads after partition pruning, keyed by path."""
         names = [name for name, _ in self.table.partitioned_by]
         wanted = None if scan.partitions is None else {tuple(value for _, value in spec) for spec in scan.partitions}
         found: dict[str, TableFile] = {}

@@ -69,7 +69,7 @@ def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[
 
 
 def first_schema(config: TableConfig, data_file: Callable[[str], Path]) -> TableSchema:
-    """The schema of a table of the scenario; its file is read only if ``columns`` is not given. Raises ScenarioError."""
+    """Return an initial table's schema, reading its file only if ``columns`` is unset. Raises ScenarioError."""
     columns = _columns(config)
     if not columns and config.file is not None:
         rows = _read(config, data_file(config.file), (), schema_only=True)
@@ -92,7 +92,7 @@ def _columns(config: TableConfig) -> tuple[Column, ...]:
 
 
 def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_only: bool = False) -> pa.Table:
-    """The rows of a file, with names in lower case."""
+    """Read a CSV or Parquet file into a table with lower-case column names."""
     try:
         if path.suffix == ".parquet":
             rows = pyarrow.parquet.read_schema(path).empty_table() if schema_only else pyarrow.parquet.read_table(path)
@@ -125,7 +125,7 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
 
 
 def _nearest_type(kind: pa.DataType) -> pa.DataType:
-    """Return the supported type closest to a file's column type, or string if there is none (time of day)."""
+    """Return the supported type closest to a file's column type; string if none fits, as for a time of day."""
     if pa.types.is_dictionary(kind):
         return _nearest_type(kind.value_type)
     if pa.types.is_unsigned_integer(kind):

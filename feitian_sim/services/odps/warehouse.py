@@ -1,6 +1,6 @@
-"""The tables of all projects in one term of the master, with their partitions, sizes and lifecycles.
+"""The ODPS master's table metadata for all projects: partitions, sizes and lifecycles.
 
-Every change is in the log before it is acknowledged. Files that no partition references any more are deleted after that.
+Every change is logged before it is acknowledged. Files that no partition references any more are deleted afterwards.
 """
 
 from __future__ import annotations
@@ -63,7 +63,7 @@ class Warehouse:
         return self._stored.get(f"{project}.{name}")
 
     def tables(self, project: str) -> tuple[StoredTable, ...]:
-        """The tables of a project, by name."""
+        """Return a project's tables, sorted by name."""
         found = [stored for stored in self._stored.values() if stored.table.project == project]
         return tuple(sorted(found, key=lambda stored: stored.table.name))
 

@@ -31,7 +31,7 @@ _USER = "odps"
 
 
 class OdpsCell:
-    """The ODPS deployment in one cell: its masters, initial tables and clients."""
+    """The ODPS deployment in one cluster: its masters, initial tables and clients."""
 
     def __init__(self, context: CellContext, config: OdpsConfig) -> None:
         self._context = context
@@ -115,7 +115,7 @@ class OdpsCell:
             self._waiting.append(then)
 
     def has_rows(self, project: str) -> bool:
-        """Whether the rows of all initial tables of a project are known."""
+        """Whether all initial tables of a project have actual rows, rather than only statistics."""
         return all(table.has_rows for table, _ in self._tables if table.project == project)
 
     def client(self, machine: Machine, project: str, user: str, name: str, load: str = "") -> OdpsClient:

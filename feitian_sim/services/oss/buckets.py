@@ -1,4 +1,4 @@
-"""Requests about buckets: to create, delete and list them, and to set whether they keep versions."""
+"""Bucket requests: create, delete, list, and set versioning."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from feitian_sim.services.ots.rows import Row
 
 
 class Buckets:
-    """Handlers of the requests about buckets, in one incarnation of a server."""
+    """Handles bucket requests for one OSS server process, until it restarts."""
 
     def __init__(self, sim: Simulation, index: Index) -> None:
         self._sim = sim
@@ -45,7 +45,7 @@ class Buckets:
         return m.Done()
 
     def delete(self, requested: m.DeleteBucket) -> Generator[Any, Any, m.Done]:
-        """Delete an empty bucket. It is closed first, so that nothing is written while it is scanned."""
+        """Delete an empty bucket. Writes are blocked first, so that none slips in during the emptiness check."""
         bucket = yield from self._index.bucket(requested.bucket, fresh=True)
         if (yield from self._index.is_empty(bucket)):
             closed_until_ns = self._sim.now + CLOSED_NS

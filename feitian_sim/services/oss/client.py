@@ -1,13 +1,13 @@
 """ObjectClient, the interface of the object store for other packages: operations on buckets and objects.
 
-They are SimPy generators: ``got = yield from client.get("photos", "2024/a.jpg")``. They raise :class:`OssError` with a
-``code`` of the real service (:mod:`.errors`). After a code of ``UNCERTAIN`` a write may have taken effect, or may do so
-later. Beneath them is :meth:`ObjectClient.request`, a callback for one request.
+Operations are SimPy generators: ``got = yield from client.get("photos", "2024/a.jpg")``. They raise :class:`OssError`
+with a ``code`` of the real service (:mod:`.errors`). If the code is in ``UNCERTAIN``, a write may have taken effect, or
+may do so later. :meth:`ObjectClient.request` is the underlying callback API for one request.
 
 A request goes to one of the servers, and is retried on another if that one dies. A write keeps its request id across
 retries, so the index applies it only once.
 
-Objects above ``part`` are uploaded and downloaded in parts, several at once.
+Objects larger than the configured ``part`` size are transferred in parts, several at once.
 
 Each operation ends with an ``oss.operation`` fact.
 """
@@ -165,7 +165,7 @@ class ObjectClient:
     def put(
         self, bucket: str, key: str, content: Content, conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        """Write an object; in parts if it is large."""
+        """Write an object, using a multipart upload if it is larger than the configured part size."""
         size_bytes = size_of(content)
         steps = (
             self.query(m.PutObject(bucket, key, content, conditions))

@@ -1,8 +1,8 @@
 """Garbage collector: every server finishes abandoned work, and compacts shared files with little live data.
 
-An overdue note in the intent log belongs to a server that has died or given up. The index then shows whether a file
-belongs to an object, and how much of a shared file is live. Every step is idempotent, so several servers may collect at
-the same time.
+An overdue intent log entry belongs to a server that has died or given up. The index then shows whether a file belongs to
+an object, and how much of a shared (multi-object) file is live. Every step is idempotent, so several servers may collect
+at the same time.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ _AT_ONCE = 100
 
 
 class Collector:
-    """The garbage collector of one incarnation of a server. ``pangu``: the client for background transfers."""
+    """The garbage collector of one OSS server process. ``pangu``: the client for background transfers."""
 
     def __init__(
         self,
@@ -90,7 +90,7 @@ class Collector:
     def _is_named(self, path: str, key: RowKey, upload: str) -> Generator[Any, Any, bool]:
         """Return whether the object ``key``, or its multipart upload, references the file ``path``.
 
-        The upload is checked first, because its parts pass to the object before the upload ends.
+        The upload is checked first, because on completion the object takes over the parts before the upload is removed.
         """
         if upload:
             parts = yield from self._uploads.pieces(key, upload)
@@ -187,7 +187,7 @@ class Collector:
         return found
 
     def _move(self, key: RowKey, piece: Piece, content: Content) -> Steps:
-        """Write the bytes of a piece elsewhere, and point the index to the new location."""
+        """Copy a live object extent out of a file being compacted, and point the index to the new location."""
         written = yield from self._files.write(content, key)
 
         def moved(found: ObjectRow) -> ObjectRow:

@@ -1,4 +1,4 @@
-"""Symbolic content of objects: runs of bytes that stand for the data that clients wrote.
+"""Symbolic object content: byte ranges that represent the data that clients wrote.
 
 No real bytes are stored. A *run* is a byte range of a named source, such as ``photos-3#17``, and content is stored,
 copied, sliced and concatenated as a sequence of runs. So two contents are equal exactly when the real bytes would be.
@@ -20,7 +20,7 @@ from feitian_sim.kernel import record
 
 @record
 class Run:
-    """A range of ``size_bytes`` bytes of a named source, starting at offset ``start_bytes``."""
+    """A symbolic byte range: ``size_bytes`` bytes from offset ``start_bytes`` of a named data source."""
 
     source: str
     start_bytes: int
@@ -31,7 +31,7 @@ Content = tuple[Run, ...]
 
 
 def content_of(source: str, size_bytes: int) -> Content:
-    """Content that is the first bytes of a source."""
+    """Return symbolic object content made of the first ``size_bytes`` bytes of the named data source."""
     return (Run(source, 0, size_bytes),) if size_bytes else ()
 
 
@@ -41,7 +41,7 @@ def size_of(content: Content) -> int:
 
 
 def joined(contents: Iterable[Content]) -> Content:
-    """Concatenate contents, merging adjacent runs that are contiguous in the same source."""
+    """Concatenate object contents, merging neighbouring byte ranges that are contiguous in the same source."""
     runs: list[Run] = []
     for content in contents:
         for run in content:

@@ -1,10 +1,10 @@
-"""Data files: files of Pangu in which a server puts the bytes of objects, and from which it reads them.
+"""Data files: the Pangu files in which an OSS server stores and reads object data.
 
-Small objects are records of a log file to which one server appends. When it is full or old the server closes it and
-starts another. Larger objects, and the parts of uploads, have a file each.
+Small objects are records in a shared log file with one writing server, which starts a new file when the current one is
+full or old. Larger objects, and the parts of uploads, have a file each.
 
-A server that dies can leave orphaned files. So it notes a file in the intent log before creating it, and removes the note
-when the index references the file (:mod:`.notes`).
+A server that dies can leave orphaned files. So it writes an intent log entry before creating a file, and removes the
+entry when the index references the file (:mod:`.intent_log`).
 """
 
 from __future__ import annotations
@@ -55,9 +55,9 @@ class Written:
 
 
 class DataFiles:
-    """Writes and reads object data in Pangu for one incarnation of a server.
+    """Writes and reads object data in Pangu for one OSS server process, until it restarts.
 
-    ``name``: unique among all incarnations of all servers. ``index_timeout_ns``: how long a write to the index may take.
+    ``name``: unique across all servers and their restarts. ``index_timeout_ns``: how long a write to the index may take.
     """
 
     def __init__(
@@ -91,7 +91,7 @@ class DataFiles:
     # Writing
 
     def write(self, content: Content, key: RowKey, *, upload: str = "") -> Generator[Any, Any, Written]:
-        """Write the bytes of the object with this key, or of a part of an upload, which always has its own file."""
+        """Write an object's data to Pangu, or one part of a multipart ``upload``. A part always gets its own file."""
         size_bytes = size_of(content)
         if not size_bytes:
             return Written((), self._sim.now + 2 * self._timeout_ns)
@@ -108,7 +108,7 @@ class DataFiles:
         return Written(pieces, until_ns, shared)
 
     def copy(self, pieces: Sequence[Piece], key: RowKey) -> Generator[Any, Any, Written]:
-        """Clone the pieces' files for the object ``key`` with Pangu snapshots, which copy only chunk references."""
+        """Clone an object's data files for the object ``key`` with Pangu snapshots, copying only chunk references."""
         copied, until_ns = [], self._sim.now + 2 * self._timeout_ns
         for piece in pieces:
             path = self._new_path("objects")
@@ -233,7 +233,7 @@ class DataFiles:
         return joined(found)
 
     def _read_blocks(self, piece: Piece, start_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
-        """Read the whole blocks of a piece that start in this range. The first starts at ``start_bytes``."""
+        """Read the whole blocks that cover a byte range of an object extent. ``start_bytes`` must be block-aligned."""
         offset_bytes = piece.offset_bytes + start_bytes
         if not piece.source:
             records = yield from self._pangu.read_records(piece.file, offset_bytes, end_bytes - start_bytes)

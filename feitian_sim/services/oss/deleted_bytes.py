@@ -1,8 +1,8 @@
-"""Count of deleted bytes in shared files: how much of each is garbage.
+"""Garbage accounting for shared files (those holding many small objects): how many bytes of each are deleted.
 
-A server accumulates the bytes that it deletes, and periodically adds the sum to the file's row. Before it deletes the
-first bytes in a file it writes a note, and removes it when they are in the row. If the server dies in between, the
-collector finds the note and scans the file instead.
+A server accumulates the bytes that it deletes, and periodically adds the sum to the file's index row. It writes an intent
+log entry before its first deletion in a file, and removes the entry once the row is updated. If the server dies in
+between, the collector finds the entry and scans the file instead.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 
 
 class Count:
-    """Count of the deleted bytes of a file that are not in its row yet."""
+    """In-memory count of a shared file's deleted bytes that have not yet been added to its index row."""
 
     __slots__ = ("is_certain", "note", "noted", "size_bytes", "users")
 
@@ -48,9 +48,9 @@ def file_in(note: str) -> str:
 
 
 class DeletedBytes:
-    """Batches the counts of deleted bytes in shared files, for one incarnation of a server.
+    """Batches one OSS server process's counts of deleted bytes in shared files.
 
-    ``on_change(file)``: runs after a file's row has been updated.
+    ``on_change(file)``: runs after a file's index row has been updated.
     """
 
     def __init__(
@@ -65,7 +65,7 @@ class DeletedBytes:
         self._is_waiting = False
 
     def expect(self, pieces: Iterable[Piece]) -> Generator[Any, Any, list[Count]]:
-        """Write intent log entries before these pieces may be deleted, and return their files' counters.
+        """Write intent log entries before these object extents may be deleted; return their files' counters.
 
         Pass the counters to :meth:`settle` afterwards.
         """
@@ -104,13 +104,13 @@ class DeletedBytes:
             self._intents.later(self._every_ns, self._write_down)
 
     def add(self, pieces: Iterable[Piece]) -> None:
-        """Count these pieces as deleted."""
+        """Add the sizes of these deleted object extents to their shared files' counters."""
         for piece in pieces:
             if piece.shared:
                 self._counts[piece.file].size_bytes += piece.size_bytes
 
     def settle(self, counts: Iterable[Count], *, is_certain: bool = True) -> None:
-        """Release the counters from :meth:`expect`. ``is_certain``: whether the outcome of the change is known."""
+        """Release the counters from :meth:`expect`. ``is_certain``: whether the index write's outcome is known."""
         for count in counts:
             count.users -= 1
             count.is_certain &= is_certain
@@ -133,7 +133,7 @@ class DeletedBytes:
         yield from self._on_change(file)
 
     def write(self, file: str, deleted_bytes: int, size_bytes: int = 0) -> Steps:
-        """Add ``deleted_bytes`` to the count in a file's row. A nonzero ``size_bytes`` records its final size."""
+        """Add ``deleted_bytes`` to a shared file's index row. A nonzero ``size_bytes`` sets the file's final size."""
         while deleted_bytes or size_bytes:
             row: Any = yield from self._index.tables.get(FILES, (file,))
             if row is None:

@@ -7,9 +7,9 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("oss.operation")
 class Operation(Fact):
-    """An operation of a client on a bucket or an object has ended. ``error``: its code; empty if it has succeeded.
+    """A client operation on a bucket or an object has ended. ``error``: the error code; empty on success.
 
-    ``size_bytes``: the content that was written or read.
+    ``size_bytes``: the amount of content written or read.
     """
 
     client: str

@@ -59,7 +59,7 @@ class Bucket:
 
 @record
 class Change:
-    """An object's row before and after a change.
+    """An object's index row before and after a change.
 
     ``is_own``: whether this server applied the change exactly as given. If False, another server may have applied it, or
     it has already been overwritten.
@@ -78,7 +78,7 @@ def bucket_of(name: str, row: Row, read_ns: int) -> Bucket:
 
 
 class Index:
-    """Access to the index for one incarnation of a server. ``name``: unique among all server incarnations."""
+    """One OSS server process's access to the index tables. ``name``: unique across servers and restarts."""
 
     def __init__(self, sim: Simulation, tables: TableClient, name: str, remember_buckets_ns: int) -> None:
         self._sim = sim
@@ -119,7 +119,7 @@ class Index:
         return bucket
 
     def still_there(self, bucket: Bucket) -> Generator[Any, Any, bool]:
-        """Whether the bucket still exists after a write: it may have been deleted if the write took long."""
+        """Whether the bucket still exists after a write; it may have been deleted during a slow write."""
         while self._sim.now - bucket.read_ns >= self._remember_ns:
             try:
                 found = yield from self.bucket(bucket.name, fresh=True)
@@ -163,7 +163,7 @@ class Index:
     # Objects
 
     def object(self, key: RowKey) -> Generator[Any, Any, ObjectRow]:
-        """An object with its versions."""
+        """Read an object's index row, which holds all its versions."""
         return row_of((yield from self.tables.get(OBJECTS, key)))
 
     def change(
@@ -173,15 +173,14 @@ class Index:
         prepare: Callable[[ObjectRow, ObjectRow], Steps],
         request: str = "",
     ) -> Generator[Any, Any, Change | None]:
-        """Change an object with one conditional write of its row.
+        """Change an object with one conditional write of its index row.
 
         ``decide(object)`` computes the new state from the current one, or raises :class:`OssError`. It is called again if
-        another server was faster. If it returns the current state, nothing is written, and the result is None.
-
+        another server wrote the row first. If it returns the current state, nothing is written, and the result is None.
         ``prepare(before, after)`` runs between the read of the row and the write.
 
-        ``request``: the id of the client's request. Another server may have received it too, and may still be executing
-        it. The change is applied once; and if nothing is changed, no other server changes anything later.
+        ``request``: the client's request id. Another server may be executing a retry of the same request. The change is
+        applied at most once; if this call changes nothing, no other server can apply the request later.
         """
         while True:
             before = yield from self.object(key)

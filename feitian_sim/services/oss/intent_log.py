@@ -1,7 +1,8 @@
-"""Intent log: a table of notes about servers' unfinished work, so that others finish it after a crash.
+"""Intent log: a table of entries about servers' unfinished work, so that others finish it after a crash.
 
-A file has a note from before it is written until the index references it, and from before the index drops it until it is
-deleted. An upload has a note until it is completed or aborted. Overdue notes are handled by the :mod:`.collector`.
+A file has an entry while it is being written (until the index references it), and while it is being deleted (from before
+the index drops it). An upload has an entry until it is completed or aborted. The :mod:`.collector` handles overdue
+entries.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ NOBODY: RowKey = (b"", b"")
 
 
 class IntentLog:
-    """The intent log as used by one incarnation of a server. Background work runs under ``owner``."""
+    """One OSS server process's access to the intent log. Background work runs under ``owner``."""
 
     def __init__(self, sim: Simulation, owner: Owner, index: Index, config: SpaceConfig) -> None:
         self._sim = sim

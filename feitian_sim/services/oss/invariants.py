@@ -1,4 +1,4 @@
-"""Invariants of the space of OSS: objects keep their files, and deleted objects leave nothing behind."""
+"""Storage invariants of OSS: live objects keep their files, and deleted objects leave nothing behind."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _FOLDER = "/oss/"
 class ObjectsKeepTheirFiles(Invariant):
     """OS4: no file is deleted while the index still references it as part of an object.
 
-    Client histories cannot show this loss, because to a client it looks like any other server error.
+    Client histories cannot show this loss, because a client sees only an ordinary server error.
     """
 
     id = "OS4"
@@ -99,7 +99,7 @@ class DeletedSpaceComesBack(Invariant):
 
 
 class LinearizableObjects(Linearizable):
-    """OS1: operations on each OSS object are linearizable, including reads of the object through lists."""
+    """OS1: operations on each OSS object are linearizable; a bucket listing counts as a read of each object."""
 
     id = "OS1"
     name = "oss.linearizable"
@@ -146,12 +146,12 @@ class LinearizableObjects(Linearizable):
         return f"{fact.load}/{fact.key}", argument
 
     def answered(self, op: str, text: str) -> Any:
-        """The operation's result."""
+        """Parse a recorded result: a rejection if it starts with ``!``, None if empty, otherwise the value."""
         return Rejection(text[1:]) if text.startswith("!") else text or None
 
 
 class ObjectsAreServedAgain(AnsweredAgain):
-    """OS2: with a healthy core, every operation on objects ends with a known outcome (NW15 for OSS)."""
+    """OS2: object operations end with a known outcome once the core machines are fault-free (NW15 for OSS)."""
 
     id = "OS2"
     name = "oss.available"

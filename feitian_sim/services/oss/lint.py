@@ -56,7 +56,7 @@ def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def initial_data_fits(draft: LintContext) -> Iterator[Problem]:
-    """Check that the dataset, the loads' objects and the images fit on the disks together.
+    """Check that Pangu's dataset, the loads' objects and the VM images fit on the disks together.
 
     Other checks consider each of them alone.
     """

@@ -97,7 +97,7 @@ class Page:
 
 
 def info_of(name: str, version: Version, *, is_latest: bool = True) -> ObjectInfo:
-    """Metadata of a version, as clients get it."""
+    """Convert a stored object version to the metadata that is returned to clients."""
     return ObjectInfo(
         name, version.etag, version.size_bytes, version.created_ns, version.id, is_latest, version.is_marker
     )

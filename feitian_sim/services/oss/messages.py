@@ -64,7 +64,7 @@ class ListBuckets:
 
 @record
 class BucketInfo:
-    """A bucket in a list."""
+    """Metadata of one bucket in a bucket listing."""
 
     name: str
     versioning: Versioning
@@ -145,7 +145,7 @@ class ObjectInfo:
 
 @record
 class ObjectGot:
-    """An object with its content, or with the requested range of it."""
+    """Answer to :class:`GetObject`: the object's metadata, and its content or the requested byte range."""
 
     info: ObjectInfo
     content: Content
@@ -289,7 +289,7 @@ class UploadPart:
 
 @record
 class PartInfo:
-    """A part of an upload."""
+    """Metadata of one part of a multipart upload."""
 
     number: int
     etag: str
@@ -355,7 +355,7 @@ class ListUploads:
 
 @record
 class UploadInfo:
-    """An upload in progress."""
+    """Metadata of a multipart upload in progress."""
 
     key: str
     upload: str

@@ -40,7 +40,7 @@ def check_object_name(key: str) -> None:
 
 
 def path_of(bucket_id: str, key: str) -> bytes:
-    """The path of an object, or of a name prefix."""
+    """Return the index path (bucket id, ``/``, name) of an object or a name prefix."""
     return f"{bucket_id}/{key}".encode()
 
 
@@ -50,7 +50,7 @@ def row_key(path: bytes) -> RowKey:
 
 
 def name_in(key: RowKey) -> str:
-    """The object's name in a key of the index."""
+    """Extract the object's name from the key of its index row."""
     return b"".join(key).partition(b"/")[2].decode()
 
 

@@ -34,7 +34,7 @@ class Piece:
     """A piece of an object: a byte range in a Pangu file, stored as records of ``block_bytes``.
 
     The last record may be shorter. ``shared``: whether the file also holds other objects. ``source``: empty for written
-    data. Preloaded data has no records, so ``source`` names the content source, which is read at the same offset.
+    data. For preloaded data, which has no records, it names the content source to read at the same offset.
     """
 
     file: str
@@ -62,7 +62,7 @@ class Version:
 
     @property
     def is_of_parts(self) -> bool:
-        """Whether it was uploaded in parts, or is a copy of such an object."""
+        """Whether this version came from a multipart upload, or is a copy of such an object."""
         return "-" in self.etag
 
 
@@ -103,7 +103,7 @@ class ObjectRow:
         return self if len(left) == len(self.versions) else ObjectRow(left)
 
     def moved(self, piece: Piece, to: tuple[Piece, ...]) -> ObjectRow:
-        """Return a copy of the row in which ``piece`` is replaced by the pieces ``to``."""
+        """Return a copy of the row in which the byte range ``piece`` is replaced by the ranges ``to``."""
 
         def pieces(version: Version) -> tuple[Piece, ...]:
             return tuple([new for old in version.pieces for new in (to if old == piece else (old,))])
@@ -112,13 +112,13 @@ class ObjectRow:
 
 
 def given_up(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ...]:
-    """Return the pieces that ``before`` references and ``after`` no longer does."""
+    """Return the file byte ranges that the row ``before`` references and ``after`` no longer does."""
     kept = dict.fromkeys(after.pieces)
     return tuple([piece for piece in before.pieces if piece not in kept])
 
 
 def row_of(row: Row | None) -> ObjectRow:
-    """The object that a row of the index describes."""
+    """Decode an index row into the object's versions; a missing row gives no versions."""
     if row is None:
         return ObjectRow()
     older = sorted((name for name in row if name not in (CURRENT, STAMP)), reverse=True)
@@ -126,7 +126,7 @@ def row_of(row: Row | None) -> ObjectRow:
 
 
 def change_of(before: ObjectRow, after: ObjectRow) -> tuple[dict[str, Cell], tuple[str, ...]]:
-    """Return the cells to set and to drop to turn ``before`` into ``after``, which must have versions."""
+    """Return the columns to set and to drop to turn ``before`` into the non-empty row ``after``."""
     old, new = _cells(before), _cells(after)
     return {name: cell for name, cell in new.items() if old.get(name) != cell}, tuple(
         [column for column in old if column not in new]
@@ -142,7 +142,7 @@ def _cells(state: ObjectRow) -> Mapping[str, Cell]:
 
 
 def encoded(version: Version) -> bytes:
-    """A version as the content of a cell."""
+    """Serialize an object version for storage in an index column."""
     pieces = [_fields(piece) for piece in version.pieces]
     fields = (version.id, version.created_ns, version.etag, version.size_bytes, pieces)
     packed: bytes = msgpack.packb((*fields, version.is_marker, version.origin, version.sequence))
@@ -155,7 +155,7 @@ def _fields(piece: Piece) -> tuple[object, ...]:
 
 
 def version_in(cell: Any) -> Version:
-    """The version in a cell."""
+    """Deserialize an object version from the value of an index column."""
     version_id, created_ns, etag, size_bytes, pieces, is_marker, origin, sequence = msgpack.unpackb(cell)
     found = tuple([Piece(*piece) for piece in pieces])
     return Version(version_id, created_ns, etag, size_bytes, found, is_marker, origin, sequence)

@@ -42,7 +42,7 @@ MAX_DELETED = 1000
 
 
 class Objects:
-    """Handlers of the requests about objects, in one incarnation of a server."""
+    """Handlers for object requests, in one incarnation of an OSS server."""
 
     def __init__(self, sim: Simulation, index: Index, intents: IntentLog, files: DataFiles, space: Space) -> None:
         self._sim = sim
@@ -235,7 +235,7 @@ def check_page_size(maximum: int) -> None:
 
 
 def _chosen(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> Version:
-    """The version that a request is about. Raises :class:`OssError` if there is none, or if a condition does not hold."""
+    """Return the requested version. Raises :class:`OssError` if it is missing or a precondition fails."""
     if requested.version:
         version = found.version(requested.version)
         if version is None:

@@ -111,7 +111,7 @@ class PreloadedObjects:
         return 0 if file is None else int(self.file_sizes_bytes[file])
 
     def records(self, path: str) -> list[Extent]:
-        """The records of a preloaded shared file, as a server would have appended them."""
+        """Return the records of a preloaded file of small objects, as a server would have appended them."""
         file = _position(path, len(self._members), self._path)
         assert file is not None, f"{path} is a preloaded shared file"
         records = []

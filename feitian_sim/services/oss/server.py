@@ -35,7 +35,7 @@ PORT = 7500
 
 
 class Stores(Protocol):
-    """Source of a server's clients of OTS and Pangu."""
+    """Factory for the OTS and Pangu clients that an OSS server uses."""
 
     @property
     def table_timeout_ns(self) -> int:

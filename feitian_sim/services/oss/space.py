@@ -1,8 +1,8 @@
-"""Reclamation of space: what happens to the bytes that an object no longer references.
+"""Space reclamation: frees the bytes that objects no longer reference.
 
-A file of one object is deleted with it. In a shared file the deleted bytes are counted (:mod:`.deleted_bytes`). When less
-than a given share of a full file is live, it is compacted: the live data is moved to other files, and the file is
-deleted.
+A file that holds one object is deleted with that object. For a file shared by several objects, deleted bytes are counted
+(:mod:`.deleted_bytes`). Once such a file is full and its live fraction falls below a threshold, the live data is moved to
+other files and the file is deleted.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from feitian_sim.services.oss.space_use import SpaceUse
 
 
 class Space:
-    """Reclamation of space in one incarnation of a server."""
+    """Reclaims the space of deleted object data, in one incarnation of an OSS server."""
 
     def __init__(
         self,
@@ -94,11 +94,11 @@ class Space:
         return True
 
     def expect(self, key: RowKey, pieces: Iterable[Piece]) -> Steps:
-        """Write intent log entries for the unshared files to delete once the index stops referencing them."""
+        """Log the intent to delete the unshared files of ``pieces`` once the index stops referencing them."""
         yield from self._intents.write_many([piece.file for piece in pieces if not piece.shared], key)
 
     def release(self, pieces: Iterable[Piece]) -> None:
-        """Delete the files of these pieces, which the index no longer references; shared files stay."""
+        """Delete the files of byte ranges that the index no longer references, except shared files."""
         for piece in pieces:
             if not piece.shared:
                 self._intents.run(self.delete_file(piece.file))
@@ -121,7 +121,7 @@ class Space:
         yield from self._index.tables.put(FILES, (path,), {"size": 0, "deleted": 0})
 
     def is_full(self, path: str, size_bytes: int, unused_bytes: int) -> Steps:
-        """Record that a shared file is complete: the index references all of it but ``unused_bytes``."""
+        """Record that a shared file is full; ``unused_bytes`` of it are not referenced by the index."""
         yield from self._deleted.write(path, unused_bytes, size_bytes)
         # A removal that fails may have happened nevertheless.
         with suppress(SimulatedError):
@@ -129,7 +129,7 @@ class Space:
         yield from self.check_one(path)
 
     def correct(self, path: str, size_bytes: int, deleted_bytes: int) -> Steps:
-        """Correct the count of deleted bytes by ``deleted_bytes``, which may be negative, after a scan."""
+        """After a scan, adjust a shared file's deleted-byte count by ``deleted_bytes`` (may be negative)."""
         yield from self._deleted.write(path, deleted_bytes, size_bytes)
 
     def check_one(self, path: str) -> Steps:
@@ -145,6 +145,6 @@ class Space:
             self._intents.later(self._config.collect_every, self._intents.run, self.check_one(path))
 
     def forget_shared(self, path: str) -> Steps:
-        """Delete a shared file without live data."""
+        """Delete a multi-object file that has no live data left, along with its table row."""
         yield from self._index.tables.delete(FILES, (path,))
         yield from self.delete_file(path)

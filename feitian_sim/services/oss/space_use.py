@@ -25,7 +25,7 @@ class SpaceUse:
         sim.probes.append(self.sample)
 
     def written(self, pieces: Iterable[Piece]) -> None:
-        """Add newly written pieces to the stored bytes."""
+        """Add newly written byte ranges to the total of stored bytes."""
         for piece in pieces:
             self._files[piece.file] = self._files.get(piece.file, 0) + piece.size_bytes
             self._stored_bytes += piece.size_bytes

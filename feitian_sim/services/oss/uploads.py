@@ -47,10 +47,10 @@ _COMPLETING, _ABORTING = "completing ", "aborting"
 
 @record
 class Upload:
-    """An upload as its row describes it.
+    """A multipart upload, decoded from its index row.
 
-    ``state``: empty while parts can change, else the action in progress since ``since_ns``. ``changed`` identifies the
-    last write of a part; None if there was none.
+    ``state``: empty while parts can change; otherwise completing or aborting (``since_ns``: when completion started).
+    ``changed`` identifies the last write of a part; None if there was none.
     """
 
     key: RowKey
@@ -67,7 +67,7 @@ class Upload:
 
 
 class Uploads:
-    """Handlers of the requests about uploads, in one incarnation of a server."""
+    """Handlers for multipart upload requests, in one incarnation of an OSS server."""
 
     def __init__(
         self,
@@ -176,7 +176,7 @@ class Uploads:
         return info_of(requested.key, new)
 
     def _completed(self, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
-        """The answer to a request for an upload that another request has completed."""
+        """Build the reply to a completion request when another request already completed the upload."""
         found = yield from self._index.object(key)
         version = found.made_by(requested.upload)
         if version is None:

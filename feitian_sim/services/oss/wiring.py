@@ -1,4 +1,4 @@
-"""OSS in a cell: its servers on machines of different racks, and clients that find them in Nuwa."""
+"""Wiring of OSS: places its servers in different racks, and creates clients that find them in Nuwa."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _FIRST_CLIENT_PORT = 40_000
 
 
 class OssCell:
-    """Object store of a cell."""
+    """The OSS deployment of a simulated cluster: builds the servers and creates clients."""
 
     def __init__(self, context: CellContext, config: OssConfig, preloaded: PreloadedObjects | None = None) -> None:
         self._sim = sim = context.sim
@@ -78,7 +78,8 @@ class OssCell:
     def client(self, machine: Machine, name: str, load: str = "", credential: Credential | None = None) -> ObjectClient:
         """Create a client process on a machine.
 
-        ``load``: the load that its operations belong to. ``credential``: by default, the credential of the user ``name``.
+        ``load``: the workload that its operations are attributed to. ``credential``: defaults to that of the user
+        ``name``.
         """
         self._clients += 1
         owner, port = self._sim.owner(f"oss.client.{name}"), _FIRST_CLIENT_PORT + self._clients
@@ -88,7 +89,7 @@ class OssCell:
         return ObjectClient(self._sim, owner, caller, self.config.client, name=name, load=load)
 
     def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as the store serves, which needs its tables in OTS."""
+        """Call ``then`` as soon as OSS is ready to serve, that is, once its OTS tables exist."""
         if self._waiting is None:
             then()
         else:

@@ -46,7 +46,7 @@ def names_in(entries: Iterable[tuple[str, Row]]) -> list[str]:
 
 
 def next_number(entry: Row | None) -> int:
-    """Return the number for a new table, given the existing catalogue row for its name, if any."""
+    """Return a new table's generation number, given the existing catalogue row for its name, if any."""
     return 0 if entry is None else _number(entry) + 1
 
 
@@ -58,7 +58,7 @@ def unchanged(entry: Row | None) -> Condition:
 
 
 def gone(schema: TableSchema) -> Row:
-    """The row that remains after a table is deleted."""
+    """Return the catalogue row left after a table is deleted, which holds only its generation number."""
     return {_NUMBER: schema.number}
 
 

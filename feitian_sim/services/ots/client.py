@@ -56,7 +56,7 @@ class TableClient:
     # Rows
 
     def get(self, table: str, key: Key, columns: Iterable[str] = ()) -> Generator[Any, Any, Row | None]:
-        """A row, or None if there is none. ``columns``: only these cells of it; default all."""
+        """Return a row, or None if it is missing. ``columns`` selects the columns; the default is all."""
         rows: list[Row | None] = yield from self._wait(self.rows.read, table, [key], columns=columns)
         return rows[0]
 
@@ -74,7 +74,7 @@ class TableClient:
     def update(
         self, table: str, key: Key, cells: Row, drop: Iterable[str] = (), condition: Condition | None = None
     ) -> Steps:
-        """Set cells of a row and drop others. A missing row is created."""
+        """Set the columns in ``cells`` and remove those in ``drop``. A missing row is created."""
         yield from self._write_one(table, RowWrite("update", key, cells, tuple(drop), condition))
 
     def delete(self, table: str, key: Key, condition: Condition | None = None) -> Steps:
@@ -82,11 +82,11 @@ class TableClient:
         yield from self._write_one(table, RowWrite("delete", key, condition=condition))
 
     def write_once(self, table: str, write: RowWrite, request: str, *, final: bool = False) -> Generator[Any, Any, bool]:
-        """Apply a write once per ``request``, which several clients may send; returns whether this call applied it.
+        """Apply a write at most once per ``request`` id, across all clients; return whether this call applied it.
 
-        If not, it was applied before, by another client or by an attempt whose answer was lost. ``final``: if the
-        condition fails, the write is never applied later; all other attempts get the error
-        :data:`~.row_requests.REFUSED_BEFORE`. Partitions deduplicate requests for ``ots.storage.dedup_window``.
+        False means that another client, or an attempt whose reply was lost, already applied it. With ``final``, a failed
+        condition is permanent: all other attempts get the error :data:`~.row_requests.REJECTED_BEFORE`. Partitions
+        deduplicate requests for ``ots.storage.dedup_window``.
         """
         (code,) = yield from self._wait(self.rows.write, table, [write], request=request, final=final)
         if code == DONE_BEFORE:
@@ -144,18 +144,19 @@ class TableClient:
         self._sim.emit(TableCreated(self.instance, name, schema.number, ", ".join(key)))
 
     def list_tables(self) -> Generator[Any, Any, list[str]]:
-        """The names of all tables, in their order."""
+        """Return the names of all tables, sorted."""
         return names_in((yield from self._entries()).items())
 
     def describe_table(self, name: str) -> Generator[Any, Any, dict[str, KeyType]]:
-        """The types of a table's key columns by name, in their order."""
+        """Return a table's key columns in key order, as a mapping from column name to type."""
         schema: TableSchema = yield from self._wait(self.rows.schema, name)
         return dict(schema.key)
 
     def delete_table(self, name: str) -> Steps:
-        """Delete a table; ends when its rows are gone.
+        """Delete a table, and wait until its rows are gone.
 
-        Clients that have not cached the table stop finding it as soon as this has started. Retry it if it fails.
+        Once deletion starts, only clients that have cached the table's schema can still find it. Retry the call if it
+        fails.
         """
         (entry,) = yield from self._wait(self.rows.read, CATALOGUE, [(name,)])
         schema = schema_in(name, entry)
@@ -178,7 +179,7 @@ class TableClient:
             self._sim.emit(TableDeleted(self.instance, name, schema.number, count))
 
     def _entries(self) -> Generator[Any, Any, dict[str, Row]]:
-        """The rows of the catalogue by the names of the tables."""
+        """Return all catalogue rows, keyed by table name."""
         rows = yield from self._wait(self.rows.scan, CATALOGUE, (), ())
         return {name: row for (name,), row in rows}
 

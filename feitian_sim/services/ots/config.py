@@ -18,7 +18,7 @@ from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
 
 
 class TableConfig(StrictModel):
-    """Table that exists from the start."""
+    """Configuration of a table that exists when the simulation starts."""
 
     name: str = Field(description="Name of the table: letters, digits and _.")
     key: Mapping[str, KeyType] = Field(
@@ -82,7 +82,7 @@ class OtsClientConfig(StrictModel):
 
 
 class OtsConfig(StrictModel):
-    """Instance of the table service."""
+    """Configuration of one deployment of OTS, the table service."""
 
     instance: str = Field(
         default="ots",

@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("ots.error")
 class RequestFailed(Fact):
-    """An operation of a client has failed. ``rows``: the failed rows of a batch. ``code``: as in :mod:`.errors`."""
+    """A client operation has failed. ``rows``: number of failed rows. ``code``: see :mod:`.errors`."""
 
     instance: str
     table: str

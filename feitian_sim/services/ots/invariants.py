@@ -78,7 +78,7 @@ class LinearizableRows(Linearizable):
     }
 
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
-        """Return an operation's history key and argument. A group's rows share a key, as a scan reads them all."""
+        """Return an operation's history key and argument. Rows that are scanned together share one key."""
         group, _, row = fact.key.partition("/")
         match op:
             case "scan":
@@ -90,7 +90,7 @@ class LinearizableRows(Linearizable):
         return f"{fact.load}/{group}", argument
 
     def answered(self, op: str, text: str) -> Any:
-        """The operation's result."""
+        """Parse an operation's recorded result text into the value that the model returns."""
         if text.startswith("!"):
             return Rejection(text[1:])
         if op == "scan":
@@ -99,7 +99,7 @@ class LinearizableRows(Linearizable):
 
 
 class RowsAreServedAgain(AnsweredAgain):
-    """OT2: with a healthy core, every operation on rows ends with a known outcome (NW15 for OTS)."""
+    """OT2: while the checked machines are healthy, every row operation ends with a known outcome (cf. NW15)."""
 
     id = "OT2"
     name = "ots.available"

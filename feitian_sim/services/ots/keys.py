@@ -81,7 +81,7 @@ def first_column(key: bytes) -> bytes:
 
 
 def _end_of_column(key: bytes, at: int) -> int:
-    """The end of the column that starts at ``at``."""
+    """Return the offset just past the encoded key column that starts at offset ``at``."""
     if key[at : at + 1] == _INTEGER:
         return at + 1 + _INTEGER_BYTES
     end = key.index(0, at + 1)

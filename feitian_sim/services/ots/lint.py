@@ -21,7 +21,7 @@ from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN, MAX_CELL_BYTES
 
 
 def records_have_files(draft: LintContext) -> Iterator[Problem]:
-    """Check that the dataset has enough files for the initial records. No two partitions share a file."""
+    """Check that Pangu's preloaded files can hold the initial records; partitions never share a file."""
     ots, pangu = draft.config(OtsConfig), draft.config(PanguConfig)
     if ots is None or pangu is None or not draft.is_valid(("ots",), ("pangu", "dataset")):
         return

@@ -47,7 +47,7 @@ class Write:
 
 @record
 class WriteRows:
-    """Client to worker: write distinct rows of one partition, each atomically; all atomically if ``together``.
+    """Client to worker: write distinct rows of one partition. Each row is atomic; with ``together``, so is the batch.
 
     ``id`` identifies the request across retries. A partition remembers its writes for as long as clients may retry, and
     deduplicates the retries (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
@@ -60,7 +60,7 @@ class WriteRows:
     final: bool = False
 
     def resource(self, instance: str) -> str:
-        """The resource on which a client needs a permission."""
+        """Return the resource name against which this request is authorized."""
         return table_resource(instance, [write.key for write in self.writes])
 
 
@@ -84,7 +84,7 @@ class ReadRows:
     columns: tuple[str, ...] = ()
 
     def resource(self, instance: str) -> str:
-        """The resource on which a client needs a permission."""
+        """Return the resource name against which this request is authorized."""
         return table_resource(instance, self.keys)
 
 
@@ -111,7 +111,7 @@ class ScanRows:
     columns: tuple[str, ...] = ()
 
     def resource(self, instance: str) -> str:
-        """The resource on which a client needs a permission."""
+        """Return the resource name against which this request is authorized."""
         return table_resource(instance, (self.low, self.high))
 
 

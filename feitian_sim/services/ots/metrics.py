@@ -59,7 +59,7 @@ def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) ->
 
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
-    """Yield the OTS span of an incident timeline: from partitions losing their worker until they are reloaded."""
+    """Yield an incident's OTS outage span: from when partitions lose their worker until they reload."""
     lost = incident.after("fuxi.partition_unloaded", reason=("died", "lease"))
     if lost:
         cause = f"{counted(len(np.unique(lost['partition'])), 'partition')} to load on other workers"

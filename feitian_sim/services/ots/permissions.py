@@ -31,5 +31,5 @@ def table_resource(instance: str, keys: Sequence[bytes]) -> str:
 
 @lru_cache(1 << 10)
 def _resource(instance: str, prefix: bytes) -> str:
-    """The resource of the table with this key prefix."""
+    """Return the access-control resource name of the table with this key prefix."""
     return f"{CELL}/{instance}/{table_of(prefix)}"

@@ -26,7 +26,7 @@ _DIGITS = 19
 
 
 def fnv_hash(number: int) -> int:
-    """FNV-1a hash of the eight bytes of a number, without its sign."""
+    """Return the absolute value of the signed 64-bit FNV-1a hash of a number's eight bytes."""
     value = _OFFSET
     data = number.to_bytes(8, "little").rstrip(b"\0")
     for byte in data:
@@ -42,7 +42,7 @@ def record_name(number: int) -> str:
 
 
 def first_cell(name: str, size_bytes: int) -> Blob:
-    """The initial cell of each field of a record, derived from the record's key."""
+    """Return the initial value for every field of a YCSB record, derived from the record's key."""
     return Blob(int(name[4:]).to_bytes(8), size_bytes)
 
 
@@ -53,7 +53,7 @@ def field_names(count: int) -> tuple[str, ...]:
 
 
 def first_row(name: str, fields: int, field_bytes: int) -> Row:
-    """The initial cells of a record."""
+    """Return the initial column values of a YCSB record."""
     return dict.fromkeys(field_names(fields), first_cell(name, field_bytes))
 
 
@@ -64,7 +64,7 @@ def record_bytes(prefix: bytes, fields: int, field_bytes: int) -> int:
 
 
 class Records:
-    """The first ``count`` records, in the order of their keys, as rows of the table with this prefix."""
+    """The first ``count`` YCSB records in key order, as rows of the table with key prefix ``prefix``."""
 
     def __init__(self, prefix: bytes, count: int, fields: int, field_bytes: int) -> None:
         self.count = count
@@ -81,7 +81,7 @@ class Records:
         return b"%s%d%s" % (self._start, self._hashes[number], self._end)
 
     def rows_before(self, key: bytes) -> int:
-        """The number of rows before a key."""
+        """Return the number of rows whose key sorts before ``key``."""
         digits = key[len(self._start) : -len(self._end)]
         if not digits.isdigit() or len(digits) > _DIGITS or key != self._start + digits + self._end:
             return bisect_left(range(self.count), key, key=self.key)
@@ -97,7 +97,7 @@ class Records:
 
 
 class RecordNames:
-    """The keys of records by their numbers; the first ``count`` are precomputed."""
+    """Maps YCSB record numbers to keys; the first ``count`` are precomputed."""
 
     __slots__ = ("_hashes",)
 

@@ -53,7 +53,7 @@ _HEAD_BYTES = 64
 
 
 class PartitionedService(Protocol):
-    """Client of the service that has the partitions: :class:`~feitian_sim.fuxi.service.client.ServiceClient`."""
+    """Client interface for reaching partitions; see :class:`~feitian_sim.fuxi.service.client.ServiceClient`."""
 
     def query(
         self,
@@ -88,9 +88,9 @@ class RowWrite:
 
 
 class RowRequests:
-    """Row requests of one process. ``name``: unique among all processes, past and present.
+    """Sends the row requests of one client process. ``name``: unique among all processes, past and present.
 
-    A table is given by its name, or by its schema if the catalogue does not show it.
+    Methods take a table name, or a schema for tables that the catalogue does not list (such as one being deleted).
     """
 
     def __init__(
@@ -286,7 +286,7 @@ class _Batch(ABC):
 
 
 class _Reading(_Batch):
-    """Batch of rows that are read."""
+    """A batch read in progress."""
 
     __slots__ = ("_columns", "_error", "_rows")
 
@@ -334,7 +334,7 @@ class _Reading(_Batch):
 
 
 class _Writing(_Batch):
-    """Batch of rows that are written."""
+    """A batch write in progress."""
 
     __slots__ = ("_final", "_request", "_rows", "_sizes", "_together", "_writes")
 

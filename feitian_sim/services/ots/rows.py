@@ -1,4 +1,4 @@
-"""Rows of OTS: cells of named columns, and their sizes in logs and files.
+"""OTS rows: the values (cells) of named columns, and their sizes in logs and files.
 
 A cell is an integer, a string, bytes, or a :class:`Blob`, a small placeholder for a large value.
 """
@@ -12,7 +12,7 @@ from feitian_sim.kernel import record
 
 @record
 class Blob:
-    """Large value that represents ``size_bytes`` bytes and is identified by ``tag``."""
+    """Placeholder for a large value of ``size_bytes`` bytes, identified by ``tag``."""
 
     tag: bytes
     size_bytes: int
@@ -36,7 +36,7 @@ def size_of(cell: Cell) -> int:
 
 
 def row_bytes(key: bytes, row: Mapping[str, Cell | None]) -> int:
-    """The size of a row in a log or a file, in bytes; for a cell that is None only the name counts."""
+    """Return a row's stored size in bytes. A dropped column (value None) adds no value bytes."""
     size = ROW_BYTES + len(key) + CELL_BYTES * len(row)
     for name, cell in row.items():
         size += len(name)

@@ -1,4 +1,4 @@
-"""Configuration of the storage of OTS's partitions, and of the CPU time of requests."""
+"""Configuration of OTS partition storage and per-request CPU costs."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ class Flush(Fact):
 
 @fact("ots.compaction")
 class Compaction(Fact):
-    """A partition has merged sorted files into one run of ``level`` (major compaction)."""
+    """A partition has merged files into one sorted run at ``level`` (major compaction)."""
 
     app: str
     partition: int
@@ -41,9 +41,9 @@ class Stall(Fact):
 
 @fact("ots.partition_use", canonical=False)
 class PartitionUse(Fact):
-    """Usage of a partition at one worker, until it was dropped or the run ended.
+    """Usage statistics of a partition on one worker, up to its unloading or the end of the simulation.
 
-    Block cache hits and misses, the bytes of its rows, and the bytes of its sorted files.
+    Reports block cache hits and misses, the size of its rows, and the size of its sorted files.
     """
 
     app: str

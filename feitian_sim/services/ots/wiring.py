@@ -1,4 +1,4 @@
-"""Wiring of OTS: at startup an instance is submitted as a Fuxi service, then its tables are created."""
+"""Wiring of OTS: at startup it is submitted as a Fuxi service, then its tables are created."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _SAMPLE = 64
 
 
 class OtsCell:
-    """Instance of OTS in a cell.
+    """The OTS deployment of a simulated cluster.
 
     ``service_tables`` holds the initial rows of tables that other services create. ``service_files`` lists the files that
     store exactly these rows, as (index among Pangu's service files, size in bytes).
@@ -148,7 +148,7 @@ def _bounds(table: TableConfig, records: Records) -> tuple[bytes, ...]:
 
 
 def _described(config: OtsConfig, bounds: tuple[bytes, ...]) -> ServiceDescription:
-    """The description of the instance as a service of Fuxi."""
+    """Build the service description with which OTS is submitted to Fuxi."""
     role = {
         "instances": config.workers,
         "resources": config.resources,

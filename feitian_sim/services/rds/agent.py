@@ -23,7 +23,7 @@ _STOP_NS = 120 * SECOND
 
 
 class DatabaseAgent:
-    """RDS agent on one host. ``program`` is the program that runs in the database instances."""
+    """RDS agent on one host. ``program`` is the guest program that runs in the database VMs."""
 
     def __init__(self, process: ServerProcess, program: DatabaseProgram) -> None:
         self.process = process
@@ -35,7 +35,7 @@ class DatabaseAgent:
         self.daemon.export("rds.alone_count", lambda: program.alone_on(process.machine))
 
     def _stop(self, call: IncomingCall) -> None:
-        """Stop all members on this host, letting primaries hand over first, and reply when all have stopped."""
+        """Stop the host's database servers, letting primaries hand over first; reply when all have stopped."""
         members = self._program.on(self.process.machine)
         left = [len(members)]
 

@@ -17,7 +17,7 @@ from feitian_sim.services.rds.engine.storage import Storage
 
 
 class Applier:
-    """Applies redo records to a member's pages, up to ``maximum`` at once, at ``row_ns`` of CPU time per row."""
+    """Applies redo records on a standby or replica, ``maximum`` at a time; each row costs ``row_ns`` of CPU."""
 
     def __init__(
         self,
@@ -53,7 +53,7 @@ class Applier:
 
     @property
     def oldest(self) -> Redo | None:
-        """The first record that is not applied."""
+        """The oldest redo record that has not been applied yet, or None."""
         if self._started:
             record: Redo = self._started[0][0]
             return record

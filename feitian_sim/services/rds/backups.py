@@ -44,7 +44,7 @@ class FullBackup(NamedTuple):
 
 
 class ArchivedLog(NamedTuple):
-    """A range of archived redo records, which completes the archive for all commits up to ``until_ns``."""
+    """An archived range of redo records; with it, the archive covers all commits up to ``until_ns``."""
 
     first_lsn: int
     last_lsn: int
@@ -86,7 +86,7 @@ def restore_plan(
 
 
 class BackupStore:
-    """Backups of all databases of a cell. ``objects_of(instance)`` makes a client of OSS for an instance."""
+    """Takes and restores the backups of all databases. ``objects_of`` creates an OSS client for a VM."""
 
     def __init__(self, objects_of: Callable[[RunningInstance], ObjectClient]) -> None:
         self._objects_of = objects_of
@@ -97,7 +97,7 @@ class BackupStore:
             member.run(_BackupWork(member, self._objects_of(member.instance), member.database.backup).work())
 
     def restore(self, member: Member) -> Steps:
-        """Restore a new database from another's backups. Raises :class:`RdsError` if the instant is not valid."""
+        """Restore a new database from another's backups. Raises :class:`RdsError` for an invalid restore time."""
         with member.sim.unfinished.during(member.sim.now, Restored.kind, "restore"):
             yield from self._restore(member)
 
@@ -143,7 +143,7 @@ def _replay(member: Member, records: Iterable[Redo]) -> Steps:
 def listed(
     objects: ObjectClient, bucket: str, database: str
 ) -> Generator[Any, Any, tuple[list[FullBackup], list[ArchivedLog]]]:
-    """The backups of a database, and the parts of its archive."""
+    """List a database's full backups and archived log segments in OSS."""
     backups = yield from _names(objects, bucket, f"{database}/backup/")
     archive = yield from _names(objects, bucket, f"{database}/log/")
     return [FullBackup(*numbers) for numbers in backups], [ArchivedLog(*numbers) for numbers in archive]
@@ -269,7 +269,7 @@ def _numbers(numbers: Iterable[int]) -> str:
 
 
 def _content_of(data: bytes, size_bytes: int) -> Content:
-    """Content that carries these bytes, with the simulated size ``size_bytes``."""
+    """Wrap ``data`` as OSS object content whose simulated size is ``size_bytes``."""
     return content_of(data.decode("latin-1"), size_bytes)
 
 

@@ -158,7 +158,7 @@ class DatabaseClient:
     # Transactions
 
     def transaction(self, steps: Callable[[OpenTransaction], Steps], op: str = "") -> Steps:
-        """Execute a transaction, retrying until it commits; returns the steps' result. ``op``: its name in facts."""
+        """Run ``steps`` as a transaction, with retries, and return its result. ``op`` labels the emitted facts."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         until_ns, pause_ns, tries = start_ns + self._config.deadline, self._config.backoff, 0
         connection, number = self._connection()

@@ -36,14 +36,14 @@ class CommitGate:
             self._waiting.popleft()[2]()
 
     def open(self) -> None:
-        """Release all waiters: the primary was deposed, and will not report them as committed."""
+        """Release all waiting commits after the primary is deposed; they are not reported as committed."""
         waiting, self._waiting = self._waiting, deque()
         for _, _, then in waiting:
             then()
 
     @property
     def waiting_since_ns(self) -> int | None:
-        """The time at which the oldest commit began to wait, if it waits only for the standby; otherwise None."""
+        """When the oldest commit started waiting, if only the standby's ack is missing; otherwise None."""
         if not self._waiting or self._waiting[0][0] > self.durable_lsn:
             return None
         return self._waiting[0][1]

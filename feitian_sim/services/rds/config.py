@@ -164,7 +164,7 @@ class BankDataset(StrictModel):
 
 
 class RecordsDataset(StrictModel):
-    """One table of equal records."""
+    """Dataset with one table of fixed-size records."""
 
     kind: Literal["records"]
     count: int = Field(default=10_000, ge=1, description="Records (count); default 10000. Source: sysbench.")
@@ -174,7 +174,7 @@ class RecordsDataset(StrictModel):
 
 
 class RestoreConfig(StrictModel):
-    """Point-in-time restore: the source database and the instant from which a new database starts."""
+    """Point-in-time restore: the source database, and the time whose state the new database starts with."""
 
     database: str = Field(description="Name of the database whose backups are used.")
     at: Duration = Field(
@@ -184,7 +184,7 @@ class RestoreConfig(StrictModel):
 
 
 class DatabaseConfig(StrictModel):
-    """Database with its members: a primary, perhaps a standby, and read replicas."""
+    """Configuration of one database: a primary, an optional standby, and read replicas."""
 
     name: str = Field(pattern=_NAME, description="Name of the database: 2 to 63 small letters, digits and -.")
     flavour: str | None = Field(
@@ -242,7 +242,7 @@ class DatabaseConfig(StrictModel):
         return self
 
     def flavour_in(self, flavours: Mapping[str, FlavourConfig]) -> str | None:
-        """Return the configured flavour, or else the smallest with enough cores and memory; None if there is none."""
+        """Return the configured VM flavour, or else the smallest with enough cores and memory; None if none fits."""
         if self.flavour is not None:
             return self.flavour if self.flavour in flavours else None
         sizes = [(flavour.cores, flavour.memory, name) for name, flavour in flavours.items()]
@@ -251,7 +251,7 @@ class DatabaseConfig(StrictModel):
 
     @property
     def members(self) -> tuple[tuple[str, str], ...]:
-        """The (name, role) of each member. The role is ``server`` (primary or standby) or ``replica``."""
+        """The (name, role) of each database VM. The role is ``server`` (primary or standby) or ``replica``."""
         servers = 2 if self.standby else 1
         return (
             *((f"{self.name}-{number}", "server") for number in range(1, servers + 1)),
@@ -260,7 +260,7 @@ class DatabaseConfig(StrictModel):
 
 
 def origin_of(database: DatabaseConfig, others: Iterable[DatabaseConfig]) -> DatabaseConfig:
-    """The database that defines a database's initial tables: itself, or the source of its restore."""
+    """Follow a chain of restores back to the database that defines the initial tables (possibly itself)."""
     by_name = {other.name: other for other in others}
     while database.restore is not None:
         database = by_name[database.restore.database]

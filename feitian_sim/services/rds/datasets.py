@@ -60,6 +60,6 @@ def tables_of(database: DatabaseConfig) -> tuple[Table, ...]:
 
 
 def initial_bytes(database: DatabaseConfig, origin: DatabaseConfig) -> int:
-    """Return the initial bytes on a member's data disk: ``origin``'s pages, plus the redo log if on that disk."""
+    """Return the initial data disk usage: ``origin``'s pages, plus the redo log unless it has its own disk."""
     log_bytes = 0 if database.log_disk else database.storage.log
     return (Layout(tables_of(origin)).end + _OVERHEAD_PAGES) * PAGE_BYTES + log_bytes

@@ -44,14 +44,14 @@ class CommitAnswered(Fact):
 
 @fact("rds.database_ordered", canonical=False)
 class DatabaseOrdered(Fact):
-    """The instances of a database were requested."""
+    """The VMs for a database were requested from ECS."""
 
     database: str
 
 
 @fact("rds.instance_refused", canonical=False)
 class InstanceRefused(Fact):
-    """ECS has no host for a member's instance. The request is retried; only the first rejection is emitted."""
+    """ECS could not place a database VM. The request is retried; only the first rejection is emitted."""
 
     database: str
     member: str
@@ -60,7 +60,7 @@ class InstanceRefused(Fact):
 
 @fact("rds.member_recovered")
 class MemberRecovered(Fact):
-    """A member has recovered from its disks up to record ``lsn``, replaying ``records`` redo records."""
+    """A database server has recovered from its disks up to ``lsn``, replaying ``records`` redo records."""
 
     database: str
     member: str
@@ -71,7 +71,7 @@ class MemberRecovered(Fact):
 
 @fact("rds.primary_elected")
 class PrimaryElected(Fact):
-    """A member has got the lease of the primary."""
+    """A database server has won the primary lease."""
 
     database: str
     member: str
@@ -100,7 +100,7 @@ class PrimaryLocated(Fact):
 
 @fact("rds.primary_stopped")
 class PrimaryStopped(Fact):
-    """A primary has ended: it died, lost its lease, or has handed over."""
+    """A primary's term has ended: it died, lost its lease, or handed over."""
 
     database: str
     member: str
@@ -109,7 +109,7 @@ class PrimaryStopped(Fact):
 
 @fact("rds.takeover_refused")
 class TakeoverRefused(Fact):
-    """A member did not become primary, since it may be missing committed transactions."""
+    """A database server was not promoted to primary, since it may be missing committed transactions."""
 
     database: str
     member: str
@@ -137,7 +137,7 @@ class StandbyJoined(Fact):
 
 @fact("rds.following", canonical=False, detail=True)
 class Following(Fact):
-    """A member follows the primary of ``epoch`` from now on. Its last record is ``lsn``, written under ``lsn_epoch``."""
+    """A follower subscribed to the primary of ``epoch``. Its log ends at ``lsn``, written in ``lsn_epoch``."""
 
     database: str
     member: str
@@ -148,7 +148,7 @@ class Following(Fact):
 
 @fact("rds.rewound")
 class Rewound(Fact):
-    """A member has discarded ``records`` redo records that the primary does not have."""
+    """A follower has discarded ``records`` redo records that the primary does not have."""
 
     database: str
     member: str
@@ -158,7 +158,7 @@ class Rewound(Fact):
 
 @fact("rds.copied")
 class Copied(Fact):
-    """A member has copied pages from the primary: either all pages, or only those that had diverged."""
+    """A follower has copied pages from the primary: either all pages, or only those that had diverged."""
 
     database: str
     member: str

@@ -1,7 +1,7 @@
-"""Pure decision logic for failover: whether to promote a member that has won the primary lease.
+"""Pure decision logic for failover: whether to promote a database server that has won the primary lease.
 
-Nuwa stores the *in-sync set*: the members that have every committed transaction. Promoting any other member would lose
-commits, so that is refused unless the database allows data loss. :mod:`.member` carries out the decision.
+Nuwa stores the *in-sync set*: the servers that have every committed transaction. Promoting any other server would lose
+commits, so that is rejected unless the database allows data loss. :mod:`.member` carries out the decision.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from enum import Enum, auto
 
 
 class Failover(Enum):
-    """Action that a member takes after winning the primary lease."""
+    """Action that a database server takes after winning the primary lease."""
 
     PROMOTE = auto()
     #: Promote a member that may lack committed transactions.

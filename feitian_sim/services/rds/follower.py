@@ -33,11 +33,11 @@ _SILENT_HEARTBEATS = 3
 
 
 class _CopyRejected(SimulatedError):
-    """The source of the copy is no longer the primary."""
+    """The server from which pages are being copied is no longer the primary."""
 
 
 class Follower:
-    """Replication state of a member while it is a standby or read replica; recreated on each restart."""
+    """Replication state of a standby or read replica; recreated on each restart."""
 
     def __init__(self, member: Member) -> None:
         self._member = member
@@ -90,7 +90,7 @@ class Follower:
                 self._woken = CallEvent(self._sim)
 
     def recheck(self) -> None:
-        """Wake the follow loop: another primary was found, or this member is being promoted."""
+        """Wake the replication loop, because the primary has changed or this server is being promoted."""
         self._woken.arrived(None)
 
     def _request(self, address: str) -> Steps:

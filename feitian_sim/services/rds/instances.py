@@ -1,4 +1,4 @@
-"""Instances of databases: which ECS instances each database needs, and how they are provisioned."""
+"""The ECS instances (VMs) that each database needs, and how they are provisioned."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ class MemberInstance:
 
     @property
     def name(self) -> str:
-        """Name of the member."""
+        """Name of the database server that runs in this VM."""
         return self.settings.name
 
 
 def instances_of(database: DatabaseConfig, others: Iterable[DatabaseConfig] = ()) -> list[MemberInstance]:
-    """The instances of a database: the servers, of which one is primary, then the replicas.
+    """Return the VMs that a database needs: those for the primary and standby, then the read replicas.
 
     ``others``: the databases from whose backups it may be restored. A restored database has the tables of its source.
     """
@@ -71,7 +71,7 @@ class DatabaseInstances:
         self._flavours = {database.name: database.flavour_in(ecs.config.flavours) or "" for database in config.databases}
 
     def start(self, client: InstanceClient) -> None:
-        """Request the instances."""
+        """Request the VMs of all databases once ECS is ready."""
         self._ecs.when_ready(partial(self._order, client))
 
     def _order(self, client: InstanceClient) -> None:

@@ -19,10 +19,13 @@ _REJECTED = "refused"
 
 
 class Bank(Deterministic):
-    """Model of a bank. State: the balances of all accounts.
+    """Sequential model of a bank, whose state is the balances of all accounts.
 
-    Operations: open(balances) None; transfer((from, to, amount)) None, or refused if there is too little money; read
-    tuple of balances.
+    The operations and their results are:
+
+    - open(balances): None.
+    - transfer((from, to, amount)): None, or ``refused`` if the balance is too low.
+    - read: the tuple of balances.
     """
 
     reads = frozenset({"read"})
@@ -273,7 +276,7 @@ class LogsMatch(Invariant):
 
 
 class DatabasesAreServedAgain(AnsweredAgain):
-    """RD5: with a healthy core, every transaction ends with a known outcome (the database version of NW15)."""
+    """RD5: while the checked machines are healthy, every transaction ends with a known outcome (cf. NW15)."""
 
     id = "RD5"
     name = "rds.available"

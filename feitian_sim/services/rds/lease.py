@@ -1,8 +1,7 @@
-"""Lease of a database's primary in Nuwa, and the in-sync set: the members that have all committed transactions.
+"""The primary's lease in Nuwa, and the in-sync set: the database servers that have all committed transactions.
 
-The lease is a candidate's place in a leader election, with a fencing token. A member outside the set may be missing
-commits, and must not become primary. The set is updated by compare-and-swap on its version, so a primary that was
-replaced cannot change it.
+The lease is won in a leader election, and carries a fencing token. A server outside the set may be missing commits, and
+must not become primary. The set is updated by compare-and-swap on its version, so a deposed primary cannot change it.
 """
 
 from __future__ import annotations
@@ -28,9 +27,9 @@ def replicas_of(database: str) -> str:
 
 
 class PrimaryLease:
-    """One member's participation in the primary election. It keeps a Nuwa session while its instance runs.
+    """One database server's participation in the primary election. It keeps a Nuwa session while its VM runs.
 
-    ``on_elected(epoch)`` and ``on_deposed()`` are called when the member wins or loses the lease. ``on_primary(address)``
+    ``on_elected(epoch)`` and ``on_deposed()`` are called when the server wins or loses the lease. ``on_primary(address)``
     is called when the primary changes, with an empty address if there is none.
     """
 
@@ -64,7 +63,7 @@ class PrimaryLease:
         self._resolver.follow(service_of(database), lambda addresses: on_primary(addresses[0] if addresses else ""))
 
     def _join(self) -> None:
-        """Open a session, and a new one whenever it ends."""
+        """Open a Nuwa session, and reopen it whenever it ends."""
         instance = self._instance
         self._sessions += 1
         self._is_open = False
@@ -84,7 +83,7 @@ class PrimaryLease:
         return ("/rds/", self._root, f"{self._root}primary/", directory_of("rds"), *map(directory_of, found))
 
     def _make(self, directories: Iterator[str]) -> None:
-        """Create the missing directories, then campaign or register."""
+        """Create the missing Nuwa directories, then join the election or register as a read replica."""
         path = next(directories, "")
         if path:
             self._client.create(path, b"", lambda _: self._make(directories))
@@ -113,7 +112,7 @@ class PrimaryLease:
 
     @property
     def holds(self) -> bool:
-        """Whether this member is primary, and no other can be.
+        """Whether this server holds a valid primary lease, so that no other server can be primary.
 
         The clock is checked too: a paused process runs its overdue callbacks before it learns that the lease has expired.
         """

@@ -1,4 +1,4 @@
-"""Lint rules for the ``rds`` section: flavours and racks for members, OSS for backups, tables for loads."""
+"""Lint rules for the ``rds`` section: database VMs fit, backups have OSS, and loads have their tables."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
 
 
 def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
-    """Check that each database has a flavour, enough hosts and disk space, and OSS if it takes backups."""
+    """Check that each database has a VM flavour, enough hosts and disk space, and OSS if it takes backups."""
     rds, ecs = draft.config(RdsConfig), draft.config(EcsConfig)
     if rds is None or ecs is None or not draft.is_valid(("rds",), ("ecs",), ("cluster",)):
         return
@@ -60,7 +60,7 @@ def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def loads_have_databases(draft: LintContext) -> Iterator[Problem]:
-    """Check that each load's database exists, and has the bank dataset exactly if the load needs it."""
+    """Check that each load's database exists, and that bank loads, and no others, use the bank dataset."""
     rds = draft.config(RdsConfig)
     if rds is None or not draft.is_valid(("rds",)):
         return

@@ -1,7 +1,7 @@
-"""Member of a database: one boot of an instance, as primary, standby or read replica.
+"""Database server (*member*) during one boot of its VM, acting as primary, standby or read replica.
 
-A member first recovers from its disks, and follows the primary until it wins the lease (failover). A primary that is no
-longer sure of its lease stops answering. It restarts from its disks, as after a crash, and follows its successor.
+A member first recovers from its disks, and follows the primary until it wins the lease (failover). A primary whose lease
+may have expired stops answering. It restarts from its disks, as after a crash, and follows its successor.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ PORT = 3306
 
 @dataclass(frozen=True, slots=True)
 class MemberSettings:
-    """Settings of a member of a database."""
+    """Settings of one database server (primary, standby or read replica)."""
 
     database: DatabaseConfig
     name: str
@@ -54,19 +54,19 @@ class MemberSettings:
 
 
 class Backups(Protocol):
-    """Interface through which members take backups and restore from them."""
+    """Interface through which database servers take backups and restore from them."""
 
     def start(self, member: Member) -> None:
-        """Start taking backups on a member that has become primary."""
+        """Start taking backups on a database server that has become primary."""
         ...
 
     def restore(self, member: Member) -> Steps:
-        """Restore a new database to the state in its settings. Raises :class:`RdsError` if that is unavailable."""
+        """Restore a new database to its configured point in time. Raises :class:`RdsError` if that fails."""
         ...
 
 
 class Member:
-    """Database server during one boot of its instance. Calls ``on_serving(database)`` on becoming primary."""
+    """Database server during one boot of its VM. Calls ``on_serving(database)`` on becoming primary."""
 
     def __init__(
         self,
@@ -126,7 +126,7 @@ class Member:
         }
 
     def _serve(self, handle: Callable[[IncomingCall], object], call: IncomingCall) -> None:
-        """Dispatch a call, or refuse it if it names another database.
+        """Dispatch a call, or reject it if it names another database.
 
         Permissions were checked against the name in the message, so that name must match this database.
         """
@@ -150,7 +150,7 @@ class Member:
     # Running steps
 
     def run(self, steps: Steps) -> None:
-        """Run a generator as a process of the instance."""
+        """Run a generator as a simulation process that ends if the VM stops."""
         self.instance.owner.process(self._guarded(steps))
 
     def start(self, steps: Steps) -> None:
@@ -238,7 +238,7 @@ class Member:
         return 0 if self._primary is None else self._primary.gate.committed_lsn
 
     def serves(self, primary: Primary) -> bool:
-        """Whether this term as primary is still current."""
+        """Return whether ``primary`` is still this server's current term and its lease is valid."""
         return self._primary is primary and self.lease.holds
 
     # Promotion and stepping down
@@ -282,7 +282,7 @@ class Member:
             self._backups.start(self)
 
     def _restore(self) -> Generator[Any, Any, bool]:
-        """Restore the state of another database; returns whether that succeeded."""
+        """Restore this new database from the source database's backups; return whether that succeeded."""
         assert self._backups is not None, "a database is restored from backups"
         follower, self._follower = self._follower, None
         assert follower is not None, "a member that restores is not primary yet"
@@ -355,7 +355,7 @@ class Member:
         done()
 
     def pause(self, done: Callable[[], object]) -> None:
-        """Hand over and stop, until :meth:`resume`. A primary stops too if its term ends before it has handed over."""
+        """Hand over to the standby and stop until :meth:`resume`. A primary deposed meanwhile stops too."""
         self._on_paused.append(done)
         # A member that dies has stopped, too.
         self.instance.owner.on_death(self._died_while_pausing)
@@ -381,7 +381,7 @@ class Member:
             done()
 
     def resume(self) -> None:
-        """Restart with the new version of the server."""
+        """Restart a server that was paused for an upgrade of its host."""
         if self._is_paused:
             self._is_paused = False
             self.run(self._restart())

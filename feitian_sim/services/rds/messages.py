@@ -1,4 +1,4 @@
-"""Messages of databases: between clients and members, and between the members of one database."""
+"""RDS messages: between clients and database servers, and between the servers of one database."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class Executed:
 
 @record
 class Refused:
-    """Member to client: an error. ``is_open``: only the statement failed, and the transaction stays open."""
+    """Server to client: an error. ``is_open``: only the statement failed, and the transaction continues."""
 
     code: str
     text: str = ""
@@ -87,7 +87,7 @@ class Fate:
 
 @record
 class ReadRows:
-    """Client to any member: execute reads on one consistent snapshot. A replica's snapshot may be stale."""
+    """Client to database server: execute reads on one consistent snapshot, which may be stale on a replica."""
 
     database: str
     statements: tuple[Statement, ...]
@@ -95,7 +95,7 @@ class ReadRows:
 
 @record
 class RowsRead:
-    """Member to client: results of reads, and an upper bound on the member's replication lag."""
+    """Database server to client: read results, and an upper bound on the server's replication lag."""
 
     results: tuple[Any, ...]
     lag_ns: int
@@ -131,8 +131,8 @@ class Follow:
 class Followed:
     """Primary to standby or replica: reply to ``Follow``. ``common_lsn`` is the last record both logs share.
 
-    The later records are streamed only if the follower's log has not diverged. ``is_kept`` tells whether they are all
-    still in memory; if not, the follower must copy all pages.
+    The later records are streamed only if the follower's log has not diverged. ``is_kept``: whether they are all still in
+    the primary's memory; if not, the follower must copy all pages.
     """
 
     epoch: int
@@ -160,7 +160,7 @@ class AppendRedo:
 
 @record
 class RedoTaken:
-    """Standby or replica to primary: I have all records up to this one."""
+    """Standby or replica to primary: acknowledges all redo records up to ``lsn``."""
 
     lsn: int
 
@@ -201,12 +201,12 @@ class PagesCopied:
 
 @record
 class StopMembers:
-    """Operator to agent: the members on your host hand over and stop. They restart with the next agent there."""
+    """Operator to agent: stop the host's database servers after handover; they restart with the agent."""
 
 
 @record
 class Stopped:
-    """Agent to operator: the members have stopped."""
+    """Agent to operator: the database servers on this host have stopped."""
 
 
 def error_codes_in(answer: object) -> tuple[str, ...]:

@@ -128,7 +128,7 @@ def _restores_failed(tables: Tables) -> Measured:
 
 
 def _lost(tables: Tables) -> Measured:
-    """Acknowledged commits whose records a later primary did not have when it started."""
+    """Count the acknowledged commits that were missing from a later primary's log when it took over."""
     commits = tables.columns(_COMMIT)
     if not commits:
         return None

@@ -19,7 +19,7 @@ def _database(message: Any) -> str:
 
 
 def _redo(message: Any) -> str:
-    """Return the resource that guards replication messages between members."""
+    """Return the resource name against which replication messages are authorized."""
     return f"{CELL}{message.database}/.redo"
 
 

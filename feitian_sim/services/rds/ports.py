@@ -1,4 +1,4 @@
-"""The port of RDS's agents, and the role by which faults find them."""
+"""Port of the RDS agents, and the role name that fault injection uses to target them."""
 
 from __future__ import annotations
 

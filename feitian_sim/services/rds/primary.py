@@ -31,7 +31,7 @@ _SENT_BYTES = 1 << 20
 
 
 class _Link:
-    """A member that follows this primary."""
+    """The primary's replication state for one standby or read replica."""
 
     __slots__ = ("acked_lsn", "address", "all_sent_lsn", "is_replica", "name", "sent_lsn", "sent_ns")
 
@@ -46,7 +46,7 @@ class _Link:
 
 
 class Primary:
-    """One term of a member as primary."""
+    """A database server's state and request handlers during one term as primary."""
 
     def __init__(self, member: Member, epoch: int) -> None:
         self._member = member
@@ -79,7 +79,7 @@ class Primary:
     # Transactions
 
     def execute(self, call: IncomingCall) -> None:
-        """Execute statements, each of which takes CPU time."""
+        """Handle ``Execute``: charge the CPU time, then run the statements and any requested commit."""
         message: m.Execute = call.message
         config = self._database.transactions
         cpu_ns = config.statement_cpu * len(message.statements) + config.commit_cpu * message.commit
@@ -214,7 +214,7 @@ class Primary:
     # Members that follow
 
     def admit(self, call: IncomingCall) -> None:
-        """Handle a member's request for the redo records that it is missing."""
+        """Handle a follower's request to subscribe to the redo records that it is missing."""
         message: m.Follow = call.message
         log = self._storage.log
         common = common_lsn(log.epochs, log.durable_lsn, message.epochs, message.last_lsn)
@@ -303,7 +303,7 @@ class Primary:
         self._member.instance.owner.call_later(due_ns, self._beat, link)
 
     def _lost(self, link: _Link, _: CallError) -> None:
-        """Drop the link to a member that does not answer. It will resubscribe."""
+        """Stop replicating to a follower that does not answer. It will resubscribe."""
         if self._links.get(link.name) is link:
             del self._links[link.name]
 
@@ -330,7 +330,7 @@ class Primary:
     # Without the standby
 
     def _watch_standby(self) -> None:
-        """Set the timer for a commit that waits for the standby."""
+        """Start the timeout after which commits stop waiting for an unresponsive standby."""
         if self._has_timer or self.gate.is_alone or self._database.on_standby_timeout == "wait":
             return
         since_ns = self.gate.waiting_since_ns

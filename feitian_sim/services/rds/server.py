@@ -1,4 +1,4 @@
-"""The program of instances that are members of databases."""
+"""Guest program that runs a database server in each RDS VM."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ ROLE = "rds.server"
 
 
 class DatabaseProgram:
-    """Program that runs a database member in an ECS instance.
+    """Guest program that runs a database server in an ECS instance (VM).
 
-    An instance's settings hold the member's name, a key of ``members``. ``backups`` is None if the cell has no OSS.
+    A VM's settings hold the server's name, a key of ``members``. ``backups`` is None if the cluster has no OSS.
     """
 
     #: Not live-migrated, since clients have connections to its port: it hands over and is stopped.
@@ -50,7 +50,7 @@ class DatabaseProgram:
         self._waiting[database] = None
 
     def when_served(self, database: str, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as a primary of the database has served."""
+        """Call ``then`` once the database's first primary starts serving, or now if it already has."""
         waiting = self._waiting.setdefault(database, [])
         if waiting is None:
             then()
@@ -63,11 +63,11 @@ class DatabaseProgram:
         return next((member for member in members if member.database.name == database and member.is_primary), None)
 
     def on(self, machine: Machine) -> list[Member]:
-        """The members on a machine."""
+        """Return the database servers that run on a machine."""
         return [member for member in self._members.values() if member.instance.machine is machine]
 
     def lag_ns_on(self, machine: Machine) -> int:
-        """Return the largest replication lag among the members on a machine; 0 if it hosts no follower."""
+        """Return the largest replication lag among the followers on a machine; 0 if it hosts none."""
         return max([member.lag_ns or 0 for member in self.on(machine)], default=0)
 
     def alone_on(self, machine: Machine) -> int:

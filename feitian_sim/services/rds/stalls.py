@@ -1,4 +1,4 @@
-"""Databases that no client could use until the end of a run, and why."""
+"""Finds the databases that never became available during a simulation run, and the reason."""
 
 from __future__ import annotations
 

@@ -86,7 +86,7 @@ def _line(key: Key) -> Row:
 
 
 def tpcc_tables(warehouses: int) -> tuple[Table, ...]:
-    """The nine tables. Money is in cents."""
+    """Return the nine TPC-C tables with their initial rows. Monetary values are in cents."""
     districts = (warehouses, DISTRICTS)
     return (
         Table("warehouse", 89, _Rows((warehouses,), lambda _: {"ytd": 30_000_000, "tax": 1000})),

@@ -1,4 +1,4 @@
-"""RDS in a cell: the instances that each database needs, their program, and clients."""
+"""Wiring of RDS: the VMs that each database needs, their guest program, and clients."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _OBJECTS_PORT = 3307
 
 
 class RdsCell:
-    """Databases of a cell: the program in their instances, and clients."""
+    """The RDS deployment of a simulated cluster: holds the VMs' guest program and creates clients."""
 
     def __init__(self, context: CellContext, config: RdsConfig) -> None:
         self.context = context
@@ -59,7 +59,7 @@ class RdsCell:
         return next((member.instance.machine.name for member in found if member is not None), None)
 
     def _objects_of(self, oss: OssCell, instance: RunningInstance) -> ObjectClient:
-        """A client of OSS for a member."""
+        """Create the OSS client that a database VM uses for backups and restores."""
         endpoint, name = instance.endpoint(_OBJECTS_PORT), f"rds.{instance.id}.{instance.boot}"
         stream = self._sim.stream("rds.backups", name, "retry")
         caller = ServiceCaller(endpoint, self._nuwa.agent(endpoint.machine).resolver, stream)
@@ -90,7 +90,7 @@ class RdsCell:
 
 
 def build(context: CellContext, config: RdsConfig) -> RdsCell:
-    """Build the cell, and have ECS make the instances."""
+    """Build the RDS deployment and its host agents, and schedule the creation of the database VMs."""
     cell, ecs = RdsCell(context, config), context.cell(EcsCell)
     ecs.programs[ROLE] = cell.program
     instances = DatabaseInstances(context.sim, ecs, config)

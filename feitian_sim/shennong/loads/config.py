@@ -23,7 +23,7 @@ class DashboardHistoryRatios(StrictModel):
 
 
 class DashboardHistoryLoad(HistoryLoad):
-    """Users of Shennong that query metrics and alarms, whose queries are recorded as a history."""
+    """Configuration of a load that queries Shennong's metrics and alarms, and records a history."""
 
     kind: Literal["dashboard-history"]
     ratios: DashboardHistoryRatios = Field(default_factory=DashboardHistoryRatios, description="Weights of the queries.")

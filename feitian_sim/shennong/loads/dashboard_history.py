@@ -1,7 +1,7 @@
 """History load of dashboards: users query Shennong for metrics over time and for the firing alarms.
 
-The result of ``figure`` is the time of the newest sample that has a value, in nanoseconds, or empty without one. The
-result of ``alarms`` is their number.
+A metric query (``figure``) records the time of the newest sample that has a value, in nanoseconds, or an empty result if
+there is none. An ``alarms`` query records the number of firing alarms.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, Plann
 
 
 class DashboardHistory:
-    """Load of users of Shennong that record a history."""
+    """Runs dashboard clients that query Shennong and record their operations as a history."""
 
     service = "shennong"
 

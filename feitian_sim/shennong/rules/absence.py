@@ -11,21 +11,21 @@ from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, S
 
 
 class AbsenceRule(Rule):
-    """Absence rule: the score is the time since the subject's last sample.
+    """Absence rule: the score is the time since a monitored entity's last sample.
 
-    For a subject that has never sent a sample, the time counts from its first evaluation. Such a subject has no score
-    until the limit has passed, so that an inherited alarm keeps firing.
+    For an entity that has never sent a sample, the time counts from its first evaluation. It has no score until the limit
+    has passed, so that an alarm inherited from the previous monitor keeps firing.
     """
 
     kind: Literal["absence"]
 
     @property
     def unit(self) -> str:
-        """Seconds."""
+        """The unit of the score: seconds."""
         return "s"
 
     def evaluator(self) -> RuleEvaluator:
-        """Evaluator that remembers when each subject first appeared."""
+        """Return an evaluator that remembers when each monitored entity first appeared."""
         return _Silence(self.limits()[0])
 
 

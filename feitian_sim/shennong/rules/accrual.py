@@ -1,8 +1,8 @@
-"""The rule ``accrual``: how improbable a silence is, by the intervals between the subject's earlier samples.
+"""The rule ``accrual``: scores how improbable a gap in samples is, given the earlier sample intervals.
 
 Source: Hayashibara and others, "The phi accrual failure detector", SRDS 2004. phi = -log10 P(an interval is longer than
-the silence), with intervals taken as normally distributed: phi passes 1 at the mean and 1.28 standard deviations, 3 at
-3.09, 8 at 5.61.
+the current gap), assuming normally distributed intervals. phi reaches 1 at 1.28 standard deviations above the mean, 3 at
+3.09, and 8 at 5.61.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class AccrualRule(Rule):
     )
 
     def evaluator(self) -> RuleEvaluator:
-        """Return an evaluator that tracks the mean and variance of each subject's sample intervals."""
+        """Return an evaluator that tracks the mean and variance of each monitored entity's sample intervals."""
         return _Suspicion(self)
 
 

@@ -1,8 +1,8 @@
-"""The rule ``baseline``: the distance of a value from the subject's own past.
+"""The rule ``baseline``: scores how far a value deviates from the monitored entity's own history.
 
-With ``window: 6400``, ``samples: 1`` and ``noise: 0`` it is the windowed Gaussian detector of the Numenta
-Anomaly Benchmark (Lavin and Ahmad, ICMLA 2015), whose alarms at a probability of 1.0, kept with 12 digits, are those
-above 7.130438 standard deviations.
+With ``window: 6400``, ``samples: 1`` and ``noise: 0`` it is the windowed Gaussian detector of the Numenta Anomaly
+Benchmark (Lavin and Ahmad, ICMLA 2015). That detector's alarm threshold, a probability of 1.0 when rounded to 12 digits,
+corresponds to 7.130438 standard deviations.
 """
 
 from __future__ import annotations
@@ -21,8 +21,9 @@ _OF_EQUAL = 1e-6
 
 
 class BaselineRule(ComparisonRule):
-    """Moving baseline: the score is the distance from the mean of the subject's earlier samples, in standard
-    deviations."""
+    """Moving baseline: the score is the distance from the mean of the monitored entity's earlier samples, in standard
+    deviations.
+    """
 
     kind: Literal["baseline"]
     window: int = Field(
@@ -39,7 +40,7 @@ class BaselineRule(ComparisonRule):
     )
 
     def evaluator(self) -> RuleEvaluator:
-        """Return an evaluator that tracks the moving mean and variance of each subject."""
+        """Return an evaluator that tracks the moving mean and variance of each monitored entity."""
         return _Distances(self)
 
 

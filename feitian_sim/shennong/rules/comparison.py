@@ -29,7 +29,7 @@ class ComparisonRule(Rule):
 
     @property
     def noise_level(self) -> float:
-        """The noise floor, in the unit of the metric. Raises ValueError for a value without that unit."""
+        """The noise floor, in the metric's unit. Raises ValueError if ``noise`` is given in another unit."""
         if self.noise is not None:
             return quantity(self.noise, unit_of(self.metric), "noise")
         return next((noise for end, noise in _NOISE.items() if self.metric.endswith(end)), 0.0)

@@ -51,16 +51,16 @@ class ExpectedRule(Rule):
 
     @property
     def unit(self) -> str:
-        """A ratio."""
+        """The unit of the score: a ratio of the observed to the predicted value."""
         return "ratio"
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """The metric and its load."""
+        """The metrics that the rule needs: the scored metric, and the load metric that predicts it."""
         return self.metric, self.load
 
     def evaluator(self) -> RuleEvaluator:
-        """Evaluator that remembers only which subjects are peers."""
+        """Return an evaluator whose only state is the grouping of monitored entities into peers."""
         return _Regression(self)
 
 
@@ -84,7 +84,7 @@ class _Regression:
 
 
 def _residuals(values: Floats, load: Floats, codes: Ints, degree: int) -> Floats:
-    """Fit a polynomial of ``load`` to each group's values, and return the residuals."""
+    """Fit a polynomial of ``load`` to the values of each peer group (``codes``); return the residuals."""
     terms, largest = degree + 1, np.zeros(int(codes.max()) + 1)
     np.maximum.at(largest, codes, np.abs(load))
     scaled = load / np.where(largest > 0, largest, 1.0)[codes]
@@ -109,7 +109,7 @@ def _polynomial(factors: Floats, powers: Floats, codes: Ints) -> Floats:
 
 
 def _thinned(codes: Ints) -> Ints:
-    """Return the indexes of an evenly spaced subsample of each group, large enough for a stable fit."""
+    """Return the indexes of an evenly spaced subsample of each peer group, large enough for a stable fit."""
     order, sizes = np.argsort(codes, kind="stable"), np.bincount(codes)
     rank = np.arange(len(codes)) - (np.cumsum(sizes) - sizes)[codes[order]]
     chosen: Ints = order[rank % (sizes // _ENOUGH + 1)[codes[order]] == 0]
@@ -117,7 +117,7 @@ def _thinned(codes: Ints) -> Ints:
 
 
 def _solved(matrix: Floats, sides: Floats) -> Floats:
-    """Solve the normal equations of each group (last axis) by elimination; numpy's solvers are not reproducible."""
+    """Solve each peer group's normal equations (last axis) by hand, as numpy's solvers are not reproducible."""
     size = len(matrix)
     # A group without members has zeros alone.
     ridge = np.where(matrix[0, 0] > 0, _RIDGE * matrix[0, 0], 1.0)

@@ -1,4 +1,4 @@
-"""Moving mean and standard deviation of each subject's samples, in constant memory.
+"""Moving mean and standard deviation of each monitored entity's samples, in constant memory.
 
 The first ``window`` samples have equal weight. After that, each new sample has the weight 1/window, and the older weights
 decay by the same fraction (Finch, "Incremental calculation of weighted mean and variance", 2009, sec. 9).
@@ -12,7 +12,7 @@ from feitian_sim.shennong.rules.rule import Floats, grown
 
 
 class MovingMoments:
-    """Number of samples, mean and population variance, with a row for each subject."""
+    """Sample count, moving mean and population variance, with an array row per monitored entity."""
 
     def __init__(self, window: int) -> None:
         self._window = window
@@ -21,7 +21,7 @@ class MovingMoments:
         self._variance: Floats = np.zeros(0)
 
     def grow(self, subjects: int) -> None:
-        """Make room for new subjects."""
+        """Extend the arrays to one row for each of ``subjects`` monitored entities."""
         self.count, self.mean, self._variance = (
             grown(column, subjects, 0.0) for column in (self.count, self.mean, self._variance)
         )
@@ -32,7 +32,7 @@ class MovingMoments:
         return np.sqrt(self._variance)
 
     def add(self, values: Floats) -> None:
-        """Update the statistics with one sample per subject. NaN marks a missing sample."""
+        """Update the statistics with one sample per monitored entity. NaN marks a missing sample."""
         is_new = ~np.isnan(values)
         self.count = self.count + is_new
         weight = is_new / np.clip(self.count, 1, self._window)

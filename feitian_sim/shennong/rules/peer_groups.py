@@ -1,4 +1,4 @@
-"""Peer groups: processes of the same role, or disks or machines, on the same kind of machine."""
+"""Peer groups: comparable machines, disks or same-role processes, split by machine type."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ Key = TypeVar("Key", bound=Hashable)
 
 
 class PeerGroups:
-    """Assigns subjects to peer groups, and caches the result until the subjects change."""
+    """Assigns monitored entities to peer groups, and caches the result until the entities change."""
 
     def __init__(self) -> None:
         self._subjects: Subjects | None = None
         self._codes: Ints = np.zeros(0, dtype=np.int64)
 
     def codes(self, subjects: Subjects) -> Ints:
-        """The number of each subject's group."""
+        """Return the peer group number of each monitored entity."""
         if subjects is not self._subjects:
             self._subjects = subjects
             kinds = subjects.kinds or ("",) * len(subjects)
@@ -36,7 +36,7 @@ def numbered(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
 
 
 def medians(values: Floats, codes: Ints) -> tuple[Floats, Ints]:
-    """For each subject the median of its group, and the number of values in it; NaN values are left out."""
+    """For each value, return its peer group's median and number of values, ignoring NaN."""
     order = np.lexsort((values, codes))
     there = np.bincount(codes, weights=~np.isnan(values)).astype(np.int64)
     sizes = np.bincount(codes)

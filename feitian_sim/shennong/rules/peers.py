@@ -1,4 +1,4 @@
-"""The rule ``peers``: a value compared with those of the subject's peers at the same time."""
+"""The rule ``peers``: compares a machine's, disk's or process's value with its peers' current values."""
 
 from __future__ import annotations
 
@@ -37,11 +37,11 @@ class PeersRule(ComparisonRule):
 
     @property
     def unit(self) -> str:
-        """A ratio, or a plain number of standard deviations."""
+        """The unit of the score: a ratio, or empty for a number of standard deviations."""
         return "ratio" if self.measure == "ratio" else ""
 
     def evaluator(self) -> RuleEvaluator:
-        """Evaluator that remembers only which subjects are peers."""
+        """Return an evaluator whose only state is the grouping of monitored entities into peers."""
         return _Comparison(self)
 
 

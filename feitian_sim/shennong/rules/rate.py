@@ -23,7 +23,7 @@ class RateRule(Rule):
         return _PER_SECOND.get(unit_of(self.metric), "")
 
     def evaluator(self) -> RuleEvaluator:
-        """Evaluator that remembers the last sample of each subject."""
+        """Return an evaluator that remembers the last sample of each monitored entity."""
         return _Changes()
 
 

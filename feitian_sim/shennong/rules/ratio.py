@@ -21,12 +21,12 @@ class RatioRule(Rule):
 
     @property
     def unit(self) -> str:
-        """A ratio."""
+        """The unit of the score: a ratio."""
         return "ratio"
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """The numerator and the denominator."""
+        """The names of the two metrics that the rule needs: numerator and denominator."""
         return self.metric, self.over
 
     def evaluator(self) -> RuleEvaluator:

@@ -1,8 +1,9 @@
-"""The contract of alarm rules: a rule gives each subject a score, and the score raises and resolves alarms.
+"""Interface of alarm rules: a rule scores each *subject* (a monitored machine, disk or process), and the scores raise and
+resolve alarms.
 
-The kinds of rules differ only in their scores: the value itself, the time without a sample, the distance from the peers.
-The options here are common to all: a limit, the time for which it must be exceeded, hysteresis, grouping and inhibition
-(:mod:`feitian_sim.shennong.alarms`). Rules are pure. They see all subjects at once, as columns.
+Rule kinds differ only in the score: the value itself, the time without a sample, the distance from the peers. All share
+these options: a limit, how long it must be exceeded, hysteresis, grouping and inhibition
+(:mod:`feitian_sim.shennong.alarms`). Rules do no I/O, and score all subjects at once, as arrays.
 """
 
 from __future__ import annotations
@@ -25,9 +26,9 @@ Item = TypeVar("Item", np.float64, np.int64, np.bool_)
 
 @dataclass(frozen=True, slots=True)
 class Subjects:
-    """The subjects of a metric. Each column has a row for each of them.
+    """The monitored entities (machines, disks or processes) of one metric, as parallel columns.
 
-    A subject keeps its row. New subjects are appended.
+    An entity keeps its row. New entities are appended.
     """
 
     #: ``r3/m12``, ``r3/m12/d0`` or ``pangu.chunkserver@r3/m12``.
@@ -45,9 +46,9 @@ class Subjects:
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """The input of one evaluation of a rule: a row of samples for each subject that its ``where`` selects.
+    """Input to one rule evaluation: the samples of each monitored entity that the rule's ``where`` selects.
 
-    ``subjects`` is the same object as long as the subjects do not change.
+    ``subjects`` is the same object as long as the set of entities does not change.
     """
 
     now_ns: int
@@ -62,7 +63,7 @@ class RuleEvaluator(Protocol):
     """Evaluator of a rule, with its state from earlier samples."""
 
     def scores(self, seen: Seen) -> Floats:
-        """The score of each subject; NaN where it is undefined."""
+        """Return the score of each monitored entity; NaN where it is undefined."""
         ...
 
 
@@ -158,7 +159,7 @@ class RuleOptions(StrictModel):
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """The metrics that the rule needs. Each measures the same subjects, or those subjects' machines."""
+        """The metrics that the rule needs. All measure the same entities, or those entities' machines."""
         return (self.metric,)
 
 
@@ -213,7 +214,7 @@ def quantity(given: float | str, unit: str, key: str) -> float:
 
 
 def grown(column: npt.NDArray[Item], count: int, fill: float) -> npt.NDArray[Item]:
-    """Extend a per-subject array to ``count`` rows, padding with ``fill``."""
+    """Extend an array with one row per monitored entity to ``count`` rows, padding with ``fill``."""
     if len(column) == count:
         return column
     assert len(column) < count, f"{len(column)} subjects have become {count}: a subject keeps its row"

@@ -1,4 +1,4 @@
-"""The rule ``threshold``: the value itself."""
+"""The rule ``threshold``: compares a metric's value directly with a limit."""
 
 from __future__ import annotations
 

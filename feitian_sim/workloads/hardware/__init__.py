@@ -1,1 +1,1 @@
-"""Loads of the bare hardware: flow traces, and a queue at the cores of one machine."""
+"""Loads on the bare hardware: network flow traces, and a request queue at one machine's CPU cores."""

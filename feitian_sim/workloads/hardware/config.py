@@ -30,7 +30,7 @@ class FlowsLoad(Load):
 
 
 class RequestsLoad(Load):
-    """Requests to one machine's cores: a queue with c servers, for comparison with closed forms (M/M/c)."""
+    """Load of CPU requests to one machine: a c-server queue, for comparison with M/M/c formulas."""
 
     kind: Literal["requests"]
     arrival: Arrival = Field(description="{kind: poisson, rate: 80/s}.")

@@ -1,6 +1,6 @@
 """Parser of flow traces, with the columns id, start_s, src, dst, bytes; times are exact to the nanosecond. Pure.
 
-Machines are numbered through the racks: machine h is in rack h // machines_per_rack.
+Machines are numbered rack by rack: machine h is in rack h // machines_per_rack.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""``requests`` load: open arrivals at one machine's cores, a queue with c servers.
+"""``requests`` load: open-loop arrivals at one machine's CPU cores, which form a queue with c servers.
 
-With Poisson arrivals and exponential service this is M/M/c, whose mean waiting time is known in closed form (Erlang C);
-a validation scenario compares the two.
+With Poisson arrivals and exponential service this is M/M/c, whose mean waiting time is known in closed form (Erlang C); a
+validation scenario compares the two.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ class RequestQueue:
         self._sim.emit(RequestEnded(self.name, arrived_ns, ok=True))
 
     def _emit_open(self) -> None:
-        """Report the unfinished requests at the end of the run: lost in a crash, running on a core, or waiting."""
+        """Report the unfinished requests at the end of the run: lost in a crash, running on a CPU, or queued."""
         if self._limit_reached or (self.config.stop is not None and self._sim.now >= self.config.stop):
             self._sim.emit(LoadComplete(self.name))
         on_core, waiting = self._machine.cpu.jobs_of(self._owner)

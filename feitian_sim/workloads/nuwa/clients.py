@@ -1,7 +1,7 @@
 """Load of Nuwa clients: each has a session, and reads and writes files in the load's directory.
 
 To detect lost writes, the load records the newest acknowledged version of each file, and every acknowledged creation. At
-the end of the run it looks them up in the servers' state.
+the end of the run it checks them against the servers' state.
 """
 
 from __future__ import annotations

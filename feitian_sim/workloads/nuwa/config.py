@@ -28,7 +28,7 @@ class NuwaRatios(StrictModel):
 
 
 class NuwaLoad(PacedLoad):
-    """Sessions with Nuwa whose clients read and write files of one directory."""
+    """Configuration of a load whose Nuwa clients read and write the files of one directory."""
 
     kind: Literal["nuwa"]
     ratios: NuwaRatios = Field(description="Weights: {get: 0.7, put: 0.3}.")
@@ -66,7 +66,7 @@ class NuwaHistoryRatios(StrictModel):
 
 
 class NuwaHistoryLoad(HistoryLoad):
-    """Clients of Nuwa whose operations are recorded as a history."""
+    """Configuration of a load whose Nuwa clients record their operations as a history."""
 
     kind: Literal["nuwa-history"]
     ratios: NuwaHistoryRatios = Field(default_factory=NuwaHistoryRatios, description="Weights of the operations.")

@@ -20,7 +20,7 @@ _MAX_BYTES = 4 << 20
 
 
 class NuwaTenant(Tenant):
-    """Tenant of Nuwa."""
+    """Test tenant that sends invalid requests to Nuwa."""
 
     undecided = ("session-expired", "denied")
 
@@ -38,7 +38,7 @@ class NuwaTenant(Tenant):
         then()
 
     def _session(self) -> Generator[Any, Any, NuwaClient]:
-        """A client with a session; a new one if the last has lost its session."""
+        """Return a Nuwa client with a live session, creating a new one if the last session has ended."""
         if self._client is None or self._client.is_over:
             name, opened = self.new_name(), self.sim.event()
             self._client = self._cell.client(self.sim.owner(f"load.{name}"), self.context.client_machine(0), name)

@@ -102,7 +102,7 @@ class LockClients:
         call.reply(Touched(accepted))
 
     def directory(self, lock: int) -> str:
-        """The directory in Nuwa with the candidates for a lock."""
+        """Return the Nuwa directory in which clients queue for this lock."""
         return self._directories[lock]
 
     def start(self) -> None:
@@ -188,7 +188,7 @@ class LockClient:
             self._wants_ns = self._sim.now
 
     def emit_open(self) -> None:
-        """Report the client's unfinished lock hold or lock wait at the end of the run."""
+        """At the end of the run, report whether the client is still holding or waiting for a lock."""
         since_ns = max(self._held_ns, self._wants_ns)
         if since_ns >= 0:
             what = "wait" if self._held_ns < 0 else "hold"

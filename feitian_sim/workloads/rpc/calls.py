@@ -59,7 +59,7 @@ class RpcReply:
 
 
 class RpcServer:
-    """One server process with one thread, through all its incarnations."""
+    """A single-threaded RPC server process, across restarts."""
 
     def __init__(self, load: RpcProcesses, machine: Machine, port: int, name: str) -> None:
         self._load = load
@@ -273,7 +273,7 @@ class RpcProcesses:
         )
 
     def emit_run(self, server: RpcServer, call: IncomingCall, held_bytes: int) -> None:
-        """Report to checkers that a request is being served, with ``held_bytes`` unanswered at the server."""
+        """Report to checkers that a request is being served. ``held_bytes``: the server's unanswered bytes."""
         if self.sim.facts.wants(RpcRun):
             self.sim.emit(RpcRun(self.name, call.message.number, server.address, self.config.idempotent))
         if self.sim.facts.wants(InboxFilled):
@@ -310,7 +310,7 @@ class RpcProcesses:
             owner.on_death(lambda: self.emit_over(server, serves=False))
 
     def emit_over(self, server: RpcServer, *, serves: bool) -> None:
-        """Trace for checkers: a server can no longer be found by name, though it may serve a little longer."""
+        """Report to checkers that a server left service discovery; ``serves``: whether it still answers."""
         if self.sim.facts.wants(ServerOver):
             assert self.config.discovery is not None, "only who was found by name can be found no more"
             self.sim.emit(ServerOver(self.config.discovery.service, server.address, serves))
@@ -341,7 +341,7 @@ class RpcProcesses:
     # Counting
 
     def _count(self) -> None:
-        """Count the connections that the calls need: between processes, or between machines if these have proxies."""
+        """Count the connections that the calls need: per process pair, or per machine pair with proxies."""
         proxies = self.kuafu.config.proxies
         pairs: dict[tuple[int, int], None] = {}
         here: dict[int, int] = {}

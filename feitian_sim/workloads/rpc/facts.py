@@ -27,7 +27,7 @@ class ServerBegan(Fact):
 
 @fact("kuafu.server_over", canonical=False, detail=True)
 class ServerOver(Fact):
-    """A server process of an rpc load has withdrawn its name, or is dead; ``serves``: whether it still answers."""
+    """An rpc load's server has deregistered or died; ``serves``: whether it still answers."""
 
     service: str
     address: str
@@ -68,7 +68,9 @@ class RpcBegun(Fact):
 
 @fact("kuafu.rpc_ended", canonical=False, detail=True)
 class RpcEnded(Fact):
-    """A call of an rpc load ended for its caller: with an error, or with the answer to request ``answered``.
+    """A call of an rpc load has ended at its caller, with an error or a reply.
+
+    ``answered``: the request number in the reply.
 
     ``late_ns``: time since its deadline; negative if it ended before.
     """
@@ -82,7 +84,7 @@ class RpcEnded(Fact):
 
 @fact("kuafu.server_held", canonical=False)
 class ServerHeld(Fact):
-    """At the end of a run: the peak request bytes that a server process of an rpc load held, and calls served."""
+    """End-of-run totals of an rpc load's server: peak bytes of unanswered requests, and calls served."""
 
     load: str
     server: str

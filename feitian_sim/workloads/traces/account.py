@@ -1,4 +1,4 @@
-"""Accounting of a trace's rows: every row is kept or dropped for a named reason; bad rows are rejected or dropped."""
+"""Row accounting for traces: every row is counted as kept, or as dropped for a named reason."""
 
 from __future__ import annotations
 

@@ -1,11 +1,12 @@
 """Reader of Alibaba's cluster traces of 2018 and 2017: ``batch_task.csv``, whose jobs Fuxi ran.
 
-Published by the Alibaba Cluster Trace Program (github.com/alibaba/clusterdata). CPU is planned for one instance, with
-100 for a core. Memory is planned as a share of a machine, in percent (2018) or as a fraction (2017). Times are whole
-seconds, and a duration is the time from a task's start to its end, with all waves of its instances. Peculiarities: no
-header in the published file; ``instance_num`` written as 1.0; blank plans; rows of tasks that had not ended or had
-failed, whose times mean nothing; ends before starts; names cut at 50 characters (see ``dag_names``). Recorded start
-times do not give the order of tasks: two thirds of the children started before their parents' end.
+Published by the Alibaba Cluster Trace Program (github.com/alibaba/clusterdata). Resource requests are per task instance:
+CPU with 100 for a core, and memory as a share of a machine, in percent (2018) or as a fraction (2017). Times are whole
+seconds, and a duration spans a whole task, with all waves of its instances.
+
+Quirks: no header in the published file; ``instance_num`` written as 1.0; blank resource requests; unfinished or failed
+tasks, whose times mean nothing; ends before starts; names cut at 50 characters (see ``dag_names``). Recorded start times
+do not give the order of tasks: two thirds of the children started before their parents' end.
 """
 
 from __future__ import annotations

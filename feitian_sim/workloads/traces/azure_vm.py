@@ -1,6 +1,6 @@
 """Reader of virtual machines of the Azure public dataset V1, with request batches and binned lifetimes.
 
-Lifetimes are known to within a bin of five minutes, or of an hour for the long ones: the middle of the bin is taken.
+The trace bins lifetimes into five minutes, or an hour for long ones. The reader uses the middle of the bin.
 """
 
 from __future__ import annotations

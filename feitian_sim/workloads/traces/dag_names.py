@@ -1,9 +1,8 @@
 """Task dependencies of Alibaba's 2018 trace, which are encoded in the names of the tasks. Pure.
 
-``R5_3_4`` is task 5 and waits for tasks 3 and 4; only the numbers matter. Names of any other form are independent
-tasks. The trace cuts names at 50 characters. A name of that length has lost parents, and its last number may be the
-beginning of a longer one (``..._90_100_1``); taken literally, it would give some jobs circular dependencies. So the
-last number of such a name is not used: the trace does not vouch for that edge.
+``R5_3_4`` is task 5 and waits for tasks 3 and 4; only the numbers matter. Names of any other form are independent tasks.
+The trace truncates names at 50 characters. Such a name has lost parents, and its last number may itself be truncated
+(``..._90_100_1``). That number is ignored, because it would give some jobs circular dependencies.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ _NAME = re.compile(r"^[A-Za-z]+(\d+)((?:_\d*)*)$")
 
 @dataclass(frozen=True, slots=True)
 class DagName:
-    """Dependencies read from a task's name; ``number`` is None when it has none."""
+    """A task's number and parent tasks, parsed from its name; ``number`` is None if the name has none."""
 
     number: int | None
     parents: tuple[int, ...] = ()

@@ -1,6 +1,6 @@
 """Reader of the inference services of Alibaba's cluster-trace-gpu-v2025: instances with anti-affinity.
 
-Instances that existed when the trace started arrive at its time 0. Shares of NICs and disks are not read.
+Instances that existed when the trace started arrive at its time 0. NIC and disk requests are ignored.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _READ = (
 
 
 def read_dlrm(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
-    """Instances in the order of the file."""
+    """Yield a request for each inference service instance, in file order."""
     unread = tuple(name for name in _COLUMNS if name not in _READ)
     for line, cells in table_rows(path, account, _COLUMNS, unread=unread):
         row = dict(zip(_COLUMNS, cells, strict=True))

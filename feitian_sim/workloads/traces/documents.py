@@ -16,7 +16,7 @@ _KINDS = {dict: "an object", list: "a list", str: "a text", int: "a whole number
 
 
 class BadDocumentError(Exception):
-    """A document has an error: what it is, and where in the document."""
+    """A JSON trace document is invalid. The message gives the problem and its location."""
 
 
 def read_document(path: Path, account: TraceAccount) -> Any:

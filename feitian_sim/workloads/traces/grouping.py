@@ -1,4 +1,4 @@
-"""Grouping of a trace's rows into jobs: edges through dropped tasks are joined, cyclic graphs are dropped.
+"""Groups a trace's rows into jobs. Dependencies bypass dropped tasks, and cyclic jobs are dropped.
 
 Rows of one job are adjacent in every published file, so only one job at a time is in memory. If a job's name appears
 again later, its first part is no longer in memory: the later rows are dropped and counted.
@@ -19,7 +19,7 @@ from feitian_sim.workloads.traces.job import TraceJob, TraceTask, circle
 
 @dataclass(frozen=True, slots=True)
 class TaskRow:
-    """One parsed row: a task of a job. ``dropped`` says why it cannot be used; its edges still count."""
+    """One parsed trace row, a task. If it is unusable, ``dropped`` says why; its dependencies still apply."""
 
     job: str
     arrive_ns: int
@@ -29,7 +29,7 @@ class TaskRow:
 
 
 def grouped(rows: Iterable[TaskRow], account: TraceAccount) -> Iterator[TraceJob]:
-    """The jobs of the rows, in their order; the caller counts the rows that it keeps."""
+    """Group consecutive task rows into jobs, in file order. The caller counts the rows that it keeps."""
     # Digests of eight bytes: four million names of a whole trace would take half a gigabyte.
     seen: set[bytes] = set()
     for name, group in groupby(rows, key=attrgetter("job")):

@@ -1,4 +1,4 @@
-"""Common form of requests for instances, which all their trace formats are converted to. Pure data."""
+"""Common representation of VM, container and pod requests, for all trace formats. Pure data."""
 
 from __future__ import annotations
 

@@ -11,7 +11,7 @@ WHOLE_MACHINE_PPM = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class TraceTask:
-    """One task: ``instances`` equal instances, which run after its ``parents`` (positions in the job)."""
+    """One task: ``instances`` identical parallel copies, which run after its ``parents`` (task indexes)."""
 
     name: str
     instances: int
@@ -46,7 +46,7 @@ class TraceJob:
 
     @cached_property
     def instances(self) -> int:
-        """Instances of all tasks."""
+        """Total number of task instances in the job."""
         return sum(task.instances for task in self.tasks)
 
     @cached_property
@@ -56,7 +56,7 @@ class TraceJob:
 
     @cached_property
     def depth(self) -> int:
-        """Tasks on the longest path. Raises ValueError for a cycle."""
+        """Number of tasks on the longest dependency path. Raises ValueError for a cycle."""
         return max(depths(self.tasks), default=0)
 
 

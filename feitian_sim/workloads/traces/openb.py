@@ -1,7 +1,7 @@
 """Readers of the pods of Alibaba's GPU cluster (cluster-trace-gpu-v2023, ``openb_pod_list_*.csv``).
 
-Read as a job, a pod is one instance, which holds its cores, memory and GPUs from scheduling until deletion. Read as an
-instance request, a pod exists from its creation, even if it was never scheduled.
+Read as a job, a pod is one task instance, which holds its CPUs, memory and GPUs from scheduling until deletion. Read as a
+VM request, a pod exists from its creation, even if it was never scheduled.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ def read_openb(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
 
 def read_openb_requests(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
-    """Yield all pods as instance requests in file order, including pods that were never scheduled."""
+    """Yield all pods as VM requests in file order, including pods that were never scheduled."""
     return (request for request, _ in _pods(path, account))
 
 

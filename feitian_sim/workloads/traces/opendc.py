@@ -16,7 +16,7 @@ from feitian_sim.workloads.traces.instance import InstanceRequest
 
 
 def fragments_name(tasks: str) -> str:
-    """The name of the file of fragments that belongs to a file of tasks."""
+    """Return the name of the CPU demand file (OpenDC's fragments) that accompanies a tasks file."""
     return str(Path(tasks).parent / Path(tasks).name.replace("tasks", "fragments"))
 
 

@@ -1,4 +1,4 @@
-"""Selection of trace jobs and of requests for instances: the format, the time window and the sample, in one pass."""
+"""Reads jobs or VM requests from a trace, applying the time window and sampling in one pass."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ FORMATS: Mapping[str, TraceFormat] = MappingProxyType(
 
 @dataclass(frozen=True, slots=True)
 class InstanceFormat:
-    """A trace format of requests for instances."""
+    """A trace format for VM, container or pod requests: its reader and a description."""
 
     read: Callable[[Path, TraceAccount], Iterator[InstanceRequest]]
     what_it_is: str
@@ -107,9 +107,8 @@ INSTANCE_FORMATS: Mapping[str, InstanceFormat] = MappingProxyType(
 class Selection:
     """Which jobs of a trace are used.
 
-    ``start_ns`` and ``length_ns`` are on the trace's clock; without a start the first kept job's arrival is time 0.
-    ``sample``: the share of jobs kept, chosen by a hash of the name: a larger sample contains the jobs of a smaller
-    one.
+    ``start_ns`` and ``length_ns`` give a window in trace time; by default it starts with the first kept job. ``sample``
+    is the share of jobs kept. They are chosen by name hash, so a larger sample contains every smaller one.
     """
 
     start_ns: int | None = None
@@ -129,7 +128,7 @@ class TraceReading:
 
 @dataclass(frozen=True, slots=True)
 class InstanceReading:
-    """The selected instance requests in arrival order, with times relative to the window start, and row counts."""
+    """The selected VM requests in arrival order, timed from the window start, and the row counts."""
 
     requests: tuple[InstanceRequest, ...]
     account: TraceAccount
@@ -149,7 +148,7 @@ def read_jobs(format_name: str, paths: Sequence[Path], selection: Selection, *, 
 def read_requests(
     format_name: str, path: Path, selection: Selection | None = None, *, keep_going: bool = False
 ) -> InstanceReading:
-    """The selected requests for instances. Raises ScenarioError for a bad file, and if no request is left."""
+    """Read the selected VM requests. Raises ScenarioError for a bad file, or if no request is left."""
     account = TraceAccount(keep_going)
     found, start_ns = _selected(INSTANCE_FORMATS[format_name].read, [path], selection or Selection(), account)
     account.instances = len(found)

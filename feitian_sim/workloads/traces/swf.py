@@ -1,8 +1,8 @@
-"""Reader of the Standard Workload Format (Parallel Workloads Archive): parallel jobs, with an instance per processor.
+"""Reader of the Standard Workload Format (Parallel Workloads Archive): parallel jobs, one task instance per CPU.
 
-Eighteen fields; ``;`` begins a comment; -1 means unknown. Used: 1 number, 2 submit time, 4 run time, 5 and 8 processors
-allocated and requested, 7 and 10 memory of a processor in KB, 11 status. A parallel job holds all its processors at the
-same time; here its instances are scheduled one by one.
+Eighteen fields; ``;`` starts a comment; -1 means unknown. Used: 1 number, 2 submit time, 4 run time, 5 and 8 CPUs
+allocated and requested, 7 and 10 memory per CPU in KB, 11 status. A real parallel job holds all its CPUs at the same
+time; here its instances are scheduled one by one.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""Reader of SWIM traces: MapReduce jobs of Facebook as bytes read, shuffled and written.
+"""Reader of SWIM traces: Facebook's MapReduce jobs, described by bytes read, shuffled and written.
 
-Published at github.com/SWIMProjectUCB/SWIM. The trace has no tasks and no times. A map instance reads a split of 64
-MiB, and a reduce instance takes a gigabyte of the shuffle (MapReduce, OSDI 2004, sec. 3.5 and 5.3: 16 to 64 MB a split;
-1 TB over 4,000 reduces is 250 MB; Hadoop's users take about a gigabyte). A job that shuffles nothing has only maps,
-which write the output. The duration of an instance follows from its bytes, in the simulation.
+Published at github.com/SWIMProjectUCB/SWIM. The trace has no tasks or durations; the simulation derives them from the
+bytes. Each mapper reads a split of 64 MiB, and each reducer takes a gigabyte of the shuffle (MapReduce, OSDI 2004, sec.
+3.5 and 5.3: 16 to 64 MB a split; 1 TB over 4,000 reduces is 250 MB; Hadoop's users take about a gigabyte). A job that
+shuffles nothing has only mappers, which write the output.
 """
 
 from __future__ import annotations

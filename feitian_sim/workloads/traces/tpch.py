@@ -1,8 +1,8 @@
 """Reader of TPC-H queries as Spark stage graphs with measured times (Decima, SIGCOMM 2019).
 
-Published at github.com/hongzimao/decima-sim. A query is a job, a stage a task. An instance takes the mean of the
-stage's measured times. Decima's rule that the first wave on an executor is slower is left out: the simulation has the
-start-up of workers.
+Published at github.com/hongzimao/decima-sim. A query becomes a job, and a stage a task whose instances each run for the
+stage's mean measured time. Decima's slower first wave on each executor is left out, because the simulation already models
+worker start-up.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.workloads.traces.job import TraceJob, TraceTask, circle
 
 
 def read_tpch(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
-    """One job per query and size, all at time 0."""
+    """Yield one job per TPC-H query and data size, all arriving at time 0."""
     queries = read_document(path, account)
     if queries is None:
         return

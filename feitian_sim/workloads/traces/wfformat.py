@@ -19,7 +19,7 @@ VERSION = "1.5"
 
 
 def read_wfformat(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
-    """The one job of the file, at time 0."""
+    """Yield the file's workflow as a single job that arrives at time 0."""
     document = read_document(path, account)
     if document is None:
         return

@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("wrong_requests.tried", canonical=False, detail=True)
 class StepTried(Fact):
-    """A tenant has started an attempt of a step. ``before``: the error of the previous attempt; empty for the first."""
+    """A test tenant has started or retried a step. ``before``: the previous attempt's error, if any."""
 
     load: str
     step: str
@@ -16,7 +16,7 @@ class StepTried(Fact):
 
 @fact("wrong_requests.decided", canonical=False, detail=True)
 class StepDecided(Fact):
-    """A step has a conclusive result, and is not retried."""
+    """A test tenant's step has succeeded or failed conclusively, and is not retried."""
 
     load: str
 
@@ -37,7 +37,7 @@ class WrongRequestAnswered(Fact):
 
 @fact("wrong_requests.fixture_read", canonical=False, detail=True)
 class FixtureRead(Fact):
-    """A tenant has reread its fixture after its invalid requests. ``made``: expected content; ``found``: actual."""
+    """A test tenant has reread its resources after its invalid requests. ``made``: expected; ``found``: actual."""
 
     load: str
     made: str

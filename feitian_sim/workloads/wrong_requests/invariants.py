@@ -68,7 +68,7 @@ class RejectionsLeaveNothing(Invariant):
 
 
 class EndsInTime(Invariant):
-    """Base class for invariants that require work to finish within the time bound once the core is healed."""
+    """Base class for invariants that require work to finish in time once the checked machines are healthy."""
 
     when: ClassVar[When] = "liveness"
 
@@ -87,7 +87,7 @@ class EndsInTime(Invariant):
         return not self._open
 
     def at_end(self, now_ns: int) -> None:
-        """Check the work that has not ended."""
+        """Report a violation for work that is still unfinished past the time bound."""
         for started_ns, what in self._open.values():
             waited_ns = now_ns - max(started_ns, self._healed_ns)
             if waited_ns >= self._bound_ns and not self._recoverable.rejection_reason():
@@ -95,8 +95,9 @@ class EndsInTime(Invariant):
 
 
 class RejectionsArrive(EndsInTime):
-    """TN3: detects endless retries, as when a server answers an invalid request with an internal error or keeps its
-    locks.
+    """TN3: invalid requests get a conclusive answer.
+
+    Detects endless retries, as when a server replies with an internal error or leaks a lock.
     """
 
     id = "TN3"
@@ -116,7 +117,7 @@ class RejectionsArrive(EndsInTime):
 
 
 class VacatingEnds(EndsInTime):
-    """TN4: every drain that the ``maintenance`` load requests on a core machine finishes in time."""
+    """TN4: every drain that the ``maintenance`` load requests on a machine kept healthy finishes in time."""
 
     id = "TN4"
     name = "tenants.evacuations-finish"

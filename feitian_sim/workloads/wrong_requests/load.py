@@ -1,4 +1,4 @@
-"""The load that runs a tenant's steps, and emits their results."""
+"""Load that sends a test tenant's invalid requests, and emits their results."""
 
 from __future__ import annotations
 

@@ -62,14 +62,14 @@ class Tenant(ABC):
 
     @abstractmethod
     def read(self) -> Generator[Any, Any, str]:
-        """Read the fixture; returns it as a text."""
+        """Read the tenant's test resources and return their content as text."""
 
     def remove(self) -> Steps:
         """Clean up any resources that would disturb other invariants."""
         yield from ()
 
     def new_name(self) -> str:
-        """A name or token that was not used before."""
+        """Return a new unique name, for a resource or a request token."""
         self._names += 1
         return f"{self.name}-{self._names}"
 
@@ -78,7 +78,7 @@ class Tenant(ABC):
         return self.context.endpoints(self.new_name(), 1, user)[0]
 
     def operator_endpoint(self) -> Endpoint:
-        """Create an endpoint for the cell's operator, who has no permission on tenants' resources."""
+        """Create an endpoint for the cluster operator, who has no permission on tenants' resources."""
         context, owner = self.context, self.sim.owner(f"load.{self.new_name()}")
         return context.kuafu.endpoint(owner, context.client_machine(0), context.ports(1), context.identities.operator())
 

@@ -1,4 +1,4 @@
-"""The ``asset`` fairness policy: the party with the smallest sum of resource shares goes first."""
+"""The ``asset`` fairness policy: the contender with the smallest sum of resource shares goes first."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from feitian_sim.kernel.portable_math import plain_sum
 
 
 class AssetFairness(FairnessPolicy):
-    """Asset fairness: the party with the smallest sum of resource shares goes first.
+    """Asset fairness: the application, user or quota group with the smallest sum of resource shares goes first.
 
     Equal shares of different resources are worth the same (Ghodsi et al., NSDI 2011, section 5.1). A party can end up
     with less than an equal part of every resource.
@@ -24,5 +24,5 @@ class AssetFairness(FairnessPolicy):
     )
 
     def key(self, party: Party) -> float:
-        """The sum of the party's shares."""
+        """Return the sum of the party's shares of each cluster resource."""
         return plain_sum([used / whole for used, whole in zip(party.used, party.totals, strict=True) if whole])

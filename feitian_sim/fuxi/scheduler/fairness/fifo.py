@@ -1,4 +1,4 @@
-"""The ``fifo`` fairness policy: the unit that has waited longest goes first."""
+"""The ``fifo`` fairness policy: the resource request that has waited longest goes first."""
 
 from __future__ import annotations
 

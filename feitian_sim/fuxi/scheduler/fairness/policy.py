@@ -1,8 +1,8 @@
-"""The interface for fairness policies, which order waiting units that are otherwise tied.
+"""The interface for fairness policies, which order waiting resource requests that are otherwise tied.
 
 Freed resources are assigned by guaranteed quota first, then by priority, then by locality. To break ties, the policy
-compares *parties*: applications, users or groups. The party with the smallest key goes first; if keys are equal, the unit
-that has waited longest goes first.
+compares *parties*: applications, users or quota groups. The party with the smallest key goes first; if keys are equal,
+the request that has waited longest goes first.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Among = Literal["nothing", "app", "user", "group"]
 
 
 class Party:
-    """An application, user or group under comparison: its usage, the cluster's capacity, and its minimum."""
+    """An application, user or quota group that a fairness policy ranks, with its usage and guaranteed minimum."""
 
     __slots__ = ("changing", "epoch", "known", "minimum", "name", "totals", "used")
 
@@ -40,8 +40,9 @@ class Party:
 class FairnessPolicy(StrictModel):
     """The base class of fairness policies; its fields are the options. Check yours with ``feitian_sim.testing``.
 
-    The policy orders waiting requests. It also decides which parties hold too much: an application returns a worker as
-    long as its party's key would stay at least as high as the receiving party's new key (see :mod:`..reclaiming`).
+    The policy orders waiting requests by ranking *parties* (applications, users or quota groups). It also drives
+    rebalancing: an application gives up a worker if its party's key would still be at least the receiver's new key (see
+    :mod:`..reclaiming`).
 
     ``key`` must not decrease when a party's usage of any resource increases, all else being equal: a grant never moves a
     party forward in the queue.
@@ -52,7 +53,7 @@ class FairnessPolicy(StrictModel):
 
     @property
     def parties(self) -> Among:
-        """The kind of parties that are compared."""
+        """What this policy compares: applications, users, quota groups, or nothing."""
         chosen: Among = getattr(self, "among", self.compares)
         return chosen
 

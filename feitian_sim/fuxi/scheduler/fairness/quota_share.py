@@ -1,4 +1,4 @@
-"""The ``quota-share`` fairness policy: the group that uses the least of its own quota goes first."""
+"""The ``quota-share`` fairness policy: the quota group using the least of its own minimum goes first."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.fuxi.scheduler.fairness.policy import Among, FairnessPolicy, Pa
 
 
 class QuotaShareFairness(FairnessPolicy):
-    """Lets groups borrow in proportion to their guaranteed minimums.
+    """Lets quota groups borrow spare resources in proportion to their guaranteed minimums.
 
     The group with the lowest ratio of usage to minimum goes first; a group without a minimum comes last.
     """
@@ -17,7 +17,7 @@ class QuotaShareFairness(FairnessPolicy):
     compares: ClassVar[Among] = "group"
 
     def key(self, party: Party) -> float:
-        """The largest ratio of use to minimum."""
+        """Return the quota group's largest ratio of usage to guaranteed minimum, over all resources."""
         ratios = [used / sure if sure else float("inf") for used, sure in zip(party.used, party.minimum, strict=True)
                   if used]  # fmt: skip
         return max(ratios, default=0.0)

@@ -1,4 +1,4 @@
-"""``pack``: the fullest machines first."""
+"""The ``pack`` placement policy: chooses the fullest machines first."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The interface of machine choice policies, which place a unit after locality has been considered.
+"""The interface of machine choice policies, which place a process after locality has been considered.
 
-A policy sees machines as bit sets (see :mod:`..free_index`): the machines that have room, and the machines at each level
-of free capacity. It returns one machine and the number of units to place there at once.
+A policy sees machines as bit sets (see :mod:`..free_index`): the machines that have room, and the machines in each
+free-capacity bucket. It returns one machine and the number of processes to place there at once.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ class Cluster(Protocol):
 
     @property
     def index(self) -> FreeIndex:
-        """The index of the machines' free resources, capacities and levels of free capacity."""
+        """The index of each machine's free resources, capacity and free-capacity bucket."""
 
     @property
     def latest(self) -> int:
@@ -38,7 +38,7 @@ class MachineChoice(StrictModel):
         """Return the index of one machine from the non-empty bit set ``candidates``."""
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """Return how many units, at most ``fit``, to place on ``machine`` before choosing a machine again."""
+        """Return how many processes, at most ``fit``, to place on ``machine`` before choosing again."""
         return fit
 
 

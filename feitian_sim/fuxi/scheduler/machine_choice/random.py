@@ -1,4 +1,4 @@
-"""``random``: any machine."""
+"""The ``random`` placement policy: chooses any machine with room."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class RandomChoice(MachineChoice):
-    """Places each unit on a uniformly random machine with room; the baseline for the other policies.
+    """Places each process on a uniformly random machine with room; the baseline for the other policies.
 
-    Large machines get no more units than small machines while both have room.
+    Large machines get no more processes than small machines while both have room.
     """
 
     kind: Literal["random"] = "random"
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
-        """A drawn machine with room."""
+        """Return a random machine from ``candidates``."""
         return drawn_machine(candidates, cluster.stream)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """Return 1, so that a new machine is drawn for every unit."""
+        """Return 1, so that a new machine is chosen for every process."""
         return 1

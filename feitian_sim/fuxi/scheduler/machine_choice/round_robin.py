@@ -1,4 +1,4 @@
-"""``round-robin``: one machine after the other."""
+"""The ``round-robin`` placement policy: cycles through the machines."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``spread``: the emptiest machines first."""
+"""The ``spread`` placement policy: chooses the emptiest machines first."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class SpreadChoice(MachineChoice):
-    """Worst fit: takes the emptiest machines in turn, filling each to the next lower level of free capacity.
+    """Worst fit: cycles through the emptiest machines, filling each to the next lower free-capacity bucket.
 
     The load is even to within 1/16 of a machine, which spreads disk load, link load and the impact of failures.
     """
@@ -20,7 +20,7 @@ class SpreadChoice(MachineChoice):
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
         """Return the next of the emptiest machines, in round-robin order.
 
-        A unit that needs a fraction of a core is placed on the same machine as the previous unit, if there is room.
+        A process that needs a fraction of a CPU core is placed on the same machine as the previous one, if there is room.
         """
         shares_core = shape.vector[0] % MILLICORES > 0
         start = cluster.latest if shares_core else cluster.latest + 1
@@ -31,7 +31,7 @@ class SpreadChoice(MachineChoice):
         raise AssertionError("every machine is on a level")
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """Return the number of units that brings the machine down to the next lower level of free capacity."""
+        """Return how many processes bring the machine down to the next lower free-capacity bucket."""
         free, capacity = cluster.index.free(machine), cluster.index.capacity(machine)
         floor = cluster.index.level(machine)
         maximum = fit

@@ -1,4 +1,4 @@
-"""``two-choices``: the emptier of two randomly drawn machines."""
+"""The ``two-choices`` placement policy: chooses the emptier of two random machines."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class TwoChoicesChoice(MachineChoice):
-    """Power of two choices: the emptiest of a few randomly drawn machines, by level of free share.
+    """Power of two choices: samples a few random machines and chooses the emptiest.
 
     Nearly as even as ``spread`` without scanning all machines (Mitzenmacher, IEEE TPDS 2001; batch sampling of Sparrow,
     SOSP 2013).
@@ -32,5 +32,5 @@ class TwoChoicesChoice(MachineChoice):
         return max(drawn, key=cluster.index.level)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """Return 1, so that new machines are drawn for every unit."""
+        """Return 1, so that new machines are sampled for every process."""
         return 1

@@ -1,4 +1,4 @@
-"""``largest``: the largest units."""
+"""The ``largest`` preemption policy: preempts the largest processes first."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Vi
 
 
 class LargestFirst(PreemptionPolicy):
-    """Preempts the unit with the largest share of the machine first, so that the fewest processes are killed."""
+    """Preempts the process with the largest share of the machine first, so that the fewest are killed."""
 
     kind: Literal["largest"] = "largest"
 

@@ -1,4 +1,4 @@
-"""``latest``: the application that was submitted last."""
+"""The ``latest`` preemption policy: preempts the most recently submitted application first."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""The contract of preemption policies: which units on a machine are preempted first.
+"""The interface of preemption policies, which decide which processes on a machine are preempted first.
 
-Which units may be preempted at all is not decided here (see :mod:`..preemption`): units of lower priority in the
-requesting group, then units of groups that use more than their minimum. The policy sorts these; a unit of lower priority
-always goes before one of higher priority.
+:mod:`..preemption` selects the candidates: lower-priority processes in the requesting quota group, then processes of
+groups above their minimum quota. The policy only breaks ties: a lower-priority process is always preempted before a
+higher-priority one.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from feitian_sim.kernel import StrictModel
 
 @dataclass(frozen=True, slots=True)
 class Victim:
-    """Units of one kind that may be preempted on a machine.
+    """A set of identical processes of one application that may be preempted on a machine.
 
-    ``share``: the part of the machine that one of them takes, by its scarcest resource. ``arrival``: larger for units
-    that came to the machine later.
+    ``share``: the fraction of the machine that one of them uses, by its dominant resource. ``arrival``: larger for
+    processes that were placed on the machine later.
     """
 
     app: str

@@ -1,4 +1,4 @@
-"""``smallest``: the smallest units."""
+"""The ``smallest`` preemption policy: preempts the smallest processes first."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Vi
 
 
 class SmallestFirst(PreemptionPolicy):
-    """Preempts the unit with the smallest share of the machine first, to free no more than is needed."""
+    """Preempts the process with the smallest share of the machine first, to free no more than is needed."""
 
     kind: Literal["smallest"] = "smallest"
 

@@ -1,1 +1,1 @@
-"""The control server: it decides which instances each application has, and of which version."""
+"""ACE's control server, which decides each application's VM instances and their versions."""

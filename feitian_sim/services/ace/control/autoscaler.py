@@ -1,9 +1,9 @@
-"""Autoscaler: pure logic that computes how many instances an application needs for its load.
+"""Autoscaler: pure logic that computes how many VM instances an application needs for its load.
 
-Each report yields a recommendation: the total load divided by the target load of one instance (target tracking), or the
-current number if that is within the tolerance. Scale-in goes only down to the highest recommendation of the last
-``cool_down_in`` (the downscale stabilization window). The initial number counts as a recommendation, so scale-in always
-rests on a full window of evidence.
+Each load report yields a recommendation: the total load divided by the target load of one instance (target tracking), or
+the current count if that is within the tolerance. Scale-in goes only down to the highest recommendation of the last
+``cool_down_in`` (the downscale stabilization window). The initial count is also a recommendation, so there is no scale-in
+before a full window has passed.
 
 Source: horizontal pod autoscaler of Kubernetes, "Algorithm details". Scale-out differs: Kubernetes limits the size of
 each step; here steps have any size and are ``cool_down_out`` apart.
@@ -32,7 +32,7 @@ class Load:
 
 
 class Autoscaler:
-    """Autoscaler of one application. A gap between reports shorter than ``silence_ns`` is not an outage."""
+    """Autoscaler of one application. Gaps under ``silence_ns`` between load reports count as normal."""
 
     def __init__(self, config: ScaleConfig, silence_ns: int = 0) -> None:
         self._config = config
@@ -53,7 +53,7 @@ class Autoscaler:
         return min(present, stabilized)
 
     def _stabilize(self, now_ns: int, present: int, needed: int) -> int:
-        """Record a recommendation, and return the highest one in the window."""
+        """Record a recommended instance count, and return the highest one in the stabilization window."""
         window, window_ns = self._recommendations, self._config.cool_down_in
         while window and now_ns - window[0][0] >= window_ns:
             window.popleft()

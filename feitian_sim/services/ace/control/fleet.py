@@ -1,7 +1,7 @@
-"""Fleet: the instances of one application at ECS. Each is created, listed for the routers, and deleted.
+"""Fleet: creates one application's ECS instances (VMs), publishes them to the routers, and deletes them.
 
-The record of an instance is durable before it is requested from ECS, and its name is the idempotency token of the
-request. So the next control server continues with the same instance, and never creates a second one.
+An instance's record is made durable before the instance is requested from ECS, and its name is the request's idempotency
+token. After a failover, the next control server therefore reuses the same instance and never creates a duplicate.
 """
 
 from __future__ import annotations
@@ -86,7 +86,7 @@ class Fleet:
             self._leaving[name].succeed()
 
     def enlist(self, name: str, address: str) -> None:
-        """Publish the address of a serving instance to the routers."""
+        """Publish a serving VM's address in Nuwa, where the routers discover it."""
         if self._leaving[name].triggered:
             return
         self._listed[name] = address

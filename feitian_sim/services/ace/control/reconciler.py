@@ -79,7 +79,7 @@ class Reconciler:
         self._then: list[Callable[[], object]] = []
 
     def start(self, fleet: Fleet) -> None:
-        """Resume managing the instances in the record."""
+        """Resume managing the VMs listed in the application's stored record."""
         self.fleet = fleet
         for instance in self.record.instances:
             if instance.is_leaving:
@@ -91,7 +91,7 @@ class Reconciler:
     # The record
 
     def _change(self, record: Application, *then: Callable[[], object]) -> None:
-        """Replace the record; ``then`` is called when it is durable."""
+        """Replace the application's record and persist it; call each ``then`` callback once it is durable."""
         self.record, self._is_stale = record, True
         self._then.extend(then)
         if not self._is_writing:
@@ -212,7 +212,7 @@ class Reconciler:
         self._timer = self._owner.timer(max(0, time_ns - self._sim.now), self._reconcile)
 
     def _reconcile(self) -> None:
-        """Reconcile: take the next step, and set a timer for the next soak or health deadline."""
+        """Take the next rollout or scaling step, and set a timer for the next soak-time or health deadline."""
         rollout, now_ns = self.config.rollout, self._sim.now
         available = [name for name, since_ns in self._healthy_ns.items() if now_ns - since_ns >= rollout.soak]
         if not self._router_reports():
@@ -308,7 +308,7 @@ class Reconciler:
     # For others
 
     def sample(self) -> None:
-        """Publish the states of the instances."""
+        """Emit how many instances of each version are starting, healthy, unhealthy and draining."""
         reported = {target.address for report in self._router_reports().values() for target in report.targets}
         for version in dict.fromkeys([instance.version for instance in self.record.instances]):
             there = [instance for instance in self.record.instances if instance.version == version]

@@ -54,7 +54,7 @@ class Application:
         return next((instance for instance in self.instances if instance.name == name), None)
 
     def with_instance(self, name: str, **changes: Any) -> Application:
-        """The record with a changed instance."""
+        """Return a copy of this record with ``changes`` applied to the named instance."""
         changed = tuple(
             [replace(instance, **changes) if instance.name == name else instance for instance in self.instances]
         )

@@ -1,4 +1,4 @@
-"""Rollback decision: whether a release finishes, rolls back or stays open. Pure.
+"""Pure logic that decides whether a release finishes, rolls back or stays in progress.
 
 A release rolls back if its error rate exceeds that of the last good version by too much, or if it misses its progress
 deadline. :mod:`.reconciler` carries out the decision.
@@ -54,7 +54,7 @@ def decide_release(
     has_traffic: bool,
     can_roll_back: bool,
 ) -> ReleaseDecision | None:
-    """Decide whether a release is done or must be rolled back. Return None while it stays open.
+    """Decide whether a release is done or must be rolled back. Return None while it is still undecided.
 
     ``new`` and ``good`` count the responses of the new and the last good version. ``is_complete`` means that all
     instances run the new version and are available. ``is_late`` means that the progress deadline has passed.

@@ -51,7 +51,7 @@ def next_step(
 
 
 def _least_busy(instances: Collection[AppInstance], in_flight: Mapping[str, int]) -> list[str]:
-    """Names of instances, those with the fewest requests first."""
+    """Return the instance names, sorted by number of in-flight requests, fewest first."""
     return sorted([instance.name for instance in instances], key=lambda name: in_flight.get(name, 0))
 
 

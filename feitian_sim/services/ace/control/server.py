@@ -44,7 +44,7 @@ class ControlContext:
 
 
 class Term:
-    """One term of the control server."""
+    """State of the control server during one leadership term."""
 
     def __init__(self, epoch: int, owner: Owner) -> None:
         self.epoch = epoch
@@ -67,7 +67,7 @@ class ControlServer(ElectedServer[Term]):
         self.serve(m.ReleaseVersion, _release, RELEASE)
 
     def elected(self) -> None:
-        """Read the records, then serve."""
+        """Start a leadership term: load the application records from Nuwa, then serve requests."""
         epoch = self.epoch
         term = Term(epoch, self.process.owner.part(f"term {epoch}"))
         self._elected_term = term

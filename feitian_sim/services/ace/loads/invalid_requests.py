@@ -1,4 +1,4 @@
-"""Invalid requests to ACE. The fixture is the version of an application that has no releases."""
+"""Invalid requests to ACE. They must not change the served version of an application without releases."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class AceTenant(Tenant):
         return self._application.versions[0].version
 
     def read(self) -> Generator[Any, Any, str]:
-        """See :class:`Tenant`. A failed page also reports its version."""
+        """Return the version that serves a page, even a failed page. See :class:`Tenant`."""
         answer: m.Answer = yield from self._answer(self._user, self._visit(self._application.name, self._page))
         if not answer.version:
             raise ServiceError(str(answer.status))

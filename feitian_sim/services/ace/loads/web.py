@@ -1,7 +1,7 @@
 """Web load: user visits, each a few pages with think time between them.
 
-The pages of a visit are drawn when it starts, so that a slow application changes no later draw. A user who gets an error
-continues with the next page.
+All pages of a visit are chosen at random when it starts, so a slow application cannot change later random choices. A user
+who gets an error continues with the next page.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _USER = "web"
 
 
 class _View(NamedTuple):
-    """A page of a visit, and the think time after it."""
+    """One page view within a user's visit, and the think time that follows it."""
 
     page: str
     item: int
@@ -133,7 +133,7 @@ class WebVisitors:
         self._await_next()
 
     def _drawn(self) -> list[_View]:
-        """Draw the random pages, items and think times of one visit."""
+        """Randomly choose the pages, items and think times of one user visit."""
         draws, config, views = self._draws, self.config, []
         continues = 1 - 1 / config.visit
         while True:
@@ -145,7 +145,7 @@ class WebVisitors:
             views.append(_View(page, item, config.think.sample(draws)))
 
     def _visit(self, visit: int, views: list[_View], place: int, visitor: Visitor) -> None:
-        """Request a page of a visit, then the next one."""
+        """Request page number ``place`` of a visit; when it ends, schedule the next page after the think time."""
         view, start_ns = views[place], self._sim.now
         self.started += 1
 

@@ -51,7 +51,7 @@ class WindowedRate:
 
 
 class Target:
-    """A router's state for one instance. Request and error counts are since the last report."""
+    """A router's state for one backend VM. Request and error counts reset with each report."""
 
     __slots__ = ("address", "busy_ns", "errors", "health", "in_flight", "is_known", "requests")
 
@@ -68,7 +68,7 @@ class Target:
 
 
 class Request:
-    """A request of a user at the router."""
+    """A user's page request while the router is handling it."""
 
     __slots__ = ("call", "is_over", "tried", "visit")
 
@@ -82,8 +82,8 @@ class Request:
 class Pool:
     """Balances one application's requests over its instances, within one router.
 
-    ``changed()``: called when an instance's health changes or, with ``at_once``, when the number of requests changes.
-    ``serves()``: called when an instance becomes healthy.
+    ``changed()``: called when an instance's health changes; with immediate autoscaling, also when the request count
+    changes. ``serves()``: called when an instance becomes healthy.
     """
 
     def __init__(
@@ -252,7 +252,7 @@ class Pool:
         request.call.reply(answer)
 
     def _free(self, target: Target) -> None:
-        """Release a thread of an instance."""
+        """Free one request slot (thread) of a backend VM, and dispatch queued requests."""
         target.in_flight -= 1
         self._send_waiting()
         if self._at_once:

@@ -1,4 +1,4 @@
-"""Server of a router (load balancer) on its machine, across all its restarts.
+"""The router (load balancer) process on one machine, across all its restarts.
 
 It discovers each application's instances through Nuwa, and learns the rest from its own health checks and requests, so it
 can serve without a control server. It reports to the control server periodically, and immediately when an instance's
@@ -30,10 +30,10 @@ _CHECK_NS = SECOND // 10
 
 
 class Router:
-    """A router.
+    """Load balancer that forwards users' page requests to application VMs.
 
-    ``cores``: the vCPUs of each application's instances; ``withdraw``: removes a process from the list of routers;
-    ``serves(application)``: called when an instance becomes healthy.
+    ``cores``: vCPUs per VM, by application. ``withdraw``: removes a process from the list of routers.
+    ``serves(application)``: called when a VM becomes healthy.
     """
 
     def __init__(
@@ -94,7 +94,7 @@ class Router:
             pool.serve(call)
 
     def _errors_ratio(self) -> float:
-        """Share of the requests since the last reading that ended with an error."""
+        """Return the share of requests answered since the previous call that had a server error."""
         answered, failed = (sum([getattr(pool, of) for pool in self.pools.values()]) for of in ("answered", "failed"))
         since, self._answered = answered - self._answered, answered
         errors, self._failed = failed - self._failed, failed
@@ -103,7 +103,7 @@ class Router:
     # Reports
 
     def _measure(self) -> None:
-        """Sample the pools and send the periodic report, even if nothing has changed."""
+        """Sample each application's response rate and send the periodic report, even if nothing has changed."""
         for pool in self.pools.values():
             pool.measure()
         self.process.later(self._report_ns, self._measure)

@@ -1,4 +1,4 @@
-"""Detection of disk operations that an instance waits for much longer than any healthy disk takes."""
+"""Detection of disk stalls: VM disk operations that take far longer than on any healthy disk."""
 
 from __future__ import annotations
 
@@ -31,6 +31,6 @@ class DiskStalls:
             self._sim.trace(DiskStalled, self._instance, start_ns, has_ended)
 
     def end_all(self, *, has_ended: bool = True) -> None:
-        """Close all open operations because the instance stopped, or the run ended (``has_ended=False``)."""
+        """End all in-flight disk operations because the VM stopped, or the run ended (``has_ended=False``)."""
         for operation in list(self._started_ns):
             self.end(operation, has_ended=has_ended)

@@ -25,9 +25,9 @@ from feitian_sim.services.ecs.records import Instance
 
 
 class Guest:
-    """One boot of an instance on its host.
+    """A VM on its host, from one boot until it stops.
 
-    The instance's program sees it as a :class:`~feitian_sim.services.ecs.program.RunningInstance`.
+    The guest program sees it as a :class:`~feitian_sim.services.ecs.program.RunningInstance`.
     """
 
     def __init__(
@@ -70,7 +70,7 @@ class Guest:
 
     @property
     def boot(self) -> int:
-        """Number of this boot."""
+        """The VM's boot number, which distinguishes this boot from earlier ones."""
         return self.record.boot
 
     @property
@@ -83,7 +83,7 @@ class Guest:
         return self.disks[device]
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
-        """Use ``duration_ns`` of one core's time, then call ``then``."""
+        """Use ``duration_ns`` of CPU time on one vCPU, then call ``then``."""
         self.cores.compute(duration_ns, then, args)
 
     def write_memory(self, size_bytes: int) -> None:
@@ -100,7 +100,7 @@ class Guest:
 
 
 class GuestNetwork:
-    """The network of instances: their ports, credentials and sessions."""
+    """Network access for VMs: provides their ports, credentials and Nuwa clients."""
 
     def __init__(self, kuafu: Kuafu, identities: Identities, nuwa: NuwaCell) -> None:
         self._kuafu = kuafu

@@ -277,7 +277,7 @@ class LayeredDisk:
     # Snapshots
 
     def grow(self, record: Disk) -> Steps:
-        """Redirect all writes to a new file, the last one of ``record``."""
+        """Redirect all further writes to a new top file, the last in ``record.files``."""
         yield from self._in_turn(self._grow(record))
 
     def _grow(self, record: Disk) -> Steps:
@@ -316,7 +316,7 @@ class LayeredDisk:
         return len(blocks) * BLOCK_BYTES
 
     def settle(self, record: Disk) -> Steps:
-        """Replace the files that ``record`` no longer lists with its layer."""
+        """After a snapshot copy, drop the files that ``record`` no longer lists and use its layers instead."""
         yield from self._in_turn(self._settle(record))
 
     def _settle(self, record: Disk) -> Steps:

@@ -22,7 +22,7 @@ class MigrationFailed(Exception):
 
 
 class PreCopy:
-    """The copy of one instance's memory to another machine."""
+    """Pre-copy transfer of one VM's memory to the target machine of a live migration."""
 
     def __init__(self, sim: Simulation, network: Network, config: MigrationConfig, guest: Guest, target: Machine) -> None:
         self._sim = sim

@@ -1,7 +1,7 @@
-"""Host agent of ECS on its machine, across all its restarts: the process that runs instances.
+"""The ECS host agent: the process that runs VMs on one machine, across all its restarts.
 
-It runs on every machine, and is a host while Fuxi holds resources for it there. It registers with the master, and
-executes the commands of the current registration. Its instances are parts of its process, and end with it. When its lease
+The agent runs on every machine, but acts as a host only while Fuxi reserves resources for it there. It registers with the
+master and accepts only commands issued for its current registration. Its VMs end when its process does. If its lease
 expires without a reply from the master, it stops them itself (self-fencing), since the master may start them elsewhere.
 """
 
@@ -186,7 +186,7 @@ class EcsHost:
     # The lease
 
     def _renew(self, sent_ns: int) -> None:
-        """Renew the lease from ``sent_ns``. Until it expires, the master starts no instance of this host elsewhere."""
+        """Renew the host's lease from ``sent_ns``; until it expires, the master will not start its VMs elsewhere."""
         self._lease_ns = max(self._lease_ns, sent_ns + self._parts.config.hosts.lease)
         self._await_end_of_lease()
 
@@ -283,7 +283,7 @@ class EcsHost:
         self._sim.trace(facts.BootEnded, guest.id, guest.boot, self.machine.name)
 
     def _come_up(self, guest: Guest) -> Steps:
-        """Open the disks, read the image, and start the program."""
+        """Boot a VM: open its disks, read its image, and start its guest program."""
         start_ns = self._sim.now
         try:
             for disk in tuple(guest.disks.values()):
@@ -525,7 +525,7 @@ class EcsHost:
         return m.Done()
 
     def _found(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
-        """Return the local guest to which this disk is attached and the open disk, or None if there is none."""
+        """Return the local VM that has this disk attached, together with the open disk; None if no VM has it."""
         disks = ((guest, disk) for guest in self.guests.values() for disk in guest.disks.values())
         return next((pair for pair in disks if pair[1].record.id == record.id), None)
 
@@ -544,7 +544,7 @@ class EcsHost:
         return (yield from self._copy_disk(disk, order))
 
     def _copy_disk(self, disk: LayeredDisk, order: m.CopyDisk) -> Steps:
-        """Redirect a disk's writes to a new file, and copy the blocks of its older files into a layer."""
+        """Snapshot a disk: redirect writes to a new file, and copy its older files into an immutable layer."""
         yield from disk.grow(order.disk)
         return m.Copied((yield from disk.copy_below(order.layer)))
 
@@ -566,7 +566,7 @@ class EcsHost:
 
 
 def _answer(call: IncomingCall, steps: Steps) -> Steps:
-    """Reply to a command with the result of the steps, or with their error."""
+    """Run ``steps`` and reply to the call with their result, or fail the call with their error."""
     try:
         answer = yield from steps
     except SimulatedError as error:

@@ -113,13 +113,13 @@ class VirtualCores:
         self.owner.run(computation.then, *computation.args)
 
     def pace_changed(self) -> None:
-        """Reschedule the running computations at the new speed."""
+        """Reschedule the running computations after the VM's effective CPU speed has changed."""
         for computation in self._in_flight:
             self._settle(computation)
             self._go(computation)
 
     def pause(self) -> None:
-        """Stop computing, until :meth:`SharedCores.join`."""
+        """Suspend the VM's computations until :meth:`SharedCores.join` adds its vCPUs to a host again."""
         if self.cores is not None:
             for computation in self._in_flight:
                 self._settle(computation)
@@ -152,7 +152,7 @@ class SharedCores:
         machine.cpu.on_pace(self._pace_changed)
 
     def open(self, millicores: int) -> None:
-        """Set the capacity, in millicores."""
+        """Set the host's CPU capacity, in millicores."""
         self._there = millicores
         self._share()
         self._count_load()
@@ -184,7 +184,7 @@ class SharedCores:
             self.wants(-member.wanted)
 
     def wants(self, more: int) -> None:
-        """Change the demand by ``more`` millicores, which may be negative."""
+        """Adjust the host's total CPU demand by ``more`` millicores, which may be negative."""
         was_short = self._wanted > self._there
         self._wanted += more
         self.wanted.change(more)
@@ -202,7 +202,7 @@ class SharedCores:
             self._stolen_now = stolen
 
     def _share(self) -> None:
-        """Divide the cores by weighted max-min fairness."""
+        """Divide the host's CPU among its VMs by max-min fairness, weighted by vCPU count."""
         busy = [member for member in self._members if member.wanted]
         left, weight = float(self._there), sum([member.count for member in busy])
         # Lowest demand per weight first: the unused share goes to the others.

@@ -111,7 +111,7 @@ class ThinFile:
             done += count
 
     def preload(self, offset: int, length: int) -> Steps:
-        """Create the segments of a range and mark it as written before the simulation (:meth:`BlockFile.preload`)."""
+        """Create a range's segments and mark them as holding pre-existing data (:meth:`BlockFile.preload`)."""
         parts = list(self._parts(offset, length))
         # The first segment creates the folder.
         yield from self._preload_segment(*parts[0])

@@ -1,4 +1,4 @@
-"""Configuration of ``ecs-instances``: users make instances, use them for a while, and delete them."""
+"""Configuration of the ``ecs-instances`` load: users create VMs, use them for a while, and delete them."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ class InstancesLoad(PacedLoad):
         return flavours
 
     def settings(self, cores: int, memory_bytes: int) -> dict[str, Any]:
-        """The settings of the program in an instance of this size."""
+        """Return the guest program's settings for a VM with the given vCPUs and memory."""
         return {
             "cores": round(cores * self.cores_busy, 3),
             "memory_write": int(self.memory_write * 1e6),
@@ -146,5 +146,5 @@ class InstanceTraceLoad(Load):
 
 
 def companion_files(trace_format: str, file: str) -> list[DataFile]:
-    """The files that are read along with a trace of instances."""
+    """Return the extra data files that a VM trace in this format needs."""
     return [DataFile(fragments_name(file), derived=True)] if trace_format == "opendc" else []

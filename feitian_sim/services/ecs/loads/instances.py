@@ -1,4 +1,4 @@
-"""Load of instances of ECS: each is created, changed now and then, and deleted at the end of its lifetime."""
+"""ECS loads that create VMs, modify them now and then, and delete each at the end of its lifetime."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ class InstanceUsers:
         return self._driver.check()
 
     def _start(self, number: int, ended: Ended) -> None:
-        """Create an instance. Its lifecycle is drawn from its own stream."""
+        """Create a VM, with its own random stream for its flavour, lifetime and operations."""
         draws = self._context.stream(self.name, f"instance-{self._driver.started}", "life")
         self._sim.process(self._live(draws, ended))
 
@@ -144,7 +144,7 @@ class InstanceUsers:
 
 
 class InstanceTrace:
-    """Replay of one trace of instances."""
+    """A running load that replays one VM trace."""
 
     def __init__(self, config: InstanceTraceLoad, name: str) -> None:
         self.config = config

@@ -1,6 +1,6 @@
-"""Invalid requests to ECS. The fixture is a running instance, a stopped instance, and a free disk.
+"""Invalid requests to ECS. The test fixture is a running VM, a stopped VM, and an unattached disk.
 
-Requests that exceed the quota or every host need flavours of these sizes in the scenario.
+The requests that exceed the quota or every host's capacity are sent only if the scenario defines a large enough flavour.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, Wrong
 
 
 class EcsTenant(Tenant):
-    """Tenant of ECS."""
+    """Tenant that sends invalid requests to ECS."""
 
     undecided = (errors.TIMEOUT, errors.FORBIDDEN)
 
@@ -115,7 +115,7 @@ class EcsTenant(Tenant):
         )
 
     def _too_large(self) -> dict[str, dict[str, object]]:
-        """Return requests for flavours that exceed the quota (counting the fixture) or every machine's memory."""
+        """Return requests for VM flavours too large for the remaining quota or for any machine's memory."""
         config, found = self._cell.config, dict[str, dict[str, object]]()
         machine_bytes = max(kind.machine.memory for kind in self.context.datacenter.config.kinds)
         used = config.flavours[self._smallest].cores

@@ -111,7 +111,7 @@ class InstancePacking:
         self._sim.emit(LoadComplete(self.name))
 
     def _place(self, request: InstanceRequest, need: Need) -> None:
-        """Free the instances that ended before the request arrives, and place it."""
+        """Release the VMs that ended before this request arrives, then place the requested VM on a host."""
         leaving = self._leaving
         while leaving and leaving[0][0] <= request.arrive_ns:
             placed = heappop(leaving)[2]
@@ -152,7 +152,7 @@ def need_of(request: InstanceRequest) -> Need:
 
 
 def _endless(requests: Sequence[InstanceRequest], draws: Stream, *, is_shuffled: bool) -> Iterator[InstanceRequest]:
-    """Yield each request once, then endlessly yield random draws from the same requests."""
+    """Yield each request once, then keep sampling the same requests at random forever."""
     if is_shuffled:
         yield from (requests[place] for place in draws.child("order").permutation(len(requests)).tolist())
     else:

@@ -23,10 +23,10 @@ Multiple = Annotated[
 
 
 class PackingLoad(Load):
-    """A load that only places a trace's instance requests on hosts; no simulated time passes.
+    """A load that only places a trace's VM requests on hosts; no simulated time passes.
 
-    Either instances arrive and leave in the trace's time order, or no instance leaves and requests arrive until they
-    total a share of the capacity (``demand``).
+    By default, VMs arrive and leave as in the trace. With ``demand``, no VM leaves, and requests keep arriving until they
+    add up to that share of the capacity.
     """
 
     kind: Literal["instance-packing"]

@@ -1,11 +1,11 @@
-"""The controller of one term of the master: it reconciles every instance to its desired state.
+"""The ECS master's controller: it reconciles every VM to its desired state during one leadership term.
 
-The records hold the desired state: each instance's goal, its host, and its boot number. Any difference from what the
-hosts report leads to a command, which is retried until it is answered. So after a failover the new master only reads the
-records and waits for the hosts to register; then it continues where its predecessor stopped.
+The records hold the desired state: each VM's goal, host and boot number. Any difference from what the hosts report leads
+to a command, which is retried until it is answered. So after a failover the new master only reads the records and waits
+for the hosts to register; then it continues where its predecessor stopped.
 
-At most one boot of an instance runs. A boot starts on another host only after the previous one has ended: its host has
-reported that, or is dead. A partitioned host stops its instances itself before it is declared dead.
+At most one copy of a VM runs. A VM boots on another host only after its previous host has reported it stopped or is
+declared dead. A partitioned host stops its own VMs before it is declared dead.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ class Controller:
         self._watchers: dict[str, list[Callable[[], bool]]] = {}
 
     def start(self) -> None:
-        """Resume from the records. What is running is known once the hosts have registered."""
+        """Restore VM allocations from the stored records. Hosts report what is running when they register."""
         for instance in self.instances.values():
             if instance.host:
                 self.roster.restore(instance, instance.host)
@@ -159,7 +159,7 @@ class Controller:
             self._reconcile(self.instances.get(instance.id))
 
     def _ended(self, instance: Instance, reason: str) -> None:
-        """Record that the boot of an instance has certainly ended, and free its allocation on the host."""
+        """Record that a VM has definitely stopped on its host, and free its allocation there."""
         self.booted.pop(instance.id, None)
         target = self._moving.pop(instance.id, "")
         for host in filter(None, (instance.host, target)):
@@ -185,7 +185,7 @@ class Controller:
         )
 
     def _replace(self, instance: Instance, then: Callable[[], object] | None = None, **changes: Any) -> Instance:
-        """Update the current record of an instance."""
+        """Apply ``changes`` to a VM's latest record and log it; ``then`` is called once that is durable."""
         changed = replace(self.instances[instance.id], **changes)
         self.log.write((changed,), then)
         self._emit(instance.id)
@@ -283,7 +283,7 @@ class Controller:
         self.log.write((), durable)
 
     def _is_boot(self, instance: Instance) -> bool:
-        """Whether this boot of an instance should still run on its host."""
+        """Whether the VM should still run with the boot number and host given in ``instance``."""
         now = self.instances.get(instance.id)
         if now is None or now.goal != "running":
             return False
@@ -348,7 +348,7 @@ class Controller:
     # Reports from hosts
 
     def booted_there(self, call: IncomingCall) -> None:
-        """Handle a host's report that the program of an instance is running."""
+        """Handle a host's report that a VM has booted and its guest program is running."""
         reported: m.InstanceBooted = call.message
         instance = self.instances.get(reported.instance)
         is_wanted = instance is not None and (instance.boot, instance.host) == (reported.boot, reported.machine)
@@ -475,7 +475,7 @@ class Controller:
     # Disks
 
     def host_for(self, disk: Disk) -> Host | None:
-        """Return a host that can read a disk: its instance's host, or any live host if the disk is not open.
+        """Return a host that can read a disk: its VM's host, or any live host if no placed VM has the disk.
 
         Return None if no such host is available now.
         """
@@ -516,7 +516,7 @@ class Controller:
         self._watch(name, check)
 
     def vacate(self, name: str, is_back: bool, then: Callable[[], object]) -> None:
-        """Drain all instances from a host, or return it to service; ``then()`` when that is done."""
+        """Drain all VMs from a host, or return it to service if ``is_back``; call ``then()`` when done."""
         host = self.roster.vacate(name, not is_back)
         if is_back:
             self._place_pending()

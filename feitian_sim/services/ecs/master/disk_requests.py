@@ -55,7 +55,7 @@ class DiskRequests:
     # Disks
 
     def made(self, name: str, user: str, size_bytes: int, snapshot: str) -> Disk:
-        """The record of a new disk, empty or from a snapshot. Raises :class:`EcsError`."""
+        """Build the record of a new disk, either empty or from a snapshot. Raises :class:`EcsError`."""
         layers: tuple[str, ...] = ()
         if snapshot:
             source = self._snapshots.get(snapshot)
@@ -162,7 +162,7 @@ class DiskRequests:
         self._controller.command_host_of(instance.id, partial(self._plug, device), detached)
 
     def _plug(self, device: str, session: int, instance: Instance) -> m.PlugDisk:
-        """The command that sets a device of an instance to its currently desired disk, or to none.
+        """Build the command that attaches the currently desired disk to a VM's device, or detaches its disk.
 
         It is built from the current state, since a late retry may have been superseded by another command.
         """
@@ -173,7 +173,7 @@ class DiskRequests:
         return m.PlugDisk(session, self._orders, instance.id, instance.boot, device, disk)
 
     def removed(self, disks: Iterable[Disk]) -> None:
-        """Delete the files of disks that are gone."""
+        """Delete the Pangu files that backed the given deleted disks."""
         for disk in disks:
             self._process.owner.process(self._delete((*disk.files, *disk.layers)))
 
@@ -213,7 +213,7 @@ class DiskRequests:
         self._log.write((grown, made), started)
 
     def _copy(self, name: str) -> Steps:
-        """Have a host copy the older file of a disk into a layer; retry if the host fails."""
+        """Have a host copy a disk's pre-snapshot file into an immutable layer; retry if the host fails."""
         start_ns, tries = self._sim.now, 0
         while not self._controller.is_over:
             snapshot = self._snapshots.get(name)

@@ -130,7 +130,7 @@ class HostRegistry:
         return [self._names[number] for number in self._detector.silent(now_ns)]
 
     def died(self, host: Host) -> bool:
-        """Mark a host dead; returns whether it was alive or still has instances, perhaps from an earlier term."""
+        """Mark a host dead. Return True if it was alive until now or still has VMs allocated on it."""
         was_alive, host.is_alive = host.is_alive, False
         self._open(host)
         return was_alive or bool(host.instances)

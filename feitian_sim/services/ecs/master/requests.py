@@ -1,4 +1,4 @@
-"""Requests of users to the master about instances: validation, quotas and execution."""
+"""The master's handling of users' VM requests: validation, quotas and execution."""
 
 from __future__ import annotations
 

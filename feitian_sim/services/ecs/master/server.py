@@ -86,7 +86,7 @@ class EcsMaster(ElectedServer[Term]):
         return math.nan if self.term is None else self.term.controller.waiting
 
     def elected(self) -> None:
-        """Read the records, then serve."""
+        """Start a leadership term: load the records from the log, then serve requests."""
         self.process.owner.process(self._start(self.epoch))
 
     def _start(self, epoch: int) -> Steps:
@@ -107,7 +107,7 @@ class EcsMaster(ElectedServer[Term]):
         parts.on_turn()
 
     def _emit_recorded(self, records: Sequence[Change]) -> None:
-        """Emit the instance records of the log, for checkers."""
+        """Emit an ``InstanceRecorded`` fact for each durable VM record, for the invariant checkers."""
         if self._sim.facts.wants(InstanceRecorded):
             for change in records:
                 if isinstance(change, Instance):
@@ -119,7 +119,7 @@ class EcsMaster(ElectedServer[Term]):
             self.step_down()
 
     def ended(self, term: Term) -> None:
-        """Stop sending commands."""
+        """Stop sending commands to hosts, because this leadership term has ended."""
         term.controller.end()
         self._parts.on_turn()
 

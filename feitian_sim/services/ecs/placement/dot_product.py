@@ -10,15 +10,15 @@ from feitian_sim.services.ecs.placement.policy import ResourcePolicy, lowest, po
 
 
 class DotProduct(ResourcePolicy):
-    """The host with the smallest dot product of free resources and need, both as shares of the largest host's.
+    """Chooses the host with the smallest dot product of free resources and requested resources.
 
-    Source: DotProd in "Beware of Fragmentation", USENIX ATC 2023, sec. 6.1. Tetris (SIGCOMM 2014) takes the largest
-    product of the same vectors. Scores are whole points, see :func:`points`.
+    Both vectors are normalized by the largest host's capacity. Scores are integers (:func:`points`). Source: DotProd in
+    "Beware of Fragmentation", USENIX ATC 2023, sec. 6.1. Tetris (SIGCOMM 2014) takes the largest product instead.
     """
 
     kind: Literal["dot-product"] = "dot-product"
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The allowed host with the smallest product."""
+        """Return the allowed host with the smallest dot product of free and requested resources."""
         product = self.free_share(hosts, (need.millicores, need.memory_bytes, need.gpu_thousandths))
         return lowest(hosts, -points(1 - product / len(self.resources)), allowed)

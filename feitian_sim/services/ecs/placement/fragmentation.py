@@ -45,7 +45,7 @@ class FragmentationGradientDescent(HostPolicy):
     )
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The allowed host with the highest score. Without GPUs all hosts tie."""
+        """Return the allowed host whose GPU fragmentation would grow least. Without GPUs, all hosts tie."""
         if not len(hosts.gpu_devices):
             return lowest(hosts, np.zeros(len(hosts)), allowed)
 
@@ -56,7 +56,7 @@ class FragmentationGradientDescent(HostPolicy):
         return lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
 
     def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
-        """The GPU with which the fragmentation grows least."""
+        """Return the host's GPU on which a fractional request would increase fragmentation least."""
         return int(self._growth(hosts, need, np.array([host]))[:, 0].argmin())
 
     def _growth(self, hosts: HostTable, need: Need, some: Integers) -> Floats:

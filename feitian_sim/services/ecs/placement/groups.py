@@ -10,10 +10,10 @@ from feitian_sim.services.ecs.placement.hosts import HostTable, Integers, Mask
 
 @record
 class PlacementGroup:
-    """A named group of instances with its placement rule.
+    """A named group of VMs with its anti-affinity and rack-spreading rules.
 
-    ``at_most_per_host`` and ``at_most_per_rack``: anti-affinity limits on the group's instances; 0 for no limit.
-    ``spread``: each instance goes to the rack with the fewest instances of the group, among the racks that have room.
+    ``at_most_per_host`` and ``at_most_per_rack``: limits on the group's VMs; 0 for no limit. ``spread``: each VM goes to
+    the rack with the fewest VMs of the group, among the racks that have room.
     """
 
     name: str
@@ -23,9 +23,9 @@ class PlacementGroup:
 
 
 class GroupCounts:
-    """Counts each group's instances per host and rack, and filters hosts by the group's rules.
+    """Counts each placement group's VMs per host and rack, and filters hosts by the group's rules.
 
-    The cost of a decision grows with the number of hosts at the group's limit, not with the number of its instances.
+    The cost of a decision grows with the number of hosts at the group's limit, not with the number of its VMs.
     """
 
     def __init__(self, hosts: HostTable) -> None:
@@ -35,11 +35,11 @@ class GroupCounts:
         self._in_rack: dict[str, dict[int, int]] = {}
 
     def on_host(self, group: str, host: int) -> int:
-        """Instances of a group on a host."""
+        """Return how many VMs of a placement group are on a host."""
         return self._on_host.get(group, {}).get(host, 0)
 
     def narrow(self, group: PlacementGroup, allowed: Mask) -> None:
-        """Set ``allowed`` to False for each host that the group's rules forbid."""
+        """Set ``allowed`` to False for each host that the placement group's rules forbid."""
         if group.at_most_per_host:
             on_host = self._on_host.get(group.name, {})
             allowed[[host for host, count in on_host.items() if count >= group.at_most_per_host]] = False
@@ -57,11 +57,11 @@ class GroupCounts:
         return counts
 
     def enter(self, group: str, host: int) -> None:
-        """Count an instance that was placed on a host."""
+        """Increment a placement group's counts for a VM that was placed on a host."""
         self._change(group, host, 1)
 
     def leave(self, group: str, host: int) -> None:
-        """Decrement a group's counts for an instance that has left a host."""
+        """Decrement a placement group's counts for a VM that has left a host."""
         self._change(group, host, -1)
 
     def _change(self, group: str, host: int, by: int) -> None:

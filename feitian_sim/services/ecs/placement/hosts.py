@@ -35,7 +35,7 @@ _MAX_SCORES = 512
 
 @record
 class Capacity:
-    """Capacity of a host: thousandths of cores, memory, GPUs and their model."""
+    """Capacity of a host: millicores, memory, and the number and model of its GPUs."""
 
     millicores: int
     memory_bytes: int
@@ -45,7 +45,7 @@ class Capacity:
 
 @record
 class Taken:
-    """The allocation of an instance on a host, with the numbers of its GPUs."""
+    """The resources allocated to a VM on a host, with the indices of the GPUs that it uses."""
 
     need: Need
     gpu_devices: tuple[int, ...] = ()
@@ -54,8 +54,8 @@ class Taken:
 class HostTable:
     """Host table: hosts by index, with their racks, capacities and free resources.
 
-    ``oversubscription``: vCPUs for each core. ``ties``: the stream from which each host's :attr:`rank` is drawn; without
-    it, hosts rank in the order in which they were added.
+    ``oversubscription``: vCPUs per physical core. ``ties``: the random stream that gives each host its tie-breaking
+    :attr:`rank`; without it, hosts rank in the order in which they were added.
     """
 
     def __init__(self, oversubscription: float = 1.0, ties: Stream | None = None) -> None:
@@ -76,7 +76,7 @@ class HostTable:
         return len(self.names)
 
     def _show(self) -> None:
-        """Bind the named views of the table's rows."""
+        """Point ``free``, ``capacity`` and the other array attributes at their rows of the backing table."""
         shown = self._table[:, : len(self.names)]
         #: Free resources and capacities, each with the rows CPU, MEMORY and GPU.
         self.free: Integers = shown[0:3]
@@ -97,7 +97,7 @@ class HostTable:
     def add(self, name: str, rack: str, capacity: Capacity, identity: str = "") -> int:
         """Add a host and return its permanent index. Raises ValueError if the name already exists.
 
-        ``identity``: the key from which the host's random rank is drawn; by default its name.
+        ``identity``: the key that seeds the host's random tie-breaking rank; by default its name.
         """
         if name in self._index:
             raise ValueError(f"there is a host {name} already: restore it")
@@ -157,7 +157,7 @@ class HostTable:
         return mask
 
     def can_bear(self, need: Need) -> Mask:
-        """The open hosts that have room for ``need``."""
+        """Return a mask of the hosts that accept new VMs and have room for ``need``."""
         mask: Mask = self.free[CPU] >= need.millicores
         mask &= self.free[MEMORY] >= need.memory_bytes
         mask &= self._open > 0
@@ -181,7 +181,7 @@ class HostTable:
         return min((left, gpu) for gpu, left in enumerate(free) if left >= thousandths)[1]
 
     def take(self, index: int, need: Need, gpu: int | None = None) -> Taken:
-        """Allocate an instance's need on a host.
+        """Allocate a VM's requested resources on a host.
 
         ``gpu``: the GPU for a fractional request; by default the fullest one that has room.
         """
@@ -224,7 +224,7 @@ class HostTable:
     # Policies that look ahead
 
     def expect(self, needs: Mapping[Need, int]) -> None:
-        """Set the typical requests, each with its frequency."""
+        """Set the expected mix of VM sizes, each with its frequency, and clear the cached host scores."""
         self.expected = ExpectedNeeds(needs)
         self._scores.clear()
 
@@ -250,7 +250,7 @@ class HostTable:
         return cast(Floats, scores)
 
     def _alike(self, some: Integers) -> tuple[Integers, Integers]:
-        """Group hosts with equal resources: the position of one host per group, and the group of each host."""
+        """Deduplicate hosts by free resources: return one position per distinct state, and each host's state index."""
         resources = (self.free[:, some], np.sort(self.gpu_devices[:, some], axis=0), self._model[None, some])
         rows = np.ascontiguousarray(np.concatenate(resources).T)
         whole_rows = rows.view((np.void, rows.itemsize * rows.shape[1]))

@@ -38,14 +38,14 @@ class FrequentNeeds:
 
 
 class ExpectedNeeds:
-    """The needs of typical requests, with their frequencies, for policies that look ahead."""
+    """The expected mix of VM sizes with their frequencies, for policies that anticipate future requests."""
 
     def __init__(self, needs: Mapping[Need, int]) -> None:
         self._needs = sorted(needs.items(), key=lambda item: -item[1])
         self._found: dict[float, FrequentNeeds] = {}
 
     def most_frequent(self, coverage: float = 1.0) -> FrequentNeeds:
-        """The most frequent needs, which together cover this share of all requests."""
+        """Return the most frequent VM sizes that together make up the share ``coverage`` of all requests."""
         if coverage not in self._found:
             wanted, needs, rows = coverage * sum([count for _, count in self._needs]), [], []
             for need, count in self._needs:

@@ -13,7 +13,7 @@ from feitian_sim.services.ecs.placement.policy import HostPolicy, chosen
 
 @record
 class Placed:
-    """An instance on a host: the host's index, its allocation there, and the name of its group, if any."""
+    """A VM's placement: the host's index, the resources allocated there, and its placement group, if any."""
 
     host: int
     taken: Taken
@@ -59,7 +59,7 @@ class Placer:
         return Placed(host, hosts.take(host, need, gpu), group.name if group is not None else "")
 
     def restore(self, placed: Placed) -> None:
-        """Restore a known placement: after a failover, or on a host that was specified."""
+        """Apply a placement whose host is already known, because it was specified or recovered after a failover."""
         self.hosts.take_again(placed.host, placed.taken)
         if placed.group:
             self.groups.enter(placed.group, placed.host)
@@ -71,12 +71,12 @@ class Placer:
             self.groups.leave(placed.group, placed.host)
 
     def expect(self, needs: Mapping[Need, int]) -> None:
-        """Set the typical requests with their frequencies, instead of learning them."""
+        """Set the expected mix of VM sizes explicitly, instead of learning it from incoming requests."""
         self.hosts.expect(needs)
         self._next_lesson = 0
 
     def _learn(self, need: Need) -> None:
-        """Count a request, and refresh the table's typical requests each time the request count has doubled."""
+        """Count a request, and refresh the expected mix of VM sizes each time the request count has doubled."""
         self._requested[need] = self._requested.get(need, 0) + 1
         self._count += 1
         if self._count == self._next_lesson:

@@ -19,7 +19,7 @@ class HostPolicy(StrictModel):
     """The base class of host policies; its fields are the options. Check yours with ``feitian_sim.testing``.
 
     A policy has no side effects, and returns the same answer for the same arguments. Its only randomness is ``uniform``,
-    a draw between 0 and 1 for this decision.
+    a random number between 0 and 1 supplied for each decision.
     """
 
     @abstractmethod
@@ -64,9 +64,9 @@ def points(scores: Floats) -> Floats:
 
 
 def lowest(hosts: HostTable, scores: Floats, allowed: Mask) -> int:
-    """The allowed host with the lowest score; -1 when none is allowed.
+    """Return the allowed host with the lowest score, or -1 if none is allowed.
 
-    Ties go to the lowest :attr:`HostTable.rank`, a seeded draw, so the order of a host list does not affect the result.
+    Ties go to the lowest :attr:`HostTable.rank`, which is seeded random, so host list order does not affect the result.
     """
     candidates = np.flatnonzero(allowed)
     if not len(candidates):

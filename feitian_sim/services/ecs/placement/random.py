@@ -1,4 +1,4 @@
-"""``random``: any host."""
+"""``random``: chooses a random host among those that have room."""
 
 from __future__ import annotations
 
@@ -28,6 +28,6 @@ class RandomFit(HostPolicy):
         return int(candidates[np.argpartition(hosts.rank[candidates], place)[place]])
 
     def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
-        """Return a random GPU that has room, using the digits of ``uniform`` after those that chose the host."""
+        """Return a random GPU that has room, using low-order digits of ``uniform`` unused by the host choice."""
         candidates = np.flatnonzero(hosts.gpu_devices[:, host] >= need.gpu_thousandths)
         return int(candidates[int(uniform * _ENOUGH % 1 * len(candidates))])

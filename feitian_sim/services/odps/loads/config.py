@@ -1,4 +1,4 @@
-"""Configuration of the ODPS load: statements from a file or the scenario, run in turn or at random."""
+"""Configuration of the ODPS load: SQL from a file or the scenario, run round-robin or in random order."""
 
 from __future__ import annotations
 

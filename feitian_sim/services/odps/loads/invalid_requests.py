@@ -1,4 +1,4 @@
-"""Invalid requests to ODPS. The fixture is a table with one empty partition, and a table with unknown rows."""
+"""Invalid requests to ODPS. The fixture is a table with one empty partition and a statistics-only table."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _JOB_FAILED = (errors.FAILED, errors.RUNTIME)
 
 
 class OdpsTenant(Tenant):
-    """Tenant of ODPS, in its first project."""
+    """Tenant that sends invalid requests to the first configured ODPS project."""
 
     undecided = (errors.TIMEOUT, errors.FORBIDDEN)
 
@@ -38,7 +38,7 @@ class OdpsTenant(Tenant):
         self._cell.when_ready(then)
 
     def _run(self, text: str, project: str = "", client: OdpsClient | None = None) -> Generator[Any, Any, Answer]:
-        """Run a statement without emitting the facts that the invariants of valid statements check."""
+        """Run a statement without emitting client facts, so that invariants about valid statements ignore it."""
         request = m.RunStatement(self.new_name(), self.name, project or self._project, text)
         return (client or self._client).execute(request)
 

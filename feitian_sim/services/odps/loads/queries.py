@@ -1,4 +1,4 @@
-"""Load of ODPS: clients that run statements of SQL, and keep the first answer of each."""
+"""ODPS load: clients that run SQL statements and record the first result of each."""
 
 from __future__ import annotations
 

@@ -1,9 +1,8 @@
 """Binding: resolves the names in a parsed query, and normalizes its syntax tree for the planner.
 
-After binding, every column is qualified with its relation's alias, every alias is unique in the whole query, `*` is
-expanded, types are annotated as far as sqlglot can infer them, functions are translated for the engine, and the grouping
-is a plain list or explicit sets. A query with LIMIT has a unique result, because ties in its order are broken by its
-columns.
+After binding, columns are qualified with their relation's alias, aliases are unique in the whole query, and `*` is
+expanded. Types are annotated as far as sqlglot can infer them, and functions are translated for DuckDB. GROUP BY is a
+plain list or explicit grouping sets. LIMIT has a unique result, because the output columns break ties.
 """
 
 from __future__ import annotations
@@ -104,7 +103,7 @@ def _read_hints(select: exp.Select) -> None:
 
 
 def _unify_distribution(select: exp.Select) -> None:
-    """Rewrite CLUSTER BY as DISTRIBUTE BY, and SORT BY as an ORDER BY that holds within each instance.
+    """Rewrite CLUSTER BY as DISTRIBUTE BY, and SORT BY as an ORDER BY local to each task instance.
 
     A random distribution key becomes a shuffle by all output columns. A random sort key is dropped.
     """

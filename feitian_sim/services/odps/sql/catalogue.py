@@ -39,8 +39,8 @@ class ColumnStatistics:
     """Statistics of one column; None where they are not known.
 
     `width_bytes` is the mean length of a value. `low` and `high` are numbers; dates count in days since 1970. `distinct`
-    does not count NULL. `groups` is set where the other values are not equally frequent, as after COALESCE: for each
-    group of equally frequent values, its share of the rows that are not NULL and its number of values.
+    does not count NULL. `groups` describes skew, as after COALESCE: each entry is a set of equally frequent values, given
+    as (share of the non-NULL rows, number of values).
     """
 
     distinct: float | None = None

@@ -62,7 +62,7 @@ def has_query(expression: Expr) -> bool:
 
 
 def family(expression: Expr) -> str | None:
-    """The kind of the expression's values: "number", "text", "time", "boolean", or None for others and unknown ones."""
+    """Return the expression's type family: "number", "text", "time", "boolean", or None for any other."""
     return KINDS.get(expression.type.this) if expression.type is not None else None
 
 

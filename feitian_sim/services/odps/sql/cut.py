@@ -72,13 +72,13 @@ PARTS = frozenset(
 
 
 class Unplanned(Exception):
-    """Raised for a query form that cannot be split into stages and must run on one instance."""
+    """Raised for a query form that cannot be split into stages and must run on a single task instance."""
 
 
 def drafts_of(query: exp.Query, catalogue: Catalogue, broadcast_bytes: float, *, gathered: bool = False) -> list[Draft]:
-    """Return a query's draft stages in dependency order; the last stage produces the result.
+    """Split a query into preliminary stages, in dependency order; the last stage produces the result.
 
-    `gathered`: send all rows to one instance, which computes the whole query.
+    `gathered`: send all rows to one task instance, which computes the whole query.
     """
     cutter = _Cutter(catalogue, broadcast_bytes)
     try:
@@ -101,7 +101,7 @@ class _Cutter:
     # ---- whole queries
 
     def answer(self, query: exp.Query) -> None:
-        """Write the stages of the query; the last one gives its answer."""
+        """Plan the stages of a top-level query; the last stage produces its result."""
         outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
         rows, form = self._parts(query)
         if (form.order and not query.meta.get("sort_locally")) or form.limit is not None:
@@ -111,7 +111,7 @@ class _Cutter:
         )
 
     def gather(self, query: exp.Query) -> None:
-        """Write stages that read the tables, and one that computes the query over all of their rows."""
+        """Plan stages that scan the tables, and a final stage that runs the whole query on a single worker."""
         whole, inputs = self._whole(query, single=True)
         self.writer.end(whole, Rows(None, inputs, {}, SINGLE, UNKNOWN_ROWS), {}, UNKNOWN_ROWS)
 
@@ -133,7 +133,7 @@ class _Cutter:
         return replace(rows, places={output: rows.places[output] for output in outputs})
 
     def _first(self, rows: Rows, form: Form, outputs: list[Expr]) -> Rows:
-        """Gather the rows on one instance; with a limit, each instance sends only its top rows."""
+        """Gather the rows on one task instance; with a LIMIT, each sender passes on only its top rows."""
         if rows.spread.single:
             return rows
         later = [*outputs, *form.order]
@@ -170,7 +170,7 @@ class _Cutter:
     def _whole(self, query: exp.Query, *, single: bool) -> tuple[exp.Query, Inputs]:
         """Rewrite a query to run undivided over all rows of its tables; return the query and its inputs.
 
-        The rows are gathered on one instance if ``single``, and otherwise broadcast to every instance.
+        The rows are gathered on one task instance if ``single``, and otherwise broadcast to every task instance.
         """
         query = query.copy()
         defined = {common.alias for common in query.find_all(exp.CTE)}
@@ -229,7 +229,7 @@ class _Cutter:
         return rows
 
     def _filtered(self, rows: Rows, conditions: Sequence[Expr], later: Sequence[Expr]) -> Rows:
-        """The rows for which the conditions hold."""
+        """Apply filter conditions to the rows, planning any subqueries that they contain."""
         for number, condition in enumerate(conditions):
             rows, ready = self._embedded(rows, condition, [*conditions[number:], *later])
             rows = rows.where([ready])
@@ -238,7 +238,7 @@ class _Cutter:
     # ---- FROM and WHERE
 
     def _from(self, select: exp.Select, later: Sequence[Expr]) -> Rows:
-        """The rows of FROM, JOIN and WHERE."""
+        """Plan a SELECT's FROM, JOIN and WHERE clauses, and return the resulting rows."""
         where = conjuncts(_condition(select, "where"))
         start = select.args.get("from_")
         if start is None:
@@ -305,7 +305,7 @@ class _Cutter:
         return self._filtered(rows, conditions, later)
 
     def _table(self, name: str, alias: str, conditions: list[Expr]) -> Rows:
-        """The rows of a table, with partition pruning by the conditions."""
+        """Plan a table scan, pruning the partitions that cannot satisfy the conditions."""
         schema = self._catalogue.schema(name)
         assert schema is not None
         known = self._catalogue.statistics(name)

@@ -66,7 +66,7 @@ def arity_error(name: str, count: int) -> str | None:
 
 
 def _checked_builder(name: str) -> Callable[..., Any]:
-    """Wrap sqlglot's builder for a function so that a call with the wrong argument count stays unresolved.
+    """Wrap a sqlglot function builder so that a call with the wrong argument count stays unresolved.
 
     The syntax check then rejects the call. sqlglot's own builders would drop surplus arguments.
     """
@@ -80,7 +80,7 @@ def _checked_builder(name: str) -> Callable[..., Any]:
 
 
 class MaxCompute(Hive):
-    """Hive with MaxCompute's functions, LIFECYCLE, and GROUP BY 1 as the first column."""
+    """The Hive dialect plus MaxCompute's functions, LIFECYCLE clause and positional GROUP BY."""
 
     GROUP_BY_POSITIONS = True
 

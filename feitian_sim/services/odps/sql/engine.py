@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 @cache
 def _connection() -> Any:
-    """Return the shared DuckDB connection, with macros for the functions that DuckDB lacks."""
+    """Return the shared DuckDB connection, with macros for the functions missing from DuckDB."""
     connection = open_sql_connection()
     for macro in MACROS:
         connection.execute(f"CREATE MACRO {macro}")
@@ -115,7 +115,7 @@ def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple
 def matching(
     partitions: Sequence[PartitionSpec], columns: Sequence[Column], alias: str, conditions: Sequence[Expr]
 ) -> tuple[PartitionSpec, ...]:
-    """The partitions for whose values all conditions hold. `alias` is the table's name in the conditions."""
+    """Return the partitions whose values satisfy all conditions, which refer to the table as `alias`."""
     if not partitions:
         return ()
     values = {c.name: pa.array([spec[n][1] for spec in partitions]) for n, c in enumerate(columns)}
@@ -141,7 +141,7 @@ def constant_number(sql: str) -> float | None:
 
 
 def tables_as_catalogue(tables: Mapping[str, pa.Table]) -> Tables:
-    """A catalogue of tables in memory."""
+    """Build a catalogue with the schemas of the given in-memory Arrow tables."""
     return Tables(
         {
             name: TableSchema(name, tuple(Column(f.name, type_name(f.type)) for f in table.schema))

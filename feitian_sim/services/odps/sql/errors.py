@@ -50,6 +50,6 @@ def internal_error(error: Exception) -> SqlError:
 
 
 def suggestion(name: str, known: Iterable[str], cutoff: float = 0.6) -> str:
-    """`; did you mean …?` with the nearest known name, or nothing."""
+    """Return a `; did you mean …?` hint with the closest known name, or "" if none is close."""
     near = get_close_matches(name.lower(), sorted(known), n=1, cutoff=cutoff)
     return f"; did you mean {near[0]}?" if near else ""

@@ -1,4 +1,4 @@
-"""Estimates of sizes from statistics, after System R.
+"""Row count and size estimates from table statistics, following System R.
 
 Source: Selinger and others, Access Path Selection in a Relational Database Management System, SIGMOD 1979, table 1.
 """
@@ -65,7 +65,7 @@ def selectivity(condition: Expr, statistics: Statistics) -> float:
 
 
 def _operands(condition: Expr) -> list[Expr]:
-    """The operands that must not be NULL for a comparison or its negation to hold; none for other conditions."""
+    """Return a comparison's operands, any NULL in which filters the row out; empty for other conditions."""
     if isinstance(condition, exp.Not):
         condition = condition.this.unnest()
     if not isinstance(condition, _COMPARISONS):
@@ -216,7 +216,7 @@ def statistics_of(expression: Expr, statistics: Statistics) -> ColumnStatistics:
 
 
 def _max_results(function: Expr, statistics: Statistics) -> float:
-    """The number of different results that a function can have, if it is known to have few; otherwise infinity."""
+    """Return an upper bound on a function's distinct results, or infinity if no small bound is known."""
     if isinstance(function, exp.Predicate):
         return 2.0
     name = (function.name if isinstance(function, exp.Anonymous | exp.Extract) else function.key).lower()
@@ -256,7 +256,7 @@ def _null_test(condition: Expr) -> exp.Is | None:
 
 
 def _mixture(parts: Sequence[tuple[float, ColumnStatistics]]) -> ColumnStatistics:
-    """Combine (row share, statistics) pairs of sources with disjoint values into one column's statistics."""
+    """Merge several sources' statistics into one column's, weighted by row share and assuming disjoint values."""
     groups = [
         (weight * (1 - known.null_ratio) * share, keys)
         for weight, known in parts
@@ -305,7 +305,7 @@ def union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> 
 
 
 def distinct(expression: Expr, statistics: Statistics, default: float) -> float:
-    """The number of distinct values, at least 1."""
+    """Estimate an expression's number of distinct values (at least 1), using ``default`` if unknown."""
     found = statistics_of(expression, statistics).distinct
     return max(1.0, default if found is None else found)
 
@@ -372,18 +372,18 @@ def joined_statistics(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list
 
 
 def _classes(rows: Rows, keys: Sequence[Expr], default_distinct: float) -> KeyClasses:
-    """The distribution of the rows over these keys; no class has more keys than rows."""
+    """Estimate the rows' distribution over ``keys``, as classes of equally frequent key values."""
     classes = key_classes([statistics_of(key, rows.statistics) for key in keys], default_distinct)
     return tuple(replace(entry, keys=min(entry.keys, entry.share * max(1.0, rows.count))) for entry in classes)
 
 
 def shuffle_skew(rows: Rows, keys: Sequence[Expr]) -> KeyClasses:
-    """The distribution of the rows over the keys of a shuffle. Keys without statistics count as unique."""
+    """Estimate how the rows are distributed over the shuffle keys. Keys without statistics count as unique."""
     return _classes(rows, keys, inf) if keys else ()
 
 
 def group_count(rows: Rows, keys: Sequence[Expr]) -> float:
-    """Estimate the number of groups: the combinations of key values, NULL included, capped at the row count."""
+    """Estimate the number of GROUP BY groups: distinct key combinations (with NULL), capped at the row count."""
     return max(1.0, plain_sum(entry.keys for entry in _classes(rows, keys, max(1.0, rows.count * EQUAL))))
 
 

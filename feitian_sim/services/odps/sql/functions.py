@@ -69,7 +69,7 @@ COMPUTED = (exp.Add, exp.Sub, exp.Mul, exp.Div, exp.Mod, exp.IntDiv)
 
 
 def for_engine(query: exp.Query) -> exp.Query:
-    """Rewrite a query's functions so that the engine computes them as MaxCompute does."""
+    """Rewrite a query's functions so that DuckDB computes them as MaxCompute does."""
     root = exp.Paren(this=query)
     for node in reversed(list(query.walk())):
         changed = _changed(node)
@@ -96,7 +96,7 @@ def _changed(node: Expr) -> Expr:
 
 
 def call(name: str, *arguments: Expr, kind: Any = None) -> Expr:
-    """Build a call to the engine function ``name``, with the result type ``kind`` if given."""
+    """Build a call to the DuckDB function ``name``, with the result type ``kind`` if given."""
     made = exp.Anonymous(this=name, expressions=[a.copy() for a in arguments])
     if kind is not None:
         made.type = exp.DataType.build(kind)
@@ -108,7 +108,7 @@ INSTANT = call("GETDATE", kind=exp.DType.DATETIME)
 
 
 def _as(kind: exp.DType, node: Expr) -> Expr:
-    """The value cast to another type; NULL if the cast fails."""
+    """Build an expression that casts ``node`` to the type ``kind``, yielding NULL if the cast fails."""
     made = exp.TryCast(this=node.copy(), to=exp.DataType.build(kind))
     made.type = exp.DataType.build(kind)
     return made
@@ -119,7 +119,7 @@ def _now(node: Expr) -> Expr:
 
 
 def _percentile(node: exp.Quantile | exp.ApproxQuantile) -> Expr:
-    """Rewrite a percentile, even an approximate one, as the exact interpolating form, which is deterministic."""
+    """Rewrite an exact or approximate percentile as PERCENTILE_CONT, which is deterministic."""
     return exp.PercentileCont(this=node.this.copy(), expression=node.args["quantile"].copy())
 
 
@@ -148,7 +148,7 @@ def _like(node: exp.Like) -> Expr:
 
 
 def _text(node: Any) -> Expr:
-    """Cast numbers and dates to text where a text is expected."""
+    """Cast a string function's argument to a string if it is a number or a date."""
     if family(node.this) in ("number", "time"):
         node.set("this", _as(exp.DType.TEXT, node.this))
     return _substring(node) if isinstance(node, exp.Substring) else node
@@ -202,7 +202,7 @@ def _average(node: exp.Avg) -> Expr:
 
 
 def _binary(node: Any) -> Expr:
-    """Add implicit casts: a string becomes a DOUBLE when used with a number, and a date when compared to one."""
+    """Cast a string operand implicitly: to DOUBLE when used with a number, or to a date when compared with one."""
     first, two = node.this, node.expression
     for mine, other, name in ((first, two, "this"), (two, first, "expression")):
         if family(mine) != "text":
@@ -312,7 +312,7 @@ def _datepart(node: Expr, date: Expr, unit: Expr) -> Expr:
 
 
 def _format(node: Expr) -> Expr:
-    """Translate a MaxCompute date format string into the engine's format."""
+    """Translate a MaxCompute date format string into DuckDB's format."""
     if not isinstance(node, exp.Literal):
         raise rejection_reason("the format of a date must be a constant text", node)
     text, left = "", node.name

@@ -1,4 +1,4 @@
-"""Grouping, windows and DISTINCT: operators that need all rows with equal keys on one instance.
+"""Grouping, windows and DISTINCT: operators that need all rows with equal keys on one task instance.
 
 Aggregation has two phases where possible: partial values are computed locally, and merged after the shuffle.
 """
@@ -66,7 +66,7 @@ def _aggregated(rows: Rows, keys: Sequence[Expr], count: float) -> Rows:
 
 
 def windowed(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
-    """Plan the window functions in `later`, shuffling so that each window partition is on one instance."""
+    """Plan the window functions in the expressions `later`, shuffling each window partition to one worker."""
     found: dict[Expr, None] = {}
     for expression in later:
         for node in expression.walk(prune=lambda n: isinstance(n, exp.Query | exp.Window)):
@@ -122,7 +122,7 @@ def is_aggregate(node: Expr) -> bool:
 
 
 def partials(aggregate: Expr) -> list[Expr] | None:
-    """Return the partial aggregates that each instance computes; None if the aggregate cannot be split."""
+    """Return the partial aggregates to compute before the shuffle; None if the aggregate cannot be split."""
     function = aggregate.this if isinstance(aggregate, exp.Filter) else aggregate
     if isinstance(function.this, exp.Distinct) and not isinstance(function, exp.Min | exp.Max):
         return None
@@ -139,7 +139,7 @@ def partials(aggregate: Expr) -> list[Expr] | None:
 
 
 def merged(aggregate: Expr, parts: list[Expr]) -> Expr:
-    """Build the expression that merges the partial aggregates of all instances into the final value."""
+    """Build the expression that merges the partial aggregates into the final value after the shuffle."""
     function = aggregate.this if isinstance(aggregate, exp.Filter) else aggregate
     if isinstance(function, ITSELF):
         return type(function)(this=parts[0])

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Joiner:
-    """Plans joins. A side of at most `broadcast_bytes` is broadcast to every instance."""
+    """Plans joins. A side of at most `broadcast_bytes` is broadcast to every task instance."""
 
     writer: StageWriter
     broadcast_bytes: float
@@ -80,7 +80,7 @@ class Joiner:
         return self.writer.cut(rows, later, by=[left_key for left_key, _ in pairs]), pairs
 
     def _attached(self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr], count: float) -> Rows:
-        """Join two sides whose matching rows are already on the same instances, within the current stage."""
+        """Join two sides within the current stage; their matching rows must already be co-located."""
         if not right.is_plain:
             right = self.writer.nested(right, right.needed(later))
         if kind == "FULL" and not left.is_plain:
@@ -116,7 +116,7 @@ class Joiner:
 
 
 def pairs_in_place(rows: Rows, pairs: list[tuple[Expr, Expr]]) -> list[tuple[Expr, Expr]]:
-    """Join keys by which the left input is already partitioned, in that order; empty if there are none."""
+    """Return the join key pairs by which ``rows`` is already partitioned, in partitioning order; empty if none."""
     if rows.source != "shuffle":
         return []
     aligned = []

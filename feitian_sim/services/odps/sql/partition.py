@@ -1,7 +1,7 @@
-"""Hash partitioning: which part a row belongs to when rows are shuffled by key.
+"""Hash partitioning: which partition a row belongs to when rows are shuffled by key.
 
-The function depends on values alone, not on their types, the machine, or a version of a library: 1, 1.0 and 1.00 go to
-the same part, and so do a date and the midnight at which it starts. All NULLs go to one part.
+The hash depends on values alone, not on their types, the machine, or a library version. So 1, 1.0 and 1.00 go to the same
+partition, as do a date and its midnight timestamp. All NULLs go to one partition.
 """
 
 from __future__ import annotations
@@ -44,9 +44,9 @@ def split(table: pa.Table, keys: Sequence[str], parts: int) -> list[pa.Table]:
 
 
 def parts_of_numbers(count: int, salt: Sequence[int], parts: int) -> NDArray[np.int64]:
-    """Return the partition of each synthetic key from 0 to `count` - 1.
+    """Return the hash partition of each synthetic key from 0 to `count` - 1.
 
-    A different `salt`, whose values must be at least -1, stands for a different set of keys.
+    Each `salt` produces a different set of keys; its values must be at least -1.
     """
     hashes = np.arange(count, dtype=np.uint64)
     for value in salt:

@@ -1,4 +1,4 @@
-"""The plan of a query: cut into stages, with types and sizes."""
+"""Query planning: splits a query into stages, and determines their column types and estimated sizes."""
 
 from __future__ import annotations
 
@@ -90,8 +90,8 @@ def _typed_stages(drafts: list[Draft], catalogue: Catalogue) -> list[Stage]:
 def _equal_keys_meet(stages: list[Stage]) -> bool:
     """Return whether each stage's shuffled inputs have matching key type families.
 
-    An equal number and string would hash differently. The planner only guessed the types from the query's text; here they
-    are known.
+    Otherwise equal keys, such as 1 and '1', would hash differently. The planner could only guess the types from the
+    query's text; this check uses the actual types.
     """
     kinds = {}
     for stage in stages:
@@ -104,7 +104,7 @@ def _equal_keys_meet(stages: list[Stage]) -> bool:
 
 
 def _typed(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Column, ...]]) -> Stage:
-    """Turn a draft into a Stage: generate its SQL, and determine the columns read and the output types."""
+    """Turn a draft stage into a Stage: generate its SQL, and determine its input columns and output types."""
     used = {(found.table, found.name) for found in draft.query.find_all(exp.Column)}
     inputs: list[TableInput | StageInput] = []
     given: dict[str, tuple[Column, ...]] = {}

@@ -1,8 +1,8 @@
-"""Rows under construction: the FROM, JOIN and WHERE of a stage that is not finished yet.
+"""The planner's view of an unfinished stage's rows: its FROM, JOIN and WHERE so far.
 
-A *name* is an expression of the user's query, such as `lineitem.l_orderkey` or `sum(lineitem.l_tax)`. Its *place* is the
-expression that yields the same value in the SQL of the stage under construction. Moving rows to another stage changes the
-places, while the names stay the same.
+In this module, a *name* is an expression of the user's query, such as `lineitem.l_orderkey` or `sum(lineitem.l_tax)`. Its
+*place* is the equivalent expression in the current stage's SQL. Moving rows to another stage changes the places, while
+the names stay the same.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """How rows are distributed over the instances of a stage.
+    """How rows are distributed over the task instances of a stage.
 
     `keys`: the partitioning keys; rows that are equal in all keys are on the same instance. Each key is a set of stage
     expressions that have equal values. Without keys the distribution is unknown.
@@ -36,7 +36,7 @@ class Spread:
     keys: tuple[frozenset[Expr], ...] = ()
 
     def keeps_together(self, places: Iterable[Expr]) -> bool:
-        """Return whether rows that are equal in the expressions `places` are always on the same instance."""
+        """Return whether rows that are equal in the expressions `places` are always on the same task instance."""
         known = list(places)
         return self.single or (bool(self.keys) and all(any(p in key for p in known) for key in self.keys))
 
@@ -74,7 +74,7 @@ class Rows:
         return replaced(expression, self.places)
 
     def needed(self, later: Iterable[Expr]) -> list[Expr]:
-        """Return the keys of ``places`` that the expressions ``later`` use, in order of first use."""
+        """Return the expressions available in these rows that ``later`` uses, in order of first use."""
         found: dict[Expr, None] = {}
         stack = list(later)[::-1]
         while stack:
@@ -86,7 +86,7 @@ class Rows:
         return list(found)
 
     def where(self, conditions: Iterable[Expr]) -> Rows:
-        """The rows for which all conditions hold."""
+        """Return these rows with the filter conditions added, and the row count and statistics re-estimated."""
         placed, count, statistics = list(self.conditions), self.count, self.statistics
         for condition in conditions:
             placed.append(self.place(condition))
@@ -117,12 +117,12 @@ class Rows:
 
     @property
     def is_constant(self) -> bool:
-        """Whether the rows have no inputs, so that every instance can compute them locally."""
+        """Whether the rows depend on no table or stage, so that every task instance can compute them locally."""
         return not self.inputs
 
     @property
     def source(self) -> str:
-        """How the rows are partitioned among instances: "table", "shuffle", "one-to-one", or "single"."""
+        """How the rows are split among task instances: "table", "shuffle", "one-to-one", or "single"."""
         if not self.spread.single:
             for item in self.inputs:
                 if isinstance(item, TableInput):
@@ -159,12 +159,12 @@ def _place_of(name: Expr, places: dict[Expr, Expr]) -> Expr:
 
 
 def column(name: str, table: str | None = None) -> exp.Column:
-    """A column, quoted as everywhere in this package, so that equal columns compare equal."""
+    """Build a column node. It is always quoted, so that references to the same column compare equal."""
     return exp.column(name, table=table, quoted=True)
 
 
 def identifier(name: str) -> exp.Identifier:
-    """A quoted name."""
+    """Build a quoted identifier node."""
     return exp.Identifier(this=name, quoted=True)
 
 

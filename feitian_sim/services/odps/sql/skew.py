@@ -1,8 +1,8 @@
-"""Skew: how the rows of a shuffle are distributed over its keys, and over the instances that receive them.
+"""Skew: how the rows of a shuffle are distributed over its keys, and over the receiving task instances.
 
-The model follows from column statistics. All NULLs are one key, the other values of a column are equally frequent, and
-columns are independent (Selinger et al., SIGMOD 1979). Keys are numbered and hashed like real ones (:mod:`.partition`),
-so few keys collide on some instances and leave others idle, and both sides of a join put key ``n`` on the same instance.
+The model follows from column statistics: all NULLs are one key, a column's other values are equally frequent, and columns
+are independent (Selinger et al., SIGMOD 1979). Synthetic keys are hashed like real ones (:mod:`.partition`). With few
+keys, some instances therefore get several and others none. Both sides of a join put key ``n`` on the same instance.
 """
 
 from __future__ import annotations
@@ -66,19 +66,19 @@ def key_classes(columns: Sequence[ColumnStatistics], default_distinct: float = i
 
 
 def normalised(classes: Sequence[KeyClass]) -> KeyClasses:
-    """The classes with shares that add up to 1; empty if they have no rows."""
+    """Rescale the key classes' row shares to add up to 1; return an empty tuple if they have no rows."""
     total = plain_sum(entry.share for entry in classes)
     return tuple(replace(entry, share=entry.share / total) for entry in classes if entry.share > 0)
 
 
 def aggregated(classes: KeyClasses, rows: float, max_rows_per_key: float = 1.0) -> KeyClasses:
-    """The distribution after an aggregation of ``rows`` rows that leaves at most ``max_rows_per_key`` of each key."""
+    """Return the key distribution after aggregating ``rows`` rows down to ``max_rows_per_key`` per key."""
     return normalised([replace(entry, share=min(entry.share * rows, entry.keys * max_rows_per_key)) for entry in classes])
 
 
 @lru_cache(maxsize=256)
 def instance_shares(classes: KeyClasses, instances: int) -> tuple[float, ...]:
-    """The share of the rows that each instance receives; empty if all receive the same."""
+    """Return the share of a shuffle's rows that each task instance receives; empty if the shares are even."""
     few = [entry for entry in classes if entry.keys <= _EVEN_KEYS_PER_INSTANCE * instances]
     if not few or instances == 1:
         return ()

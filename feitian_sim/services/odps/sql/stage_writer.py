@@ -22,9 +22,9 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class Draft:
-    """A stage whose text is written, but whose types are not known yet.
+    """A planned stage whose SQL is complete, but whose column types are not known yet.
 
-    `statistics` are by output column, where they are known. For the skews see :class:`~.stages.Stage`.
+    `statistics`: by output column, where known. For the skew fields, see :class:`~.stages.Stage`.
     """
 
     name: str
@@ -60,7 +60,7 @@ PLAIN = Form()
 
 
 class StageWriter:
-    """Writes the stages of one query. `drafts` are in an order in which each comes after its inputs."""
+    """Generates the stages of one query, collecting them in `drafts` in dependency order."""
 
     def __init__(self) -> None:
         self.drafts: list[Draft] = []
@@ -163,7 +163,7 @@ class StageWriter:
         return self.drafts[-1]
 
     def _passed_on(self, rows: Rows, by: Sequence[Expr], exchange: Exchange, *, single: bool) -> Rows | None:
-        """Pass another stage's output through unchanged, without a stage in between; None if that is impossible."""
+        """Reuse the previous stage's output directly instead of adding a stage; None if that is impossible."""
         item = rows.inputs[0] if rows.is_plain and isinstance(rows.relation, exp.Table) else None
         if not isinstance(item, StageInput):
             return None

@@ -17,7 +17,7 @@ Exchange = Literal["shuffle", "broadcast", "one-to-one"]
 
 @dataclass(frozen=True, slots=True)
 class TableInput:
-    """A table that a stage reads. Each row goes to exactly one, arbitrary instance.
+    """A table that a stage reads. Each row goes to exactly one task instance, which may be any.
 
     `name` is the relation's name in the stage's SQL. `partitions` are the partitions that the query may need; None for an
     unpartitioned table.
@@ -40,13 +40,12 @@ class StageInput:
 
 @dataclass(frozen=True, slots=True)
 class Stage:
-    """One task: a SQL text that each instance runs over its part of the inputs.
+    """One stage of a query: a SQL text that each task instance runs over its part of the inputs.
 
-    `shuffle_by` are the output columns by whose values rows go to the consumers' instances. A `single` stage must
-    have one instance. Without a partitioning input (only broadcasts, or no input) a stage is single too.
-    `rows_estimate` and `bytes_estimate` are of the output of all instances together. `shuffle_skew` is the
-    estimated distribution of the output over the keys in `shuffle_by`, and `output_skew` over the keys by which the
-    stage's own input was shuffled. `statistics` are estimates for the output columns, in their order.
+    `shuffle_by`: the output columns by which rows are shuffled. `single`: the stage must have one instance, as when it
+    has only broadcast inputs or none. `rows_estimate` and `bytes_estimate`: the total output of all instances.
+    `shuffle_skew`: the output's estimated distribution over the `shuffle_by` keys; `output_skew`: the same over the keys
+    of the stage's input shuffle. `statistics`: estimates for the output columns, in order.
     """
 
     name: str

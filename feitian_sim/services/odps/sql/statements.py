@@ -34,7 +34,7 @@ _MAX_PARENTHESES = 24
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """A SELECT statement: its syntax tree with names resolved, for `plan`, and its result columns."""
+    """A SELECT statement: its name-resolved syntax tree (the input to `plan`) and its result columns."""
 
     bound: exp.Query = field(repr=False)
     columns: tuple[Column, ...]
@@ -119,7 +119,7 @@ class Describe:
 
 @dataclass(frozen=True, slots=True)
 class SetFlag:
-    """SET name=value: a flag of the session. No flag affects an answer."""
+    """SET name=value: sets a session flag. No flag affects query results."""
 
     name: str
     value: str
@@ -180,7 +180,7 @@ class ScriptCatalogue:
         self._partitions: dict[str, tuple[PartitionSpec, ...]] = {}
 
     def after(self, statement: Statement) -> None:
-        """Apply the changes of the statement."""
+        """Update this catalogue with the tables or partitions that the statement creates or drops."""
         if isinstance(statement, CreateTable) and self.schema(statement.schema.name) is None:
             self._changed[statement.schema.name] = statement.schema
         elif isinstance(statement, DropTable):

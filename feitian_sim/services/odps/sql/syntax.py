@@ -200,7 +200,7 @@ def parse_count(text: str) -> int | None:
 
 
 def _violation(node: Expr) -> str | None:
-    """Return why an allow-listed node is unsupported with its operands, or None if it is supported."""
+    """Return why a node of an allowed type is used in an unsupported way, or None if it is fine."""
     if isinstance(node, _LISTS) and not node.expressions:
         return f"the list of {node.key.upper()} is empty"
     if isinstance(node, exp.SetOperation | exp.CTE | exp.Exists) and not all(

@@ -94,7 +94,7 @@ def type_name(kind: pa.DataType) -> str:
 
 @cache
 def from_engine(name: str) -> str:
-    """The MaxCompute name of a type of the engine. Raises SqlError if there is none, as for INTERVAL."""
+    """Return the MaxCompute name of a DuckDB type. Raises SqlError if there is none, as for INTERVAL."""
     if name in ENGINE:
         return ENGINE[name]
     if name.endswith("[]"):
@@ -117,7 +117,7 @@ def from_engine(name: str) -> str:
 
 @cache
 def for_engine(name: str) -> str:
-    """The engine's name of a MaxCompute type."""
+    """Return the DuckDB name of a MaxCompute type."""
     return exp.DataType.build(name, dialect=MaxCompute).sql(dialect="duckdb")
 
 

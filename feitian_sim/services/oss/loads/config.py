@@ -1,4 +1,4 @@
-"""Configuration of the loads of OSS: requests for objects, from a mix or a trace."""
+"""Configuration of OSS loads: object requests from a weighted operation mix or a replayed trace."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ class ObjectHistoryRatios(StrictModel):
 
 
 class ObjectHistoryLoad(HistoryLoad):
-    """Clients of OSS that work on the same few objects, whose operations are recorded as a history."""
+    """A load whose OSS clients contend for a few objects and record their operations for consistency checking."""
 
     kind: Literal["object-history"]
     ratios: ObjectHistoryRatios = Field(default_factory=ObjectHistoryRatios, description="Weights of the operations.")

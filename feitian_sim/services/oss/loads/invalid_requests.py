@@ -28,7 +28,7 @@ _UNVERSIONED = "null"
 
 
 class OssTenant(Tenant):
-    """Tenant of OSS."""
+    """Tenant that sends invalid requests to OSS."""
 
     undecided = (*errors.UNCERTAIN, errors.SERVICE_UNAVAILABLE, errors.OPERATION_ABORTED, errors.ACCESS_DENIED)
 
@@ -79,7 +79,7 @@ class OssTenant(Tenant):
         return str((versioning, versions, [(part.number, part.etag) for part in parts], got.content))
 
     def remove(self) -> Steps:
-        """Delete all buckets, so that their space must be reclaimed."""
+        """Delete all buckets that this tenant created, so that OSS has to reclaim their space."""
         for bucket in self._buckets:
             yield from delete_all(self.sim, self._client, bucket, has_versions=True)
 

@@ -40,7 +40,7 @@ _ORIGIN, _COPIED = "origin", "copied"
 
 
 class ObjectHistory(HistoryOfSteps):
-    """One load of OSS clients that record a history. It has a bucket of its own."""
+    """A running load whose OSS clients record an operation history, in a bucket of their own."""
 
     service = "oss.objects"
 
@@ -101,7 +101,7 @@ class ObjectHistory(HistoryOfSteps):
         return self._is_done and self._recorder.finished
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
-        """Return an operation's argument: the value to write, or all the object names that a list may show.
+        """Return an operation's argument: the value to write, or for a listing all possible object names.
 
         See :class:`HistoryClient`.
         """
@@ -187,13 +187,13 @@ class ObjectHistory(HistoryOfSteps):
         yield from client.complete_upload(bucket, key, upload, parts)
 
     def _abort_soon(self, client: ObjectClient, key: str, upload: str) -> Steps:
-        """Abort an upload after a random delay, racing with its completion, whose answer shows which one won."""
+        """Abort a multipart upload after a random delay, to race with its completion request."""
         yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
         with suppress(OssError):
             yield from client.abort_upload(self.name, key, upload)
 
     def _reported(self, content: Content, start: int = 0, end: int | None = None) -> str:
-        """Return the value of the write that the content came from, or a list of its runs if it is incomplete.
+        """Return the value of the write that produced ``content``, or its byte ranges if it is torn or partial.
 
         ``start`` and ``end``: the byte range that was read; by default the whole object.
         """

@@ -51,7 +51,7 @@ InitialObjects = tuple[Callable[[int], str], npt.NDArray[np.int64]]
 
 
 class RequestSource(Protocol):
-    """Source of requests."""
+    """Source of an OSS load's object requests and initial objects: an operation mix or an HTTP log."""
 
     @property
     def account(self) -> TraceAccount | None:
@@ -64,11 +64,11 @@ class RequestSource(Protocol):
         ...
 
     def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
-        """The objects that a bucket has before the first request. ``sizes``: the stream that draws their sizes."""
+        """Return a bucket's initial objects. ``sizes``: the random stream from which their sizes are sampled."""
         ...
 
     def draw(self, draws: Stream) -> ObjectRequest:
-        """Draw a request."""
+        """Return a randomly chosen object request."""
         ...
 
 
@@ -77,7 +77,7 @@ class RequestSource(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """Operation of a mix: its weight, and the buckets and objects among which it chooses."""
+    """One operation in a request mix: its weight, and the buckets and objects that it may target."""
 
     op: str
     weight: float
@@ -86,7 +86,7 @@ class Choice:
 
 
 class Mix:
-    """Mix of requests. ``prepared``: the buckets and objects that exist initially."""
+    """Weighted random mix of object requests. ``prepared``: the buckets and objects that exist initially."""
 
     def __init__(
         self,
@@ -125,7 +125,7 @@ def _name(number: int) -> str:
 
 
 def mix_of(config: ObjectsLoad) -> Mix:
-    """The mix that a scenario specifies."""
+    """Build the request mix from the operation weights and object counts in the load's configuration."""
     buckets, read = range(config.buckets), range(config.objects)
     count = config.objects if config.new_objects is None else config.new_objects
     changed = range(config.objects, config.objects + count) if count else read
@@ -149,7 +149,7 @@ _OPS = {"read": "get", "write": "put", "delete": "delete", "list": "list"}
 
 
 def cosbench_mix(path: Path) -> Mix:
-    """The mix of a workload of COSBench. Raises ScenarioError for one without objects or operations."""
+    """Read the request mix of a COSBench workload file. Raises ScenarioError without objects or operations."""
     with open_text(path) as opened:
         text = _COMMENT.sub("", opened.read())
     prepare = _PREPARE.search(text)

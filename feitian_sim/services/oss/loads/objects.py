@@ -1,7 +1,7 @@
 """Loads of OSS: client processes that write, read, list and delete objects, from a mix or a request log.
 
-The value that each operation wrote or read is emitted for checkers, as with a history load. The value of an object is the
-entity tag of its content, which the client computes from the bytes that it received. A missing object has no value.
+The value that each operation wrote or read is emitted for the consistency checkers. An object's value is the entity tag
+of its content, which the client computes from the bytes that it received. A missing object has no value.
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ def initial_buckets(config: ObjectsLoad | ObjectTraceLoad, name: str, cells: Cel
 
 
 class ObjectProcesses:
-    """Client processes of a load, and its buckets."""
+    """The client processes of one OSS load, which prepare its buckets and execute its requests."""
 
     def __init__(
         self, context: LoadContext, name: str, config: ObjectsLoad | ObjectTraceLoad, source: RequestSource
@@ -136,7 +136,7 @@ class ObjectProcesses:
             return
 
     def client(self, number: int) -> ObjectClient:
-        """The client process for an operation."""
+        """Return the client process for operation ``number``, assigned round-robin."""
         return self._clients[number % len(self._clients)]
 
     def operation(self, client: ObjectClient, request: ObjectRequest) -> Generator[Any, Any, str]:
@@ -206,7 +206,7 @@ def _executed(client: ObjectClient, bucket: str, request: ObjectRequest, content
 
 
 class ObjectClients:
-    """Load with requests of a mix."""
+    """A running load that sends object requests chosen at random from a request mix."""
 
     def __init__(self, config: ObjectsLoad, name: str) -> None:
         self.config = config

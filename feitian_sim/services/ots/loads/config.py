@@ -128,7 +128,7 @@ CORE: Mapping[str, Mapping[str, Any]] = MappingProxyType(
 
 
 class YcsbLoad(PacedLoad, YcsbKeys):
-    """Operations of YCSB on a table of OTS. They start when the table is served and has its records."""
+    """Load that runs YCSB operations on an OTS table, once the table is online and populated."""
 
     kind: Literal["ycsb"]
     table: str = Field(default="usertable", description="The table; default usertable. Source: YCSB's default.")
@@ -150,7 +150,7 @@ class YcsbLoad(PacedLoad, YcsbKeys):
     @model_validator(mode="before")
     @classmethod
     def _expand_workload(cls, data: Any) -> Any:
-        """Fill in unset properties from the core workload or the defaults, unless a property file is given."""
+        """Fill in unset properties from the YCSB preset or the defaults, unless a property file is given."""
         if not isinstance(data, dict):
             return data
         absent = [name for name in YcsbKeys.model_fields if data.get(name) is None]
@@ -180,7 +180,7 @@ class YcsbLoad(PacedLoad, YcsbKeys):
 
     @property
     def is_other_workload(self) -> bool:
-        """Whether the load's settings match a different core workload than the one named in ``workload``."""
+        """Whether the load's settings match a different YCSB preset than the one named in ``workload``."""
         matching = [name for name, keys in CORE.items() if all(getattr(self, key) == keys[key] for key in keys)]
         return bool(matching) and self.workload not in matching
 

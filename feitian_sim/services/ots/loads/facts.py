@@ -1,4 +1,4 @@
-"""Facts of loads of YCSB."""
+"""Facts emitted by YCSB loads."""
 
 from __future__ import annotations
 
@@ -7,8 +7,11 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("ots.operation", canonical=False)
 class TableOperation(Fact):
-    """An operation of a load on a table has ended. ``op``: read, update, insert, scan or modify (a read and an update of
-    one record). ``error``: its code, empty if it has succeeded."""
+    """A YCSB operation has ended.
+
+    ``op``: read, update, insert, scan or modify (a read, then an update of the same record). ``error``: the error code,
+    empty on success.
+    """
 
     load: str
     op: str

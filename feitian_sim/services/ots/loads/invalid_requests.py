@@ -21,7 +21,7 @@ _WRONG: Row = {"value": "wrong"}
 
 
 class OtsTenant(Tenant):
-    """Tenant of OTS."""
+    """Test tenant that sends invalid requests to OTS."""
 
     undecided = (errors.TIMEOUT, errors.NO_PERMISSION)
 

@@ -1,4 +1,4 @@
-"""Metrics of loads of YCSB: availability, latency and throughput of their operations, without the loading phase."""
+"""YCSB metrics: availability, latency and throughput, excluding the phase that populates the table."""
 
 from __future__ import annotations
 

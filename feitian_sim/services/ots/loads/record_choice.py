@@ -84,7 +84,7 @@ class Ranges:
         self._at = [(0, 0)] * processes
 
     def take(self, process: int) -> int:
-        """Return the position of the process's next record, and advance the process."""
+        """Return the key-order position of a client process's next record, and advance its cursor."""
         place, end = self._at[process]
         if place >= end:
             number = self._given % self._count
@@ -94,6 +94,6 @@ class Ranges:
         return place
 
     def skip(self, process: int, count: int) -> None:
-        """Skip ``count`` records of a process, which a scan has covered."""
+        """Advance a client process's cursor past ``count`` records that its scan has covered."""
         place, end = self._at[process]
         self._at[process] = place + count, end

@@ -1,6 +1,6 @@
 """History load for OTS: clients work on the same few rows, and every operation is recorded.
 
-A row has a value that is unique to its write, and a large cell with the same tag, so a torn write is detectable. An
+Each write stores a unique value and a large filler column tagged with that value, so a torn write is detectable. An
 operation that timed out may have taken effect, or may do so later.
 """
 
@@ -76,7 +76,7 @@ class TableHistory(HistoryOfSteps):
 
     @property
     def _rows(self) -> int:
-        """Number of rows per group, rounded down; at least 1."""
+        """Number of rows that share a first key column (a row group), rounded down; at least 1."""
         return max(1, self.config.files // self.config.groups)
 
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
@@ -131,7 +131,7 @@ class TableHistory(HistoryOfSteps):
 
 
 def _value(row: Row | None) -> str:
-    """The value of a row; empty if there is no row."""
+    """Return a row's value; empty if the row is missing, or both tags joined by ``&`` if it is torn."""
     if row is None:
         return ""
     value, filling = row["value"], row["filling"]

@@ -93,7 +93,7 @@ class YcsbClients:
             raise ScenarioError(f"load {self.name}, with {file}: {error}") from None
 
     def _count_records(self) -> tuple[int, bool]:
-        """The number of records before the first operation, and whether the table has them initially."""
+        """Return the initial record count, and whether the table is preloaded with those records."""
         tables = self._cell.config.tables
         for _, message in misfits(self.config, self._properties, tables):
             raise ScenarioError(f"load {self.name}: {message}")
@@ -227,7 +227,7 @@ class YcsbClients:
     # For checkers
 
     def _invoked(self, worker: int, op: str, name: str, requested: Row | tuple[str | int, ...], done: Done) -> Done:
-        """Emit the invocation of a request. The returned callback takes its result and emits the completion."""
+        """Record a request's start in the history; return a callback that records its result."""
         client, number = f"{self.name}-{worker}", self._requests
         self._requests += 1
         argument = _as_text(requested) if isinstance(requested, Mapping) else " ".join(map(str, requested))

@@ -26,7 +26,7 @@ Blocks = dict[tuple[str, int], Block]
 class Missing:
     """Range of ``count`` blocks from ``first`` that a request needs but that are not in memory.
 
-    A ``count`` of 0 stands for the file's index.
+    A ``count`` of 0 means that the file's index is missing.
     """
 
     file: FileMeta
@@ -86,7 +86,7 @@ class BlockReader:
         return index
 
     def keep_index(self, name: str, index: FileIndex) -> None:
-        """Keep the index of a file that was written."""
+        """Cache the index of a newly written sorted file."""
         self.indexes[name] = index
 
     def forget(self, name: str) -> None:
@@ -94,7 +94,7 @@ class BlockReader:
         self.indexes.pop(name, None)
 
     def block(self, file: FileMeta, number: int, held: Blocks) -> Block | None:
-        """A block from ``held`` or from the cache, or None. A cached block is added to ``held``."""
+        """Return a block from the request's own blocks (``held``), or pin it there from the cache; else None."""
         place = (file.name, number)
         block = held.get(place)
         if block is not None:
@@ -129,7 +129,7 @@ class BlockReader:
     # From Pangu
 
     def fetch(self, missing: Sequence[Missing], held: Blocks, done: Callable[[bool], object]) -> None:
-        """Read the missing blocks concurrently into the cache and ``held``, then call ``done(is_read)``."""
+        """Read missing blocks into the cache and the request's ``held`` map, then call ``done(is_read)``."""
         self.misses += sum([each.count for each in missing])
         waiting = _Fetch(len(missing), held, done)
         for each in missing:

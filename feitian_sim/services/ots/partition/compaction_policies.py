@@ -25,7 +25,7 @@ Files = Sequence[FileMeta]
 
 @record
 class Compaction:
-    """Compaction that a policy has chosen: the files to merge, and the level and run of the result."""
+    """A planned compaction: the files to merge, and the level and sorted run of the output."""
 
     inputs: tuple[FileMeta, ...]
     level: int
@@ -41,11 +41,11 @@ class CompactionPolicy(StrictModel):
 
     @abstractmethod
     def level_of(self, size_bytes: int) -> int:
-        """The level in which long-lived data of this size belongs."""
+        """Return the LSM level in which to place preloaded data of this total size."""
 
 
 class LevelledCompaction(CompactionPolicy):
-    """Levelled compaction: each level below level 0 has one run, and pushes a file down when it is too large.
+    """Levelled compaction: each level from 1 on is one sorted run; an oversized level merges a file into the next.
 
     Source: RocksDB's levelled compaction (github.com/facebook/rocksdb/wiki, "Leveled Compaction").
     """
@@ -102,7 +102,7 @@ class LevelledCompaction(CompactionPolicy):
         return None
 
     def level_of(self, size_bytes: int) -> int:
-        """The first level that is large enough."""
+        """Return the first level whose target size is at least ``size_bytes``."""
         level = 1
         while size_bytes > self.level1 * self.factor ** (level - 1):
             level += 1
@@ -129,7 +129,7 @@ class TieredCompaction(CompactionPolicy):
     )
 
     def choose(self, files: Files) -> Compaction | None:
-        """Choose a compaction of the newest level that has enough runs."""
+        """Choose a compaction of the newest level that has enough sorted runs."""
         levels: dict[int, dict[int, None]] = {}
         for file in files:
             levels.setdefault(file.level, {})[file.run] = None
@@ -143,7 +143,7 @@ class TieredCompaction(CompactionPolicy):
         return _only_own(files)
 
     def level_of(self, size_bytes: int) -> int:
-        """The level whose runs have about this size."""
+        """Return the level whose sorted runs have about this size."""
         level = 0
         while size_bytes > self.smallest * self.runs**level:
             level += 1
@@ -169,7 +169,7 @@ def _into_next(chosen: Files, files: Files) -> Compaction:
 
 
 def _cheapest(held: Files, below: Files) -> FileMeta:
-    """The file with the smallest overlap with the next level per byte (kMinOverlappingRatio of RocksDB)."""
+    """Return the file that overlaps the next level least for its size (RocksDB's kMinOverlappingRatio)."""
     below = sorted(below, key=lambda file: file.low)
     lows, highs = [file.low for file in below], [file.high for file in below]
     until = list(accumulate([file.size_bytes for file in below], initial=0))

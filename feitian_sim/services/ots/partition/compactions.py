@@ -1,9 +1,9 @@
 """Compactions: memtables become sorted files (minor), sorted files are merged (major).
 
-A *minor* compaction starts when the memtable is large. The log is rolled, the memtable is frozen and written, and when
-the new file is committed, the log before the roll is deleted. *Major* compactions run one at a time, in the class
-``background``. The merge goes through the keys in pieces of about one file, so that it needs little memory. Writes stall
-while the compaction backlog is too large.
+A *minor* compaction starts when the memtable is large. The log is rolled, and the memtable is frozen and written. Once
+the new file is committed, the log before the roll is deleted. *Major* compactions run one at a time, in the traffic class
+``background``. To save memory, they merge one file-sized key range at a time. Writes stall while the compaction backlog
+is too large.
 """
 
 from __future__ import annotations
@@ -124,7 +124,7 @@ class Compactions:
         self._outcomes = self._done.cut(self._sim.now)
 
     def start(self) -> Steps:
-        """Make everything that was loaded durable in this partition's own files."""
+        """Persist a new partition's initial or inherited state in its own files."""
         self._freeze()
         yield from self.save(since_roll=False)
 
@@ -242,7 +242,7 @@ class Compactions:
         )
 
     def _merging(self, size_bytes: int) -> CallEvent:
-        """An event that fires when a core has spent the CPU time to merge ``size_bytes``."""
+        """Return an event that fires once the worker has spent the CPU time to merge ``size_bytes``."""
         merged = CallEvent(self._sim)
         self._context.compute(size_bytes * 8 * SECOND // self._config.merge_rate, merged.arrived, None)
         return merged
@@ -272,7 +272,7 @@ class Compactions:
 
     @property
     def state(self) -> PartitionState:
-        """The state that a commit would record now."""
+        """The partition's current sorted files and deduplication files, as a commit would record them."""
         return PartitionState(self._tree.files, self._done_files)
 
 

@@ -63,7 +63,7 @@ class DoneRequests:
         self._present[place] = self._in_flight.pop(place)
 
     def cut(self, now_ns: int) -> tuple[int, Outcomes]:
-        """Start a new period when the log rolls; returns the expiry time and the outcomes of the last period."""
+        """On a log roll, return the expiry time and the write outcomes recorded since the previous roll."""
         last = (now_ns + self._remember_ns, self._present)
         self._keep(*last)
         self._present = {}

@@ -26,7 +26,7 @@ pack: Callable[[object], bytes] = msgpack.Packer().pack
 
 
 class Entry:
-    """Immutable value stored for a key: a whole row, a deletion or a change."""
+    """Immutable value stored for a key: a whole row, a deletion marker or a partial update."""
 
     __slots__ = ("_cells", "_encoded", "kind", "size_bytes")
 
@@ -49,7 +49,7 @@ class Entry:
 
     @property
     def cells(self) -> Cells:
-        """The cells by column name. In a change entry, None means that the column is dropped."""
+        """The values by column name. In a partial update, None means that the column is dropped."""
         if self._cells is None:
             stored = msgpack.unpackb(self._encoded[_HEAD_BYTES:])
             self._cells = {name: Blob(cell[1], cell[0]) if type(cell) is list else cell for name, cell in stored.items()}
@@ -68,7 +68,7 @@ class Entry:
 
 
 def entry_of(write: Write) -> Entry:
-    """Convert a write to an entry."""
+    """Convert a write request to the entry that the log and the memtable store."""
     if write.kind == "delete":
         return _DELETED
     if write.kind == "put":
@@ -87,7 +87,7 @@ def merged(newer: Entry, older: Entry) -> Entry:
 
 
 def settled(entry: Entry) -> Entry | None:
-    """Resolve an entry that has no older entry beneath it: return a whole row, or None for a deletion."""
+    """Resolve an entry that has no older version: return a whole row, or None for a deletion."""
     if entry.kind == CHANGE:
         return Entry(WHOLE, _settled(entry.cells))
     return entry if entry.kind == WHOLE else None

@@ -41,7 +41,7 @@ class InitialTable(Protocol):
         ...
 
     def rows_before(self, key: bytes) -> int:
-        """The number of rows before a key."""
+        """Return the number of rows whose key sorts before ``key``."""
         ...
 
     def row(self, number: int) -> Row:
@@ -76,7 +76,7 @@ class ComputedTable:
         return self._row(number)
 
     def file_sizes_bytes(self, block_bytes: int) -> list[int]:
-        """Sizes of files that hold exactly these rows, if the table lies in one partition."""
+        """Return the file sizes needed to store these rows, assuming that the table has one partition."""
         blocks = -(-self.count // _rows_in_block(block_bytes, self.row_bytes))
         counts = [min(_BLOCKS_PER_FILE, blocks - first) for first in range(0, blocks, _BLOCKS_PER_FILE)]
         return [count * max(block_bytes, self.row_bytes) for count in counts]
@@ -84,7 +84,7 @@ class ComputedTable:
 
 @record
 class InitialFile:
-    """Initial file: a file of Pangu's dataset with rows ``first`` up to, not including, ``end`` of a table."""
+    """A preloaded Pangu file that holds a table's rows ``first`` to ``end`` (exclusive)."""
 
     path: str
     table: int
@@ -136,7 +136,7 @@ class InitialRows:
         return sorted(self._files.get(low, ()), key=lambda file: self._tables[file.table].key(file.first))
 
     def meta(self, file: InitialFile, name: str) -> FileMeta:
-        """Sorted-file metadata for a file of the dataset, under its name in the partition's folder."""
+        """Build the sorted-file metadata for a preloaded file; ``name`` is its name in the partition's folder."""
         table, rows = self._tables[file.table], file.end - file.first
         size_bytes = -(-rows // self.rows_per_block(file.table)) * max(self._block_bytes, table.row_bytes)
         low, high = table.key(file.first), table.key(file.end - 1) + b"\0"
@@ -218,7 +218,7 @@ class InitialBlock:
         self._found: dict[bytes, Entry] = {}
 
     def get(self, key: bytes) -> Entry | None:
-        """The entry of a key."""
+        """Return the entry stored for ``key``, or None if this block does not contain it."""
         entry = self._found.get(key)
         if entry is None:
             _, place, is_here = self._index.find(key)

@@ -31,7 +31,7 @@ class Memtable:
         return len(self._entries)
 
     def get(self, key: bytes) -> Entry | None:
-        """The entry of a key."""
+        """Return the entry stored for ``key``, or None."""
         return self._entries.get(key)
 
     def add(self, key: bytes, entry: Entry) -> None:

@@ -1,4 +1,4 @@
-"""Partial requests, for rows of several partitions: a partition serves its own rows and lists the others.
+"""Handling of requests that span partitions: a partition serves its own rows and lists the others.
 
 Clients group rows by partition. If their partition map predates a split, a request has rows of both halves.
 """

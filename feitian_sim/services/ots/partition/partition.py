@@ -69,7 +69,7 @@ class TablePartition:
         compactions.files_changed()
 
     def compute_ns(self, request: Request) -> int:
-        """Return the CPU time on a healthy core that is charged before serving. Scans are charged later, per row."""
+        """Return the CPU time charged before serving, without slowdowns. Scans are charged later, per row."""
         body, costs = request.body, self._costs
         if isinstance(body, ReadRows):
             return costs.read * len(body.keys)
@@ -112,7 +112,7 @@ class TablePartition:
             self.serve(replace(request, body=part), answer)
 
     def unload(self) -> Steps:
-        """Nothing to prepare: the next owner recovers from the log and the files."""
+        """Do nothing: the next worker to load the partition recovers it from the log and the files."""
         return
         yield
 
@@ -122,7 +122,7 @@ class TablePartition:
         return self._tree.size_bytes
 
     def middle(self) -> bytes:
-        """The split key: a first-column boundary that divides the data about in half; empty if there is none."""
+        """Return a split key that roughly halves the data, at a first-column boundary; empty if there is none."""
         places = self._blocks.places(self._tree.files)
         places += [(key, len(key) + entry.size_bytes) for key, entry in self._tree.memtable.rows()]
         if not places:
@@ -149,7 +149,7 @@ class TablePartition:
         return [position for position, key in enumerate(keys) if self._has((key,))]
 
     def _execute(self, attempt: Attempt, answer: Answer, held: Blocks, until_ns: int = NEVER) -> None:
-        """Execute a request on the blocks in memory and in ``held``; retry after reading any missing blocks."""
+        """Execute a request, retrying after reading missing blocks. ``held``: blocks already read for it."""
         missing = attempt(held)
         if missing:
             self._blocks.fetch(missing, held, partial(self._fetched, missing, attempt, answer, held, until_ns))
@@ -202,7 +202,7 @@ class TablePartition:
     # Writes
 
     def _write(self, body: WriteRows, answer: Answer, until_ns: int) -> None:
-        """Execute a write, unless it has expired: the client may have retried, and only its last attempt may apply."""
+        """Execute a write unless its deadline has passed, since the client may then have sent a retry."""
         if self._context.sim.now >= until_ns:
             answer(_NOT_HERE)
             return

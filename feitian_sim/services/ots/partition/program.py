@@ -30,7 +30,7 @@ from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
 
 
 class TableProgram:
-    """Program of OTS's partitions. ``initial``: the initial rows.
+    """Fuxi service program that loads OTS partitions. ``initial``: the preloaded rows.
 
     ``first_column``: truncates a key after its first column; partitions start only at such keys.
     """
@@ -76,7 +76,7 @@ class TableProgram:
         return TablePartition(context, self._costs, self._first_column, log, tree, blocks, done, compactions)
 
     def _first_state(self, context: PartitionContext) -> Generator[Any, Any, PartitionState]:
-        """Take over the files of the dataset that hold this partition's initial rows."""
+        """Move the preloaded files that hold this partition's initial rows into its folder."""
         files = self._initial.files(context.low)
         names = [f"initial-{file.table}-{file.first}" for file in files]
         yield from _at_once(context, [_taken(context, file.path, name) for file, name in zip(files, names, strict=True)])
@@ -94,7 +94,7 @@ def _taken(context: PartitionContext, path: str, name: str) -> Steps:
 def _inherited(
     context: PartitionContext, log: PartitionLog, blocks: BlockReader, done: DoneRequests
 ) -> Generator[Any, Any, tuple[PartitionState, list[bytes]]]:
-    """Inherit this partition's share of its parents' files, and the log records that are not in files yet."""
+    """After a split or merge, inherit the parent partitions' files and unflushed log records."""
     files: list[FileMeta] = []
     values: list[bytes] = []
     for parent in context.parents:

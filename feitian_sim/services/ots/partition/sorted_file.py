@@ -24,9 +24,9 @@ _PLACE_BYTES = 8
 
 @record
 class FileMeta:
-    """Metadata of a sorted file of a partition. Files of the same ``level`` and ``run`` do not overlap.
+    """Metadata of a partition's sorted file. Files with the same ``level`` and ``run`` do not overlap.
 
-    A lower level is newer, and so is a larger run in the same level.
+    Lower levels hold newer data; within a level, a higher ``run`` number is newer.
     """
 
     name: str
@@ -65,7 +65,7 @@ class Block(Protocol):
     """Block of a sorted file, in memory."""
 
     def get(self, key: bytes) -> Entry | None:
-        """The entry of a key."""
+        """Return the entry stored for ``key``, or None if this block does not contain it."""
         ...
 
     def rows(self, low: bytes, high: bytes) -> Iterable[tuple[bytes, Entry]]:
@@ -74,7 +74,7 @@ class Block(Protocol):
 
 
 class FileIndex(Protocol):
-    """Index of a sorted file: where its rows are. Blocks are numbered from 0."""
+    """Index of a sorted file, which maps keys to blocks. Blocks are numbered from 0."""
 
     @property
     def count(self) -> int:
@@ -111,7 +111,7 @@ class WrittenBlock:
         self._found: dict[bytes, Entry] = {}
 
     def get(self, key: bytes) -> Entry | None:
-        """The entry of a key."""
+        """Return the entry stored for ``key``, or None if this block does not contain it."""
         entry = self._found.get(key)
         if entry is None and key in self._entries:
             entry = self._found[key] = Entry.decoded(self._entries[key])

@@ -24,7 +24,7 @@ _AHEAD_BYTES = 1 << 20
 
 
 class Run:
-    """Run of sorted files: they do not overlap, and are in the order of their keys."""
+    """A sorted run: files with disjoint key ranges, in key order."""
 
     __slots__ = ("files", "lows")
 
@@ -33,7 +33,7 @@ class Run:
         self.lows = [file.low for file in self.files]
 
     def file_at(self, key: bytes) -> int:
-        """The number of the first file that ends after a key; the number of files if there is none."""
+        """Return the index of the first file that ends after ``key``, or the file count if there is none."""
         place = max(0, bisect_right(self.lows, key) - 1)
         return place if not self.files or key < self.files[place].high else place + 1
 
@@ -113,10 +113,10 @@ class Tree:
     def scan(
         self, low: bytes, high: bytes, limit: int, limit_bytes: int, columns: Sequence[str], held: Blocks
     ) -> tuple[list[tuple[bytes, Row]], bytes] | list[Missing]:
-        """Rows from ``low`` to ``high`` (exclusive; empty: no end) and the next key, or the missing blocks.
+        """Return the rows from ``low`` to ``high`` and the key to resume at, or the blocks that must be read first.
 
-        The next key is the first one not scanned; empty if none is left. The scan advances block by block: it merges all
-        files up to the nearest block end in any of them.
+        ``high`` is exclusive; empty means no limit. The resume key is empty if the scan is complete. Each step merges all
+        files up to the nearest block boundary in any of them.
         """
         rows: list[tuple[bytes, Row]] = []
         while True:
@@ -144,7 +144,7 @@ class Tree:
     def _parts(
         self, low: bytes, high: bytes, limit: int, ahead_bytes: int, held: Blocks
     ) -> tuple[list[Iterable[tuple[bytes, Entry]]], bytes, list[Missing]]:
-        """Return each memtable's and run's entries from ``low`` up to a common end key, newest source first."""
+        """Collect the next scan step's entries from each memtable and sorted run, newest source first."""
         found, edge, missing = [], high, []
         for run in self._runs:
             place = run.file_at(low)
@@ -172,7 +172,7 @@ class Tree:
         return parts, edge, missing
 
     def _ahead(self, files: Sequence[FileMeta], low: bytes, high: bytes, limit: int, limit_bytes: int) -> list[Missing]:
-        """Read-ahead: the blocks of a run that a scan from ``low`` is estimated to need."""
+        """Return the blocks to read ahead in one sorted run for a scan that starts at ``low``."""
         missing: list[Missing] = []
         left_bytes = min(limit_bytes, _AHEAD_BYTES, limit * (files[0].blocks_bytes // files[0].rows + 1))
         for file in files:

@@ -1,4 +1,4 @@
-"""Write path: conditions are checked, the entries go to the log, and are applied when they are acknowledged.
+"""Write path: check conditions, append entries to the log, and apply them once the append is acknowledged.
 
 The writes of a partition take effect in log order. A condition is checked against the state after all earlier writes in
 the log, including those in flight, which readers do not see yet. A reply that depends on an in-flight write waits for it,

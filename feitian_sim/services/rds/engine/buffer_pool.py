@@ -57,7 +57,7 @@ class BufferPool:
         return page
 
     def resident(self, number: int) -> Page | None:
-        """A page, if it is in memory."""
+        """Return a page if it is in memory, without marking it as recently used; otherwise None."""
         return self._pages.get(number)
 
     def add(self, number: int) -> Page:
@@ -110,7 +110,7 @@ class BufferPool:
             del self._pages[page.number]
 
     def _write(self, page: Page) -> Steps:
-        """Write a page as it is now. It is dirty again if it changes meanwhile."""
+        """Write a page's current content to disk. It becomes dirty again if it changes during the write."""
         number, since, lsn, image = page.number, page.dirty_since, page.lsn, page.image()
         writing = self._writing[number] = CallEvent(self._sim)
         page.dirty_since = 0
@@ -159,11 +159,11 @@ class BufferPool:
         return {page.number: page.image() for page in pages if page.lsn}
 
     def install(self, first: int, images: tuple[bytes, ...]) -> Steps:
-        """Overwrite pages with copies from another member or from a backup."""
+        """Overwrite pages with copies from another database server or from a backup."""
         for number in range(first, first + len(images)):
             self._pages.pop(number, None)
         yield from self._file.write(self._place(first), len(images) * PAGE_BYTES, images)
 
     def clear(self) -> None:
-        """Forget all pages, with their changes."""
+        """Drop all cached pages, discarding unwritten changes."""
         self._pages.clear()

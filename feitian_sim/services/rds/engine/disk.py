@@ -1,6 +1,6 @@
-"""Disk handle for one incarnation of a member's server; earlier incarnations are fenced from writing.
+"""Disk handle for one incarnation of a database server; earlier incarnations are fenced from writing.
 
-A primary that is replaced restarts from its disks, as after a crash. The old incarnation's I/O in flight must end first.
+A deposed primary restarts from its disks, as after a crash. The old incarnation's in-flight I/O must end first.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from feitian_sim.services.ecs.program import BlockDevice
 
 
 class DiskClosed(SimulatedError):
-    """The incarnation of the server that used the disk has ended."""
+    """Raised on I/O through a disk handle that was closed because the database server restarted."""
 
 
 class Disk:

@@ -45,7 +45,7 @@ class Index:
         return row
 
     def scan(self, low: Key, high: Key, maximum: int) -> list[tuple[Key, Row]]:
-        """At most ``maximum`` rows from the key ``low`` to ``high`` (exclusive); ``high`` empty: to the end."""
+        """Return up to ``maximum`` rows from key ``low`` to ``high`` (exclusive; empty means no limit)."""
         found: list[tuple[Key, Row]] = []
         start: Key | None = low
         while start is not None and (not high or start < high):

@@ -37,7 +37,7 @@ class Request:
 
 
 class _RowLock:
-    """Holders of the lock on one row, by number, and the requests that wait for it."""
+    """The lock on one row: its holders by transaction number, and the requests that wait for it."""
 
     __slots__ = ("exclusive", "holders", "queue")
 
@@ -125,7 +125,7 @@ class RowLocks:
         return self.blockers(request) if request is not None else iter(())
 
     def give_up(self, holder: Holder) -> None:
-        """End the wait of a transaction, if it waits."""
+        """Cancel a transaction's pending lock request, if it has one."""
         request = self._waiting.pop(holder.number, None)
         if request is not None:
             lock = self._locks[request.row]

@@ -51,7 +51,7 @@ class Page:
         return self.values[place] if place < len(self.keys) and self.keys[place] == key else None
 
     def change(self, what: str, first_arg: Any, two: Any) -> None:
-        """Apply a change."""
+        """Apply one redo operation to the page: ``put``, ``remove``, ``cut`` (truncate) or ``make`` (rebuild)."""
         keys, values = self.keys, self.values
         if what == "make":
             self.level = first_arg

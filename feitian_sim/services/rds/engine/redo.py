@@ -1,6 +1,6 @@
 """Redo records: one per committed transaction, containing all of its page changes.
 
-A transaction keeps its changes private until it commits. The log therefore needs no undo, and a member that applies whole
+A transaction keeps its changes private until it commits. The log therefore needs no undo, and a server that applies whole
 records never exposes a partial transaction.
 """
 
@@ -70,7 +70,7 @@ def batch_blocks(batch: Sequence[Redo], position: int, seal: int) -> tuple[list[
 
 
 def blocks_of(batch: Iterable[Redo]) -> int:
-    """How many blocks a batch takes."""
+    """Return the number of log blocks needed to store a batch of redo records."""
     return max(1, -(-sum([redo.size_bytes for redo in batch]) // PAGE_BYTES))
 
 
@@ -111,7 +111,7 @@ def sealed(content: Any) -> bytes:
 
 
 def unsealed(block: bytes) -> Any:
-    """The content of a block; None if it is damaged or empty."""
+    """Verify a block's checksum and decode its content; return None if it is damaged or empty."""
     if len(block) < 5 or crc32(block[4:]) != int.from_bytes(block[:4], "little"):
         return None
     return msgpack.unpackb(block[4:], use_list=False, strict_map_key=False)

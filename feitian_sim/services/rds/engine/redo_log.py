@@ -1,7 +1,7 @@
 """Redo log: a circular write-ahead log on a disk. A transaction has committed when its record is durable here.
 
-Transactions that commit while a flush is in progress share the next one (group commit). The last records also stay in
-memory, for members that are behind.
+Transactions that commit while a flush is in progress share the next one (group commit). Recent records also stay in
+memory, so that lagging followers can catch up.
 """
 
 from __future__ import annotations
@@ -85,7 +85,7 @@ class RedoLog:
     # Recovery
 
     def start(self, place: LogPlace, epochs: list[tuple[int, int]]) -> None:
-        """Continue the log after ``place``, discarding any records there."""
+        """Reset the log to continue from ``place``, discarding any later records."""
         self._needed, self._position, self._seal = place, place.position, place.seal
         self.last_lsn = self.durable_lsn = place.lsn
         self.epochs = epochs
@@ -96,7 +96,7 @@ class RedoLog:
         self._tail_bytes = 0
 
     def recover(self, place: LogPlace, epochs: list[tuple[int, int]]) -> Steps:
-        """Read the records after ``place`` into the tail, up to the first block that is torn or stale."""
+        """Load the records after ``place`` into memory, stopping at the first torn or stale block."""
         self.start(place, epochs)
         reader, read = BatchReader(place.position, place.seal), 0
         while not reader.is_over and read < self._blocks:
@@ -209,10 +209,10 @@ class RedoLog:
         return self._position, self._seal
 
     def has_room(self, size_bytes: int) -> bool:
-        """Whether records of this size can be appended. If not, a checkpoint must make room: :meth:`room` waits for it.
+        """Return whether the log has space for ``size_bytes``. If not, :meth:`room` waits for a checkpoint to free some.
 
         Call this before changing the pages. A checkpoint writes no page whose redo record is not durable, so it would
-        deadlock with a record that waits for room.
+        deadlock with a record that waits for space.
         """
         count = 1 + size_bytes // PAGE_BYTES
         return self._position + self._pending_blocks + count - self._needed.position <= self._blocks
@@ -235,7 +235,7 @@ class RedoLog:
             room.arrived(None)
 
     def keep_for(self, member: str, until_ns: int) -> None:
-        """Retain new records in memory until ``until_ns``, for a member that is copying pages.
+        """Retain new records in memory until ``until_ns``, for a follower that is copying pages.
 
         A repeated call extends the deadline and keeps the original starting point.
         """
@@ -243,7 +243,7 @@ class RedoLog:
         self._kept_for[member] = lsn, until_ns
 
     def forget(self, member: str) -> None:
-        """Stop retaining records for this member."""
+        """Stop retaining records in memory for this follower (see :meth:`keep_for`)."""
         self._kept_for.pop(member, None)
 
     def since(self, lsn: int) -> list[Redo] | None:

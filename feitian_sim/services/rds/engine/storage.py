@@ -1,7 +1,7 @@
-"""Storage of one member: pages, redo log and checkpoints on its disks, and recovery after a crash.
+"""Storage of one database server: pages, redo log and checkpoints on its disks, and crash recovery.
 
 A checkpoint writes all dirty pages, then records the log position at which recovery starts. Recovery reads the log from
-there and applies each record to the pages that do not have it yet. Another member's records are applied in the same way.
+there and applies each record to the pages that do not have it yet. Replicated records are applied in the same way.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ _HISTORY_ROWS = 25_000
 
 
 class Storage:
-    """Storage engine of one member: tables on ``data_disk`` and the redo log at the start of ``log_disk``.
+    """Storage engine of one database server: tables on ``data_disk``, the redo log at the start of ``log_disk``.
 
     Both may be the same disk. ``run`` starts a generator in the server's process. ``on_durable()`` is called whenever
     more records become durable.
@@ -140,7 +140,7 @@ class Storage:
             self._run(self.checkpoint())
 
     def _checkpoint_later(self) -> None:
-        """After a change: schedule a checkpoint after the interval."""
+        """Schedule a checkpoint one checkpoint interval from now, unless one is already scheduled."""
         if not self._checkpoint_is_due:
             self._checkpoint_is_due = True
             self._owner.call_later(self._config.checkpoint_every, self._checkpoint_now)

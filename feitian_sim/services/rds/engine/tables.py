@@ -29,11 +29,11 @@ class FirstRows(Protocol):
         ...
 
     def key(self, number: int) -> Key:
-        """The key of a row."""
+        """Return the key of the initial row at this zero-based position."""
         ...
 
     def row(self, key: Key) -> Row:
-        """The row of a key."""
+        """Return the initial column values of the row with this key."""
         ...
 
 
@@ -109,7 +109,7 @@ class TableLayout:
 
 
 class Layout:
-    """Initial pages of all tables. The members of a database share one layout (:func:`layout_of`)."""
+    """Initial pages of all tables, shared by all servers of a database (:func:`layout_of`)."""
 
     def __init__(self, tables: Sequence[Table]) -> None:
         # Cache of computed pages, which no member changes.
@@ -133,7 +133,7 @@ _layouts: WeakValueDictionary[tuple[Table, ...], Layout] = WeakValueDictionary()
 
 
 def layout_of(tables: Sequence[Table]) -> Layout:
-    """The layout of these tables, shared by all its concurrent users."""
+    """Return the initial page layout of these tables, cached for as long as it is in use."""
     key = tuple(tables)
     found = _layouts.get(key)
     if found is None:

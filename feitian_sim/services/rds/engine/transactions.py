@@ -192,8 +192,8 @@ class Transactions:
     def write(self, transaction: Transaction, epoch: int) -> Generator[Any, Any, int]:
         """Write the transaction to the pages and the log. Return its LSN, or 0 if it wrote nothing.
 
-        The transaction is committed once that record is durable on all required members. The caller must then call
-        :meth:`end`.
+        The transaction is committed once that record is durable on the primary and, if required, on the standby. The
+        caller must then call :meth:`end`.
         """
         if transaction.error:
             raise RdsError(transaction.error)

@@ -1,4 +1,4 @@
-"""Configuration of the loads of databases: TPC-C or another mix of transactions, and transfers of a bank."""
+"""Configuration of database loads: TPC-C or another transaction mix, and bank transfers."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ class RdsOltpLoad(PacedLoad, FileOrKeys):
 class RdsBankLoad(Load):
     """Load of transfers between bank accounts, and reads of all balances, whose sum must never change.
 
-    As in a history load, the read results are published for checkers.
+    Operations and their results are recorded for the invariant checkers.
     """
 
     kind: Literal["rds-bank"]

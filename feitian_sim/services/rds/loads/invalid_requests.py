@@ -24,7 +24,7 @@ _MAX_ROWS = 1000
 
 
 class RdsTenant(Tenant):
-    """Tenant of RDS."""
+    """Test tenant that sends invalid requests to RDS."""
 
     undecided = (*errors.RETRIABLE, errors.ACCESS_DENIED, errors.UNKNOWN_OUTCOME)
 

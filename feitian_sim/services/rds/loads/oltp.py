@@ -1,4 +1,4 @@
-"""Load of transactions on a database: TPC-C, or the mix of a configuration of BenchBase."""
+"""Transaction load on a database: TPC-C, or a mix read from a BenchBase configuration."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _RANGE = 10
 
 
 def database_named(cell: RdsCell, load: str, name: str) -> DatabaseConfig:
-    """The database that defines the named one's initial tables. Raises ScenarioError if the name is unknown."""
+    """Return the config that defines database ``name``'s initial tables. Raises ScenarioError if unknown."""
     databases = {database.name: database for database in cell.config.databases}
     if name not in databases:
         raise ScenarioError(f"load {load}: rds.databases has no {name} (databases: {', '.join(databases) or 'none'})")
@@ -118,7 +118,7 @@ class OltpClients:
         ended(is_done)
 
     def _statement(self, letter: str, draws: Stream) -> Statement:
-        """Return the statement that ``letter`` stands for, on a random record (:data:`~.rds_mixes.SHAPES`)."""
+        """Build a statement on a random record; ``letter`` gives its type (:data:`~.mixes.SHAPES`)."""
         assert isinstance(self._dataset, RecordsDataset), "these statements are for records"
         number = 1 + draws.integer(self._dataset.count)
         match letter:

@@ -1,7 +1,7 @@
 """Transactions of TPC-C on the tables of :mod:`feitian_sim.services.rds.tpcc_tables`.
 
-Source: TPC Benchmark C, revision 5.11, clause 2. Customers are chosen by their number and never by their name. A terminal
-keys in for a fixed time before a transaction and thinks afterwards (clause 5.2.5.4 and 5.2.5.7).
+Source: TPC Benchmark C, revision 5.11, clause 2. Customers are chosen by number, never by name. A terminal waits a fixed
+keying time before each transaction, and a think time after it (clause 5.2.5.4 and 5.2.5.7).
 """
 
 from __future__ import annotations
