@@ -343,7 +343,11 @@ DurationDistribution = Annotated[
 
 
 def _advances_time(interval: Distribution) -> Distribution:
-    if interval.quantile(_NEARLY_ALL) < 1:
+    try:
+        longest_ns = interval.quantile(_NEARLY_ALL)
+    except OverflowError:
+        raise ValueError("the interval is too long to be represented: write a shorter time") from None
+    if longest_ns < 1:
         raise ValueError("an interval of 0s makes simulated time stand still: write a time above 0s, for example 10s")
     return interval
 

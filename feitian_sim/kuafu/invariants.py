@@ -313,7 +313,7 @@ class OneOutcome(Invariant):
         self._is_faulty = False
         self._last = 0
 
-    @on("hardware.machine_crashed", "faults.started")
+    @on("hardware.machine_crashed", "hardware.machine_switched_off", "faults.started")
     def _on_injected(self, now_ns: int, fact: Fact) -> None:
         self._is_faulty = True
 

@@ -14,7 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 from feitian_sim.hardware import DataCenter, Disk, Machine
-from feitian_sim.kernel import Owner, Simulation, Timer, noop
+from feitian_sim.kernel import Owner, ScenarioError, Simulation, Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.nuwa.commands import Command, EndSession, OpenSession
 from feitian_sim.nuwa.config import NuwaConfig
@@ -145,6 +145,8 @@ class NuwaServer:
     @property
     def disk(self) -> Disk:
         """The disk that holds its log."""
+        if not self.machine.disks:
+            raise ScenarioError(f"cluster.machine.disks: Nuwa needs a disk for its log, and {self.machine.name} has none")
         return self.machine.disks[-1]
 
     @property

@@ -14,7 +14,8 @@ class FailureDetector:
     """Tracks each server's last heartbeat, and finds the servers that have timed out."""
 
     def __init__(self, count: int, timeout_ns: int, scan_ns: int, now_ns: int) -> None:
-        self._timeout_ns = timeout_ns
+        # A timeout of centuries means "never", and must fit into the arrays of 64-bit times.
+        self._timeout_ns = min(timeout_ns, 1 << 62)
         self._scan_ns = scan_ns
         # A new leader gives every server the full timeout for its first heartbeat.
         self._last_seen_ns: npt.NDArray[np.int64] = np.full(count, now_ns, dtype=np.int64)

@@ -33,6 +33,8 @@ class _Generator(GenerateJsonSchema):
         # A field with a before-validator has a short form in text (64MiB for a distribution, one name for a list of
         # names); the models' own checks are not shorthand.
         inner = super().function_before_schema(schema)
+        if schema["schema"]["type"] == "model-fields":
+            return inner
         if schema["schema"]["type"] in {"model", "definitions"} and "oneOf" not in inner:
             return inner if inner.get("type") == "string" else {"anyOf": [inner, {"type": "string"}]}
         return inner if inner.get("type") == "string" else {"anyOf": [inner, {"type": ["string", "number"]}]}

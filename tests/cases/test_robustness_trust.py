@@ -185,7 +185,11 @@ def test_reading_results_executes_nothing(name: str, arguments: str, hostile: di
 
 @pytest.mark.slow
 def test_code_on_an_axis_of_the_manifest_is_listed(hostile: dict[str, Path], capsys: pytest.CaptureFixture[str]):
-    edit_json(hostile["compare"] / "manifest.json", axes={"pangu.placement": ["mine.py:Mine", "/else/where.py:Other"]})
+    edit_json(
+        hostile["compare"] / "manifest.json",
+        axes={"pangu.placement": ["mine.py:Mine", "/else/where.py:Other"]},
+        resolved_overrides=[],
+    )
     assert call("verify", "{compare}", hostile) == ExitCode.REJECTED
     assert capsys.readouterr().err.count("is Python code") == 2
     assert not hostile["marker"].exists()

@@ -58,7 +58,7 @@ def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pyte
         assert first["operations"] <= 10
         for _ in range(2):
             assert invoke(["run", first["scenario"], "-o", str(tmp_path / "run")]) == ExitCode.FAILED
-            assert f"{first['invariant']} at" in capsys.readouterr().err
+            assert f"{first['invariant']} (" in capsys.readouterr().err
     assert ran.hits
     # Without the bug the same scenario holds.
     assert invoke(["run", first["scenario"], "-o", str(tmp_path / "run"), "-q"]) == ExitCode.DONE

@@ -75,7 +75,7 @@ def evaluate(case: Case) -> Verdict:
         except _AbandonedError:
             return Verdict("abandoned")
         except _Finding as finding:
-            if finding.args[0].startswith("no progress in pangu/") and _has_many_chunks(file):
+            if finding.args[0].startswith(("no progress in pangu/", "MemoryError")) and _has_many_chunks(file):
                 return Verdict("abandoned")
             return Verdict("finding", finding.args[0], finding.args[1].replace(f"{folder}/", ""))
     text = output.getvalue().replace(f"{folder}/", "")

@@ -26,7 +26,7 @@ from tests.mutants.mutant import Mutant, generator_of, planted
 
 #: Other processes' hash seeds.
 _HASH_SEEDS = ("1", "2")
-_NAMED = re.compile(r"was violated: (\w+) at ")
+_NAMED = re.compile(r"was violated: (\w+) \([\w.-]+\) at ")
 
 
 @dataclass(frozen=True, slots=True)

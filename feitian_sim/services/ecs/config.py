@@ -104,7 +104,7 @@ class HostsConfig(StrictModel):
         kinds = [kind.machine for kind in cluster.kinds]
         cores = max(1, int(_SHARE * min([kind.cores for kind in kinds])))
         memory_bytes = int(_SHARE * min([kind.memory for kind in kinds]))
-        return ResourceConfig(cpu=cores, memory=written(format_size(memory_bytes)))
+        return ResourceConfig(cpu=cores, memory=written(format_size(max(1, memory_bytes))))
 
     @model_validator(mode="after")
     def _stops_before_it_is_dead(self) -> HostsConfig:

@@ -78,7 +78,7 @@ def test_the_slider_moves_racks_plots_and_list(page: Any, day: Results):
     assert "rack-power-loss r7" in page.inner_text("#present")
     slide(page, 100)
     short = day.table("pangu.redundancy").query("time_s == 100 and missing == 1").chunks.item()
-    assert page.locator(".plot", has_text="Chunks that lack replicas").locator("b").first.inner_text() == str(short)
+    assert page.locator(".plot", has_text="Chunks with missing replicas").locator("b").first.inner_text() == str(short)
     assert page.inner_text(".row.last .time") <= "1:40.000" <= page.locator(".row.later .time").first.inner_text()
     lefts = page.locator(".cursor").evaluate_all("(all) => all.map((one) => one.offsetLeft / one.parentNode.offsetWidth)")
     assert lefts == pytest.approx([100 / 240] * page.locator(".plot").count(), abs=0.01)
