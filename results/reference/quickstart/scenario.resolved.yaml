@@ -36,8 +36,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -56,15 +56,15 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -101,7 +101,7 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
   coding:
     delay: 5m
@@ -130,7 +130,6 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
     bandwidth: 800Mbit/s
@@ -155,7 +154,7 @@ pangu:
     data_deadline: 1m
     operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
+    location_cache_ttl: 1m
     backoff: 100ms
     backoff_max: 10s
   snapshot_bytes_per_chunk: 64B
@@ -195,15 +194,16 @@ faults:
     rack: r3
   duration: 20m
   by: rack
-  not_returning: 0.0
+  machine_loss_probability: 0.0
   replace_after: 7d
 operations: []
 expect:
+- pangu.time_at_risk_s < 20m
 - pangu.chunks_lost == 0
 - pangu.wrong_bytes_count == 0
-- pangu.restored_s < 20m
+show: []
 expected_failures: []
 expected_warnings: []
 sweep: {}
-twin: false
+baseline: false
 calibrated: []
