@@ -39,8 +39,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -61,15 +61,15 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -82,6 +82,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -105,8 +106,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -130,7 +135,6 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
     bandwidth: 800Mbit/s
@@ -155,7 +159,7 @@ pangu:
     data_deadline: 1m
     operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
+    location_cache_ttl: 1m
     backoff: 100ms
     backoff_max: 10s
   snapshot_bytes_per_chunk: 64B
@@ -166,12 +170,13 @@ fuxi:
   decision: 880us
   offer: 880us
   message: 20us
-  decisions_at_once: 4
+  concurrent_decisions: 4
   grace: 15s
   call: 5s
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 7600MB
@@ -190,11 +195,11 @@ fuxi:
   spread:
     peers: true
     piece: 16MiB
-    at_once: 8
+    parallel_downloads: 8
     downloads: 2
     uploads: 2
     seeds: 3
-    forget: 10m
+    tracker_ttl: 10m
   unpack:
     ratio: 3.15
     rate: 1600Mbit/s
@@ -204,7 +209,7 @@ fuxi:
     kill: 100ms
     watch_every: 3s
     memory_slack: 1.0
-    patience: 30s
+    allocation_timeout: 30s
     launch_timeout: 10s
   schedule:
     groups: []
@@ -224,8 +229,8 @@ fuxi:
     batch: 30s
     worker_idle: 0s
     stream_after: 0.05
-    stream_patience: 30s
-    adopt_within: 10s
+    stream_timeout: 30s
+    adopt_timeout: 10s
     backup:
       enabled: true
       finished: 0.9
@@ -234,7 +239,7 @@ fuxi:
     blacklist:
       task_after: 3
       job_after: 1
-      most: 0.1
+      max_share: 0.1
       enabled: true
     shuffle:
       fetches: 5
@@ -248,10 +253,10 @@ fuxi:
     drift: 0.01
     margin: 100ms
     session: 6s
-    gather: 10s
-    adopt_within: 10s
+    startup_timeout: 10s
+    adopt_timeout: 10s
     attempts: 4
-    look_every: 5s
+    check_every: 5s
     settle: 15s
     client:
       call: 2s
@@ -263,11 +268,11 @@ fuxi:
     scan: 1s
     elide: true
   disable:
-    marks: 3
+    blacklist_votes: 3
     window: 30m
     health: 40
     share: 0.1
-    back_after: 1h
+    reenable_after: 1h
 load:
 - name: count
   start: 20s
@@ -336,6 +341,9 @@ expect:
 - fuxi.jobs_unaccounted_count == 0
 - fuxi.machine_local_ratio > 0.8
 - fuxi.job_completion_s.max < 2m
+show: []
+expected_failures: []
+expected_warnings: []
 sweep: {}
-twin: false
+baseline: false
 calibrated: []

@@ -1,5 +1,5 @@
 name: rack-loss-end-to-end
-question: A rack loses power. What happens in each layer, one because of the other, until a user of a web page
+question: A rack loses power. How does the failure propagate through the layers until a user of a web page 
   notices?
 description: 'A shop runs in virtual machines; its pages read rows, get pictures and write orders into a database.
   Queries run beside it. After three minutes one rack of six is without power for four minutes. The figure `layers`
@@ -41,8 +41,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -63,15 +63,15 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -84,6 +84,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -107,8 +108,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -132,7 +137,6 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
     bandwidth: 800Mbit/s
@@ -157,7 +161,7 @@ pangu:
     data_deadline: 1m
     operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
+    location_cache_ttl: 1m
     backoff: 100ms
     backoff_max: 10s
   snapshot_bytes_per_chunk: 64B
@@ -168,7 +172,7 @@ fuxi:
   decision: 880us
   offer: 880us
   message: 20us
-  decisions_at_once: 4
+  concurrent_decisions: 4
   grace: 15s
   call: 5s
   retry: 1s
@@ -190,11 +194,11 @@ fuxi:
   spread:
     peers: true
     piece: 16MiB
-    at_once: 8
+    parallel_downloads: 8
     downloads: 2
     uploads: 2
     seeds: 3
-    forget: 10m
+    tracker_ttl: 10m
   unpack:
     ratio: 3.15
     rate: 1600Mbit/s
@@ -204,7 +208,7 @@ fuxi:
     kill: 100ms
     watch_every: 3s
     memory_slack: 1.0
-    patience: 30s
+    allocation_timeout: 30s
     launch_timeout: 10s
   schedule:
     groups: []
@@ -224,8 +228,8 @@ fuxi:
     batch: 30s
     worker_idle: 0s
     stream_after: 0.05
-    stream_patience: 30s
-    adopt_within: 10s
+    stream_timeout: 30s
+    adopt_timeout: 10s
     backup:
       enabled: true
       finished: 0.9
@@ -234,7 +238,7 @@ fuxi:
     blacklist:
       task_after: 3
       job_after: 1
-      most: 0.1
+      max_share: 0.1
       enabled: true
     shuffle:
       fetches: 5
@@ -248,10 +252,10 @@ fuxi:
     drift: 0.01
     margin: 100ms
     session: 6s
-    gather: 10s
-    adopt_within: 10s
+    startup_timeout: 10s
+    adopt_timeout: 10s
     attempts: 4
-    look_every: 5s
+    check_every: 5s
     settle: 15s
     client:
       call: 2s
@@ -263,11 +267,11 @@ fuxi:
     scan: 1s
     elide: true
   disable:
-    marks: 3
+    blacklist_votes: 3
     window: 30m
     health: 40
     share: 0.1
-    back_after: 1h
+    reenable_after: 1h
 ots:
   instance: ots
   workers: 6
@@ -292,7 +296,7 @@ ots:
     fields: 2
     field_size: 100B
     partitions: 6
-  most: 1000
+  max_partitions: 1000
   split_bytes: 10GiB
   hot:
     kind: split-or-move
@@ -310,7 +314,7 @@ ots:
     merge_rate: 1600Mbit/s
     stall_files: 20
     stall_memtables: 2
-    remember: 2m
+    dedup_window: 2m
   cost:
     read: 185us
     write: 226us
@@ -325,12 +329,12 @@ oss:
   small: 1MiB
   shared_file: 256MiB
   block: 1MiB
-  smallest_part: 100KiB
+  min_part_size: 100KiB
   request_cpu: 200us
   digest_rate: 4800Mbit/s
-  remember_buckets: 2s
+  bucket_cache_ttl: 2s
   space:
-    living_below: 0.5
+    rewrite_threshold: 0.5
     count_every: 10s
     collect_every: 1m
     collect_after: 15m
@@ -380,13 +384,13 @@ ecs:
     heartbeat: 3s
     timeout: 18s
     lease: 12s
-    vacate_within: 10m
-  placement: best-fit
+    evacuation_timeout: 10m
+  placement: first-fit
   system_disk: 20GiB
   migration:
     downtime: 300ms
     rounds: 29
-    most_sent: 3.0
+    max_transfer_ratio: 3.0
   quota:
     instances: 100000
     cores: 1000000
@@ -397,11 +401,10 @@ rds:
   - name: orders
     cores: 2
     memory: 4GiB
-    disk: 20GiB
     log_disk: false
     standby: true
     replicas: 0
-    when_standby_silent: go-on-alone
+    on_standby_timeout: async
     allow_data_loss: false
     tables: []
     dataset:
@@ -421,7 +424,7 @@ rds:
       commit_cpu: 50us
     replication:
       acknowledge: flushed
-      silent_after: 10s
+      standby_timeout: 10s
       heartbeat: 1s
       session: 10s
       retry: 500ms
@@ -457,7 +460,7 @@ odps:
     lifecycle: 0
   split: 8kB
   exchange_split: 60B
-  most_instances: 1111
+  max_instances: 1111
   worker:
     cpu: 1.0
     memory: 2GiB
@@ -486,7 +489,7 @@ ace:
         - kind: compute
           time: 20ms
         size: 30kB
-        sends: false
+        side_effects: false
       product:
         steps:
         - kind: read-row
@@ -500,7 +503,7 @@ ace:
         - kind: compute
           time: 20ms
         size: 30kB
-        sends: false
+        side_effects: false
       buy:
         steps:
         - kind: write-row
@@ -515,7 +518,7 @@ ace:
         - kind: compute
           time: 30ms
         size: 30kB
-        sends: false
+        side_effects: false
     flavour: c-large
     threads: 32
     instances: 6
@@ -524,7 +527,7 @@ ace:
       start: 5s
       healthy: true
       errors: 0.0
-      slower: 1.0
+      slowdown: 1.0
       pages: {}
     releases: []
     rollout:
@@ -547,7 +550,7 @@ ace:
         timeout: 2s
         rise: 2
         fall: 3
-        refusals: true
+        mark_down_on_error: true
 shennong:
   servers: 3
   session: 6s
@@ -555,22 +558,22 @@ shennong:
   period: 15s
   batched: true
   read_cpu: 2us
-  judge_cpu: 100ns
+  evaluate_cpu: 100ns
   rules:
   - name: machine-silent
-    figure: machine.cpu_busy_ratio
+    metric: machine.cpu_busy_ratio
     above: 30s
-    held: 0s
-    forget: 5m
+    for: 0s
+    stale_after: 5m
     where: '*'
     aggregate: mean
     share: 0.5
-    silences: []
-    means:
+    inhibits: []
+    detects:
     - rack-power-loss
     kind: absence
   analysis:
-    figures:
+    metrics:
     - machine.cpu_busy_ratio
     - machine.memory_used_ratio
     - machine.sent_bytes_per_s
@@ -601,7 +604,7 @@ load:
   popularity:
     kind: zipf
     exponent: 0.99
-  patience: 30s
+  timeout: 30s
   processes: 4
   max_in_flight: 10000
 - name: analysts
@@ -616,21 +619,29 @@ load:
     regions: SELECT c.region, count(*) AS sales, sum(s.amount) AS amount FROM sales s JOIN shops c ON s.shop =
       c.shop GROUP BY c.region ORDER BY c.region
   only: []
-  order: in-turn
+  order: round-robin
   keep: 1000
 faults:
 - at: 3m
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   kind: rack-power-loss
   target:
     rack: r0
   duration: 4m
+  by: rack
+  machine_loss_probability: 0.0
+  replace_after: 7d
 operations: []
 expect:
 - pangu.chunks_lost == 0
 - rds.lost_transactions_count == 0
-- odps.failed_statements == 0
+- odps.statements_failed_count == 0
+show: []
+expected_failures: []
+expected_warnings: []
 sweep: {}
-twin: false
+baseline: false
 calibrated: []
