@@ -7,7 +7,8 @@ from typing import Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Size, written
-from feitian_sim.workloads.paced_config import Load, LoadScope
+from feitian_sim.workloads.lint import LoadScope
+from feitian_sim.workloads.paced_config import Load
 
 
 class BlockHistoryLoad(Load):
