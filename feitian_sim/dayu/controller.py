@@ -81,7 +81,7 @@ class Controller:
         self._config = config
         self._is_over = False
         # Machines that are being reconciled.
-        self._reported: dict[str, None] = {}
+        self._reconciling: dict[str, None] = {}
         # Joining machines, each with the callback for when it is up to date.
         self._joining: dict[str, Callable[[], object]] = {}
         self._operators = operators
@@ -95,7 +95,7 @@ class Controller:
     def start(self) -> None:
         """Resume the work of the previous controller."""
         for machine in self._database.waiting:
-            self._emit(machine)
+            self._reconcile(machine)
         self.check()
 
     def end(self) -> None:
@@ -147,15 +147,17 @@ class Controller:
             return
         role = self._database.role(batch.role)
 
-        def record_contact(states: dict[str, ProcessState]) -> None:
+        def on_state(states: dict[str, ProcessState]) -> None:
             if self._is_at(rollout, place):
                 old = [server for server in batch.machines if self._database.wanted(server, role.name) != batch.version]
+                # A drain may have moved the role away from a machine since the plan was made.
+                old = [server for server in old if server in states]
                 old.sort(key=lambda machine: (states[machine].serves, states[machine].leads))
                 if rollout.verified_role != role.name and not rollout.rollback_reason:
                     old.sort(key=lambda machine: states[machine] is _SILENT or not database.is_in_service(machine))
                 self._order(rollout, tuple(old[: batch.count]))
 
-        self._query_all(role, record_contact)
+        self._query_all(role, on_state)
 
     def _canary_replaced(self, rejection: str) -> None:
         if not rejection:
@@ -166,16 +168,16 @@ class Controller:
         """Query all machines of a role for their process state. No reply counts as not serving."""
         states: dict[str, ProcessState] = {}
 
-        def record_contact(machine: str, state: ProcessState) -> None:
+        def on_state(machine: str, state: ProcessState) -> None:
             states[machine] = state
             if len(states) == len(role.machines):
                 then(states)
 
         def silent(machine: str, _: CallError) -> None:
-            record_contact(machine, _SILENT)
+            on_state(machine, _SILENT)
 
         for machine in role.machines:
-            self._query_one(machine, role.name, partial(record_contact, machine), partial(silent, machine))
+            self._query_one(machine, role.name, partial(on_state, machine), partial(silent, machine))
 
     def _query_one(
         self, machine: str, role: str, then: Callable[[ProcessState], object], failed: Callable[[CallError], object]
@@ -191,7 +193,7 @@ class Controller:
         def ordered(rejection: str) -> None:
             if not rejection:
                 for machine in machines:
-                    self._emit(machine)
+                    self._reconcile(machine)
                 self.check()
 
         self._log.propose(OrderBatch(rollout.number, rollout.place, machines), ordered)
@@ -201,16 +203,16 @@ class Controller:
     def _provision(self, machine: str, done: Callable[[], object]) -> None:
         """Provision a joining machine with the software of the cluster."""
         self._joining[machine] = done
-        self._emit(machine)
+        self._reconcile(machine)
 
     def _remove(self, machine: str, role: str, done: Callable[[], object]) -> None:
         """Remove a role's process from a machine that no longer has that role."""
         call = partial(self._process.endpoint.call, node_at(machine), Install(self._log.epoch, role, ""), _REQUEST_NS)
         send_until_answered(self._process.owner, call, self._config.retry, lambda _: done())
 
-    def _emit(self, machine: str) -> None:
-        if machine not in self._reported:
-            self._reported[machine] = None
+    def _reconcile(self, machine: str) -> None:
+        if machine not in self._reconciling:
+            self._reconciling[machine] = None
             self._install_next(machine, self._sim.now)
 
     def _install_next(self, machine: str, since_ns: int) -> None:
@@ -222,12 +224,12 @@ class Controller:
             return
         if self._database.is_off(machine) and machine not in self._joining:
             # It is reconciled when it joins. A batch may have been waiting only for it.
-            del self._reported[machine]
+            del self._reconciling[machine]
             self.check()
             return
         missing = self._database.missing(machine)
         if not missing:
-            del self._reported[machine]
+            del self._reconciling[machine]
             self._note_back(machine)
             if machine in self._joining:
                 self._joining.pop(machine)()
@@ -264,7 +266,7 @@ class Controller:
             self._install(machine, name)
             return
 
-        def record_contact(states: dict[str, ProcessState]) -> None:
+        def on_state(states: dict[str, ProcessState]) -> None:
             if self._is_over:
                 return
             serving = sum(states[server].serves for server in role.machines if server != machine)
@@ -275,7 +277,7 @@ class Controller:
             self._emit_waits(name, serving, role.quorum)
             self._end_turn(machine, name, self._config.retry)
 
-        self._query_all(role, record_contact)
+        self._query_all(role, on_state)
 
     def _emit_waits(self, role: str, serving: int, majority: int) -> None:
         rollout = self._database.rollout

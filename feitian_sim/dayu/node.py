@@ -72,7 +72,7 @@ class NodeDaemon:
         self._stopped: dict[str, Release | None] = {}
         self.process.on_start.append(self._start)
         self.process.serve(Install, self._install, BE_DAYU)
-        self.process.serve(AskProcess, self._emit, BE_DAYU)
+        self.process.serve(AskProcess, self._report_process, BE_DAYU)
 
     def _start(self) -> None:
         self._works.clear()
@@ -85,7 +85,7 @@ class NodeDaemon:
     def _daemon(self, role: str) -> Daemon:
         return next(daemon for daemon in self._machine.daemons if daemon.role == role)
 
-    def _emit(self, call: IncomingCall) -> None:
+    def _report_process(self, call: IncomingCall) -> None:
         requested: AskProcess = call.message
         if not self._fence.admits(requested.epoch):
             call.fail(_OLD)

@@ -313,7 +313,7 @@ class Network:
             if 0.0 < before < capacity_factor:
                 self.messenger.speed_up(link, before / capacity_factor)
             self.sim.starts(f"{self.links.names[link]} is cut")
-        self._emit()
+        self._notify()
 
     def set_switch(self, name: str, up: bool) -> None:
         """Take a switch such as ``r3/switch`` down or up, with all its links. Raises :class:`NoSuchLink`."""
@@ -328,7 +328,7 @@ class Network:
             self.links.set_powered(link, up)
             self.sim.starts(f"{self.links.names[link]} is cut")
         self.sim.emit(SwitchRestored(name) if up else SwitchLost(name))
-        self._emit()
+        self._notify()
 
     def partition(self, groups: Sequence[Sequence[Station]], *, one_way: bool = False, bystanders: bool = False) -> int:
         """Partition the network into ``groups``, and return a token for :meth:`heal`.
@@ -360,20 +360,20 @@ class Network:
         self._next_token += 1
         self._partitions[token] = cuts
         self.sim.starts(_partition_name(token))
-        self._emit()
+        self._notify()
         return token
 
     def heal(self, token: int) -> None:
         """Undo a :meth:`partition` or :meth:`limit_sight`."""
         self._partitions.pop(token, None)
-        self._emit()
+        self._notify()
 
     def set_clogged(self, name: str, clogged: bool) -> None:
         """Clog a link in both directions, holding all traffic without loss (True), or release the traffic (False)."""
         for link in self._named(self.topology.pairs, "link", name):
             self.links.set_clogged(link, clogged)
             self.sim.starts(f"{self.links.names[link]} is cut")
-        self._emit()
+        self._notify()
         if not clogged:
             self.messenger.release()
 
@@ -432,7 +432,7 @@ class Network:
     def _moves(self, station: Station, other: Station) -> bool:
         return self._both_ways(station, other) and not self.clogged(station, other)
 
-    def _emit(self) -> None:
+    def _notify(self) -> None:
         self._check()
         self._changed()
 

@@ -119,7 +119,7 @@ def _place_is_kept(patch: Patch, hit: Hit) -> None:
     def stays(self: Controller, instance: Any, _: str) -> None:
         hit()
         del self._moving[instance.id]
-        self._emit(instance.id)
+        self._notify_watchers(instance.id)
 
     patch.setattr(Controller, "_stays", stays)
 

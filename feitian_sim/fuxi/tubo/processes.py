@@ -124,7 +124,7 @@ class Processes:
         if process.unit.number == 0:
             self.updates.master_ended(process, "not-allowed")
         else:
-            self._emit(process, "not-allowed")
+            self._report(process, "not-allowed")
 
     def _drop(self, process: Process) -> None:
         """Remove a process that is gone, or was never started."""
@@ -147,7 +147,7 @@ class Processes:
         if unit.number == 0:
             self.updates.master_ended(process, reason)
         elif reason in _FREED:
-            self._emit(process, reason)
+            self._report(process, reason)
         self.table.forget_if_done(process.app)
         self.table.rest(process.app)
 
@@ -159,7 +159,7 @@ class Processes:
             if not unit.unused:
                 unit.unused_ns = -1
 
-    def _emit(self, process: Process, reason: str) -> None:
+    def _report(self, process: Process, reason: str) -> None:
         app = process.app
         if not app.ended:
             app.gone.append((process.unit.number, process.number, reason, 0))

@@ -102,8 +102,8 @@ class BatchedCell:
             disk.contents = ContentsOfDisk(self.table, number, destroy)
         for server in self._out:
             self._set_state(server, a.DEAD)
-        self._emit_filled()
-        self.scheduler.after_run += [self._emit_filled, self._emit_risk]
+        self._update_filled()
+        self.scheduler.after_run += [self._update_filled, self._emit_risk]
         self._sim.facts.subscribe(DiskReplaced, lambda _, reported: self._later(self._note_room, numbers[reported.disk]))
         self._datacenter.on_change(self._note_machine)
         daemons = [
@@ -124,7 +124,7 @@ class BatchedCell:
 
     # Disk usage as reported to the hardware
 
-    def _emit_filled(self) -> None:
+    def _update_filled(self) -> None:
         """Update the used space of disks that are no longer empty, so that data faults can target them."""
         copied = sum(self.scheduler.copies.lanes[:, a.PIECES].tolist())
         if copied != self._copied:

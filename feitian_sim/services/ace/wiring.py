@@ -140,14 +140,14 @@ class AceCell:
         """Mark an application as serving, because a router has found a healthy instance of it."""
         if application not in self._serving:
             self._serving[application] = None
-            self._emit_ready()
+            self._notify_ready()
 
     def content_written(self) -> None:
         """Record that the OSS objects fetched by pages are now stored."""
         self.has_content = True
-        self._emit_ready()
+        self._notify_ready()
 
-    def _emit_ready(self) -> None:
+    def _notify_ready(self) -> None:
         for application in list(self._waiting) if self.has_content else ():
             if application in self._serving:
                 for then in self._waiting.pop(application):
@@ -156,7 +156,7 @@ class AceCell:
     def when_ready(self, application: str, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as an application serves."""
         self._waiting.setdefault(application, []).append(then)
-        self._emit_ready()
+        self._notify_ready()
 
     def application(self, name: str) -> ApplicationConfig:
         """An application by its name. Raises ScenarioError if there is none."""

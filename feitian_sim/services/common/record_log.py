@@ -107,7 +107,7 @@ class RecordLog:
                 self._owner.process(self._restart())
         if then is not None:
             self._waiting.append((self._written, then))
-            self._emit()
+            self._notify_durable()
 
     def close(self) -> None:
         """Stop using the log: callbacks that wait for a write are no longer called."""
@@ -142,9 +142,9 @@ class RecordLog:
         else:
             self._durable += 1
             self._on_durable(changes)
-            self._emit()
+            self._notify_durable()
 
-    def _emit(self) -> None:
+    def _notify_durable(self) -> None:
         while self._waiting and self._waiting[0][0] <= self._durable and not self._is_lost:
             self._waiting.popleft()[1]()
 

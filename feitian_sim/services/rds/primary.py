@@ -188,9 +188,9 @@ class Primary:
 
     def send_commit_status(self, call: IncomingCall) -> None:
         """Report the commit status of a transaction. An uncommitted one is rolled back, and will never commit."""
-        self._member.start(self._emit_outcome(call))
+        self._member.start(self._reply_outcome(call))
 
-    def _emit_outcome(self, call: IncomingCall) -> Steps:
+    def _reply_outcome(self, call: IncomingCall) -> Steps:
         message: m.AskFate = call.message
         connection, number = message.connection, message.transaction
         self._denied[connection] = max(number, self._denied.get(connection, 0))

@@ -233,7 +233,7 @@ class EcsHost:
             call.fail(f"boot {there.boot} of {record.id} runs here")
             return
         elif there.is_up:
-            self._emit_up(there)
+            self._report_up(there)
         call.reply(m.Done())
 
     def _start_instance(self, record: Instance, disks: Iterable[tuple[str, Disk]]) -> None:
@@ -301,12 +301,12 @@ class EcsHost:
         guest.is_up = True
         self._sim.emit(facts.InstanceRunning(guest.id, guest.boot, self.machine.name, start_ns))
         guest.program.start(guest)
-        self._emit_up(guest)
+        self._report_up(guest)
 
     def _run(self, steps: Steps) -> object:
         return self.process.owner.process(steps)
 
-    def _emit_up(self, guest: Guest) -> None:
+    def _report_up(self, guest: Guest) -> None:
         def record_contact(reply: m.Wanted) -> None:
             if not reply.is_wanted and not guest.is_moving:
                 self._over(guest, "stopped")

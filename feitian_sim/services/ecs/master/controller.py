@@ -140,7 +140,7 @@ class Controller:
                 self._is_up(instance)
             self._reconcile(self.instances.get(name))
             # Resend the commands of the previous registration.
-            self._emit(name)
+            self._notify_watchers(name)
         for name, (boot, _) in running.items():
             now = self.instances.get(name)
             # An instance that has just migrated away is still being handed over to its new host.
@@ -188,7 +188,7 @@ class Controller:
         """Apply ``changes`` to a VM's latest record and log it; ``then`` is called once that is durable."""
         changed = replace(self.instances[instance.id], **changes)
         self.log.write((changed,), then)
-        self._emit(instance.id)
+        self._notify_watchers(instance.id)
         return changed
 
     def _reconcile(self, instance: Instance | None) -> None:
@@ -314,7 +314,7 @@ class Controller:
         for table in (self._pending, self._down_ns, self._pauses, self.booted):
             table.pop(instance.id, None)
         self._sim.emit(facts.InstanceDeleted(instance.id))
-        self._emit(instance.id)
+        self._notify_watchers(instance.id)
 
     def set_goal(self, instance: Instance, goal: Any, then: Callable[[], object]) -> None:
         """Set the desired state of an instance, and call ``then()`` when the change is durable in the log."""
@@ -363,7 +363,7 @@ class Controller:
         down_ns = self._down_ns.pop(instance.id, -1)
         if down_ns >= 0:
             self._sim.emit(facts.InstanceRecovered(instance.id, instance.boot, instance.host, down_ns))
-        self._emit(instance.id)
+        self._notify_watchers(instance.id)
 
     def ended_there(self, call: IncomingCall) -> None:
         """Handle a host's report that an instance ended unexpectedly."""
@@ -433,7 +433,7 @@ class Controller:
     def _stays(self, instance: Instance, target: str) -> None:
         del self._moving[instance.id]
         self.roster.free(instance.id, target)
-        self._emit(instance.id)
+        self._notify_watchers(instance.id)
 
     def _moved(self, instance: Instance, target: str, boot: int) -> None:
         del self._moving[instance.id]
@@ -571,7 +571,7 @@ class Controller:
         if not check():
             self._watchers.setdefault(name, []).append(check)
 
-    def _emit(self, name: str) -> None:
+    def _notify_watchers(self, name: str) -> None:
         for check in self._watchers.pop(name, ()):
             # Each may change the instance again.
             self._process.owner.call_later(0, self._watch, name, check)

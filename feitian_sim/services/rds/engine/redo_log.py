@@ -171,10 +171,10 @@ class RedoLog:
             self.flushes += 1
             self.flushed_records += len(batch)
             self.durable_lsn = batch[-1].lsn
-            self._emit_durable()
+            self._notify_durable()
         self._is_writing = False
 
-    def _emit_durable(self) -> None:
+    def _notify_durable(self) -> None:
         waiting, self._waiting = self._waiting, []
         for lsn, event in waiting:
             if lsn <= self.durable_lsn:
