@@ -136,7 +136,7 @@ class JobServer(AppMasterServer):
         if not core.is_held:
             self._act()
 
-    def _record_started(self) -> None:
+    def _emit_started(self) -> None:
         self._record.started()
 
     def _place(self, machine: str) -> int:
