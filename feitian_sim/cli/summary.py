@@ -68,7 +68,7 @@ def print_footer(done: Experiment) -> None:
     fill = f", disks {quantity(done.answer.fill_ratio, 'ratio')} full" if done.answer.fill_ratio else ""
     click.echo(
         f"Run      seed {done.summary.seed}, {runs} of {quantity(done.duration_s, 's')}{warmup}{fill}, "
-        f"took {done.wall_seconds:.1f} s, digest {done.summary.digest[:12]}"
+        f"digest {done.summary.digest[:12]}"
     )
     click.echo(f"Results  {directory}")
     if any(path.name == "report.html" for path in done.figures):
