@@ -103,7 +103,7 @@ def test_explain_tells_type_default_allowed_and_meaning() -> None:
 
 
 def test_explain_walks_kinds_lists_and_metrics() -> None:
-    assert "A disk fails for good" in str(explain("faults.disk-fail"))
+    assert "A disk fails permanently" in str(explain("faults.disk-fail"))
     assert dict(explain("faults").inside).keys() >= {"disk-fail", "rack-power-loss"}
     assert "all, fixed" in str(explain("faults[0].disk-fail.target.mode"))
     assert explain("pangu.chunk_repair_after_detection_s.p95").unit == "s"
