@@ -52,7 +52,7 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "invariants":
         from feitian_sim.scenario.invariants import known_invariants
 
-        return sorted((one.id, one.name, one.claim) for one in known_invariants())
+        return sorted((item.id, item.name, item.claim) for item in known_invariants())
     if kind == "policies":
         return _policies()
     from feitian_sim.scenario.explain import explain

@@ -25,7 +25,7 @@ class DatabaseHistory:
         self._is_paused = False
         # Machines that are away, and since when.
         self._away: dict[str, int] = {}
-        # The number of the one under way among the unfinished work of the simulation.
+        # The number of the open rollout among the unfinished work of the simulation.
         self._open: int | None = None
 
     def check(self, database: Database) -> None:

@@ -159,7 +159,7 @@ class UsageSampled(Fact):
     - ``capacity``: the total of all machines, including those that are down but not those that an operator has switched
       off (FM_total).
     - ``wanted``: the granted amount plus pending requests.
-    - ``planned``: granted by the FuxiMaster, minus the amount reported free again, even if not yet granted anew
+    - ``planned``: granted by the FuxiMaster, minus the amount reported free again, even if not yet regranted
       (FM_planned).
     - ``obtained``: the amount that applications believe they hold (AM_obtained).
     - ``used``: the amount used by the Tubos' processes (FA_planned).

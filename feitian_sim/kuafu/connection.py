@@ -6,7 +6,7 @@ Each end has one account of credits for each process that it calls, refilled by 
 answers, refilled as they arrive. So an answer never waits for a request. Messages without credit wait in a fair queue.
 
 Each process that uses a connection proves its identity once. If the connection is closed because it was idle, both
-proxies keep its session: the next connection between them has the same challenge, and nobody signs again, as with the
+proxies keep its session: the next connection between them has the same challenge, and neither re-signs, as with the
 tickets of TLS (RFC 8446, section 2.2). A session ends when either proxy dies or the connection breaks.
 
 While a fault injector acts on single messages, requests and answers keep the order of the stream: an early message

@@ -223,6 +223,7 @@ POLICIES = next(choice.table for one in SUBSYSTEMS for choice in one.choices if 
 
 def test_random_placement_does_not_promise_racks():
     """A chunk is in one rack with probability 3/11 x 2/10 = 5.5 %, so 1.7 of the 32 chunks are."""
+    # A violated invariant raises.
     build(load(PG4)).run()
 
 

@@ -88,7 +88,7 @@ def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tu
     if pilot.is_whole:
         return spent_s, sum(burst.replicas for burst in repairs)
     duration_s = scenario.duration / SECOND
-    # Repairs that go on for the whole run are part of the rate. A burst is not: the rate is measured before it.
+    # Repairs that last the whole run are part of the rate. A burst is not: the rate is measured before it.
     bursts = [burst for burst in repairs if burst.start_s > 0 or burst.end_s < duration_s]
     covered = sum(burst.until(reached_s) if burst in bursts else burst.replicas for burst in repairs)
     until_s = min((burst.start_s for burst in bursts), default=reached_s)
