@@ -66,8 +66,3 @@ class CallTracingEndpoint(Endpoint):
     @property
     def _process(self) -> str:
         return (self.owner.whole or self.owner).name
-
-
-def call_tracing(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """Return a subclass of ``endpoint_class`` that also traces its calls."""
-    return type(f"CallTracing{endpoint_class.__name__}", (CallTracingEndpoint, endpoint_class), {"__slots__": ()})

@@ -132,10 +132,5 @@ def blame_way(kuafu: Kuafu, here: Machine, there: Machine) -> bool:
     return bool(obstacle) and kuafu.sim.blame(obstacle)
 
 
-def causal(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """Return a subclass of ``endpoint_class`` that also records causes."""
-    return type(f"Causal{endpoint_class.__name__}", (CausalEndpoint, endpoint_class), {"__slots__": ()})
-
-
 def _no_answer(pending: PendingCall) -> tuple[str, ...]:
     return (NO_ANSWER, pending.method.name, pending.caller.address, pending.address)

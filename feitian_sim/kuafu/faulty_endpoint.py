@@ -69,8 +69,3 @@ class FaultyEndpoint(Endpoint):
 
     def _draw(self, what: str, request: Request) -> float:
         return self.sim.stream(f"release.{what}", self.address, type(request.message).__name__).uniform()
-
-
-def faulty(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """Return a subclass of ``endpoint_class`` that behaves like :class:`FaultyEndpoint`."""
-    return type(f"Faulty{endpoint_class.__name__}", (FaultyEndpoint, endpoint_class), {"__slots__": ()})

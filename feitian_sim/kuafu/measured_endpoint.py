@@ -13,7 +13,6 @@ from feitian_sim.kuafu.call import CallError, Once, Request
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.guard import Credential
 from feitian_sim.kuafu.messages import wire_bytes
-from feitian_sim.kuafu.trace import TracedEndpoint
 
 if TYPE_CHECKING:
     from feitian_sim.kuafu.proxy import Proxy
@@ -68,9 +67,3 @@ class MeasuredEndpoint(Endpoint):
                 account.answer_ns += self.now_ns - request.arrived_ns
                 account.failed_answers += error is not None
         super()._respond(request, message, error)
-
-
-class MeasuredTracedEndpoint(MeasuredEndpoint, TracedEndpoint):
-    """An endpoint that is both measured and traced."""
-
-    __slots__ = ()

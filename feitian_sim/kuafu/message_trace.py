@@ -33,8 +33,3 @@ class MessageTracingEndpoint(Endpoint):
         if number in self.calls and self.owner.deferred is None:
             self.sim.emit(ResultCame(message, "" if error is None else error.kind))
         super().returned(number, message, error)
-
-
-def message_tracing(endpoint_class: type[Endpoint]) -> type[Endpoint]:
-    """Return a subclass of ``endpoint_class`` that also traces its messages."""
-    return type(f"MessageTracing{endpoint_class.__name__}", (MessageTracingEndpoint, endpoint_class), {"__slots__": ()})

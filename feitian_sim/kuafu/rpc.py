@@ -12,8 +12,8 @@ from feitian_sim.kernel import Owner, SimulatedError, Simulation, Unfinished, no
 from feitian_sim.kernel.causes import CausalSimulation
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.kuafu.call import CallError, Envelope, ErrorKind, PendingCall, Request, Response
-from feitian_sim.kuafu.call_trace import call_tracing
-from feitian_sim.kuafu.causes import CausalConnectionEnd, CausalEndpoint, causal
+from feitian_sim.kuafu.call_trace import CallTracingEndpoint
+from feitian_sim.kuafu.causes import CausalConnectionEnd, CausalEndpoint
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 from feitian_sim.kuafu.endpoint import Endpoint
@@ -28,11 +28,11 @@ from feitian_sim.kuafu.facts import (
     ReleaseTotals,
     RequestAdmitted,
 )
-from feitian_sim.kuafu.faulty_endpoint import ReleaseErrors, faulty
+from feitian_sim.kuafu.faulty_endpoint import FaultyEndpoint, ReleaseErrors
 from feitian_sim.kuafu.guard import Credential, Guard, Need
 from feitian_sim.kuafu.keepalive import Keepalive
-from feitian_sim.kuafu.measured_endpoint import MeasuredEndpoint, MeasuredTracedEndpoint
-from feitian_sim.kuafu.message_trace import message_tracing
+from feitian_sim.kuafu.measured_endpoint import MeasuredEndpoint
+from feitian_sim.kuafu.message_trace import MessageTracingEndpoint
 from feitian_sim.kuafu.messages import RESET_BYTES
 from feitian_sim.kuafu.method_stats import Method, method_name
 from feitian_sim.kuafu.open_connections import OpenConnections
@@ -44,6 +44,13 @@ PROXY_ROLE = "kuafu.proxy"
 
 class AddressInUse(SimulatedError):
     """A live process already listens at the port."""
+
+
+def _with_mixin(mixin: type[Endpoint], base: type[Endpoint]) -> type[Endpoint]:
+    """Return an endpoint class that adds the behaviour of ``mixin`` to ``base``."""
+    if base is Endpoint:
+        return mixin
+    return type(mixin.__name__.removesuffix("Endpoint") + base.__name__, (mixin, base), {"__slots__": ()})
 
 
 class Kuafu:
@@ -65,17 +72,16 @@ class Kuafu:
         #: Classes of endpoints and connection ends: traced ones only if their facts have a subscriber.
         self._endpoint_class: type[Endpoint] = TracedEndpoint if sim.facts.wants(RequestAdmitted) else Endpoint
         if datacenter.measured:
-            is_traced = self._endpoint_class is TracedEndpoint
-            self._endpoint_class = MeasuredTracedEndpoint if is_traced else MeasuredEndpoint
+            self._endpoint_class = _with_mixin(MeasuredEndpoint, self._endpoint_class)
         self.end_class: type[ConnectionEnd] = TracedConnectionEnd if sim.facts.wants(EnvelopeLeft) else ConnectionEnd
         if isinstance(sim, CausalSimulation):
-            self._endpoint_class, self.end_class = causal(self._endpoint_class), CausalConnectionEnd
+            self._endpoint_class, self.end_class = _with_mixin(CausalEndpoint, self._endpoint_class), CausalConnectionEnd
             sim.final_probes.append(self._explain_open_calls)
         if sim.facts.wants(CallMade):
-            self._endpoint_class = call_tracing(self._endpoint_class)
+            self._endpoint_class = _with_mixin(CallTracingEndpoint, self._endpoint_class)
         if sim.facts.wants(MessageCame):
-            self._endpoint_class = message_tracing(self._endpoint_class)
-        self._faulty_class = faulty(self._endpoint_class)
+            self._endpoint_class = _with_mixin(MessageTracingEndpoint, self._endpoint_class)
+        self._faulty_class = _with_mixin(FaultyEndpoint, self._endpoint_class)
         datacenter.network.connection_owners.append(self)
         self.keepalive = Keepalive(datacenter.network, config.keepalive)
         datacenter.on_change(self._review)
