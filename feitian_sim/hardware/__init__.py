@@ -35,18 +35,16 @@ from feitian_sim.hardware.clock import TRUE_RATE_PPB, MachineClock
 from feitian_sim.hardware.config import ClientMachines, ClusterConfig, DiskConfig, MachineConfig, PowerConfig
 from feitian_sim.hardware.cpu import Cpu
 from feitian_sim.hardware.daemon import Daemon
-from feitian_sim.hardware.datacenter import CLIENT_RACK, DataCenter, NoSuchHardware, PowerDomain, Rack
+from feitian_sim.hardware.datacenter import DataCenter, NoSuchHardware
 from feitian_sim.hardware.disk import Disk, DiskBroken, DiskFull, DiskReadOnly, DiskRejected
 from feitian_sim.hardware.disk_models import DISKS
 from feitian_sim.hardware.journal import Journal
-from feitian_sim.hardware.machine import NO_POWER_DOMAIN, Machine
+from feitian_sim.hardware.machine import Machine
 from feitian_sim.hardware.network import Flow, Network
-from feitian_sim.hardware.sharing import SharingConfig, TrafficClass
+from feitian_sim.hardware.sharing import TrafficClass
 
 __all__ = [
-    "CLIENT_RACK",
     "DISKS",
-    "NO_POWER_DOMAIN",
     "TRUE_RATE_PPB",
     "ClientMachines",
     "ClusterConfig",
@@ -67,8 +65,5 @@ __all__ = [
     "Network",
     "NoSuchHardware",
     "PowerConfig",
-    "PowerDomain",
-    "Rack",
-    "SharingConfig",
     "TrafficClass",
 ]

@@ -100,11 +100,6 @@ class MachineClock:
         """The time of day, in nanoseconds since the start of the simulation, by this clock."""
         return self._sim.now if self.wall_is_true else self._wall.at(self._sim.now)
 
-    @property
-    def rates_ppb(self) -> tuple[int, int]:
-        """Rates of the monotonic and the wall reading, in parts per billion."""
-        return self._monotonic.rate_ppb, self._wall.rate_ppb
-
     def until(self, reading_ns: int) -> int | None:
         """Return the simulated time at which the monotonic clock shows ``reading_ns``; None if it never does."""
         return reading_ns if self.is_true else self._monotonic.when(reading_ns)

@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted, RolePlaced
 from feitian_sim.hardware.memory import BASE_BYTES
 from feitian_sim.hardware.release import ORIGINAL, Release
-from feitian_sim.kernel import MILLISECOND, MINUTE, YEAR, Owner, Simulation
+from feitian_sim.kernel import MILLISECOND, MINUTE, YEAR, Owner, Simulation, noop
 from feitian_sim.kernel import portable_math as steady
 
 if TYPE_CHECKING:
@@ -242,7 +242,7 @@ class Daemon:
         self._runaway = runaway = self.owner.part(f"{self.owner.name} runaway")
         # A scheduler gives each process its turn. Jobs here keep their core to the end, so one core is left to others.
         for _ in range(min(self._runaway_cores, cpu.cores - 1)):
-            cpu.submit(_ENDLESS_NS, runaway, _never)
+            cpu.submit(_ENDLESS_NS, runaway, noop)
 
     @property
     def memory_bytes(self) -> int:
@@ -281,7 +281,3 @@ def _always() -> bool:
 def _nothing_held() -> int:
     """Default memory callback: the process uses no memory beyond the fixed per-process amount."""
     return 0
-
-
-def _never() -> None:
-    """Callback of a computation that does not end."""

@@ -23,7 +23,7 @@ from feitian_sim.kernel.errors import (
 from feitian_sim.kernel.event_trace import EventRecorder
 from feitian_sim.kernel.facts import Fact, FactBus, fact
 from feitian_sim.kernel.owner import Owner
-from feitian_sim.kernel.random_streams import Stream, stream_key
+from feitian_sim.kernel.random_streams import Stream
 from feitian_sim.kernel.record import record
 from feitian_sim.kernel.simulation import LATE, Simulation, less_collection, no_collection
 from feitian_sim.kernel.stalled import Stalled, silent_since_s
@@ -91,6 +91,5 @@ __all__ = [
     "policy_from",
     "record",
     "silent_since_s",
-    "stream_key",
     "written",
 ]

@@ -83,7 +83,7 @@ def written(quantity: str) -> Any:
     return quantity
 
 
-def _reader(parse: Callable[[str], Any], what: str, example: str, kind: type) -> Callable[[Any], Any]:
+def _reader(parse: Callable[[str], Any], what: str, example: str) -> Callable[[Any], Any]:
     def read(value: Any) -> Any:
         if isinstance(value, str):
             return parse(value)
@@ -105,28 +105,28 @@ def _schema(what: str, examples: list[str]) -> WithJsonSchema:
 #: Nanoseconds, written ``5ms``, ``1h30m``, ``1year``.
 Duration = Annotated[
     int,
-    BeforeValidator(_reader(units.parse_duration, "time", "10s", int)),
+    BeforeValidator(_reader(units.parse_duration, "time", "10s")),
     PlainSerializer(units.format_duration, return_type=str),
     _schema("a time with a unit (ns, us, ms, s, m, h, d, week, year)", ["10s", "1h30m"]),
 ]
 #: Bytes, written ``64MiB``, ``1TB``.
 Size = Annotated[
     int,
-    BeforeValidator(_reader(units.parse_size, "size", "64MiB", int)),
+    BeforeValidator(_reader(units.parse_size, "size", "64MiB")),
     PlainSerializer(units.format_size, return_type=str),
     _schema("a size with a unit (B, kB, MB, GB, TB, PB, KiB, MiB, GiB, TiB, PiB)", ["64MiB", "1TB"]),
 ]
 #: Bits per second, written ``10Gbit/s``, ``100MB/s``.
 Bandwidth = Annotated[
     int,
-    BeforeValidator(_reader(units.parse_bandwidth, "bandwidth", "100MB/s", int)),
+    BeforeValidator(_reader(units.parse_bandwidth, "bandwidth", "100MB/s")),
     PlainSerializer(units.format_bandwidth, return_type=str),
     _schema("a bandwidth with a unit (bit/s, Mbit/s, Gbit/s, MB/s, MiB/s)", ["10Gbit/s", "100MB/s"]),
 ]
 #: Events per second, written ``2/s``, ``4%/year``.
 Frequency = Annotated[
     float,
-    BeforeValidator(_reader(units.parse_frequency, "rate", "2/s", float)),
+    BeforeValidator(_reader(units.parse_frequency, "rate", "2/s")),
     PlainSerializer(units.format_frequency, return_type=str),
     _schema("how often, per time", ["2/s", "4%/year"]),
 ]

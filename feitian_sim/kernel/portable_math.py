@@ -88,20 +88,8 @@ def powers(bases: FloatArray, exponent: float) -> FloatArray:
     return exps(exponent * logs(bases))
 
 
-def normal_quantile(probability: float) -> float:
-    """The standard normal quantile of ``probability`` in (0, 1)."""
-    centred = probability - 0.5
-    if abs(centred) <= 0.425:
-        square = 0.180625 - centred * centred
-        return centred * _rational(square, _A, _B)
-    tail = probability if centred < 0.0 else 1.0 - probability
-    radius = math.sqrt(-log(tail))
-    value = _rational(radius - 1.6, _C, _D) if radius <= 5.0 else _rational(radius - 5.0, _E, _F)
-    return -value if centred < 0.0 else value
-
-
 def normal_quantiles(probabilities: FloatArray) -> FloatArray:
-    """Apply :func:`normal_quantile` to each element, with bit-identical results."""
+    """Return the standard normal quantile of each probability in (0, 1)."""
     centred = probabilities - 0.5
     middle = centred * _rational(0.180625 - centred * centred, _A, _B)
     tail = np.where(centred < 0.0, probabilities, 1.0 - probabilities)

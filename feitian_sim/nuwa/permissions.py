@@ -47,5 +47,3 @@ SERVER_NEEDS: dict[type, Need] = {
 }
 #: Messages that clients receive: only servers may send them.
 CLIENT_NEEDS: dict[type, Need] = {Fired: _SERVERS}
-
-__all__ = ["CELL", "CLIENT_NEEDS", "SERVER_NEEDS"]

@@ -29,15 +29,14 @@ from feitian_sim.paxos.effects import (
     TakeSnapshot,
     Write,
 )
-from feitian_sim.paxos.log_entries import NO_BALLOT, NOOP, Ballot, Entry, Members, Noop, quorum_of
-from feitian_sim.paxos.messages import MESSAGES, Message, Snapshot
+from feitian_sim.paxos.log_entries import NOOP, Ballot, Members, Noop, quorum_of
+from feitian_sim.paxos.messages import MESSAGES, Snapshot
 from feitian_sim.paxos.records import Base, Record, founding_record
 from feitian_sim.paxos.replica import Replica
 
 __all__ = [
     "MESSAGES",
     "NOOP",
-    "NO_BALLOT",
     "Apply",
     "Ballot",
     "Base",
@@ -45,10 +44,8 @@ __all__ = [
     "Deposed",
     "Effect",
     "Elected",
-    "Entry",
     "Lost",
     "Members",
-    "Message",
     "Noop",
     "PaxosConfig",
     "Ready",

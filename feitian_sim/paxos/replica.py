@@ -16,7 +16,6 @@ from feitian_sim.paxos.context import ReplicaContext
 from feitian_sim.paxos.effects import Effect, Elected, Lost
 from feitian_sim.paxos.election_timer import ElectionTimer
 from feitian_sim.paxos.follower import Follower
-from feitian_sim.paxos.leadership import DEPOSED
 from feitian_sim.paxos.learner import Learner
 from feitian_sim.paxos.log_entries import Ballot
 from feitian_sim.paxos.messages import (
@@ -418,6 +417,3 @@ class Replica:
         """Update a follower as if a heartbeat from its leader had arrived at ``at_ns``."""
         assert self._role.leadership is None, "a leader receives no heartbeats"
         self._role.timer.record_contact(at_ns)
-
-
-__all__ = ["DEPOSED", "NOT_LEADING", "Replica"]

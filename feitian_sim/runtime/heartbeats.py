@@ -145,11 +145,6 @@ class Heartbeats:
             self._elided[server.name] = (server, self._sim.now)
             self._listener.elide(server.name, True)
 
-    @property
-    def elided(self) -> tuple[str, ...]:
-        """Servers whose heartbeats are elided."""
-        return tuple(self._elided)
-
     def is_elided(self, server: BeatingServer) -> bool:
         """Whether the heartbeats of this server are elided."""
         return server.name in self._elided

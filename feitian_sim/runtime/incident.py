@@ -42,9 +42,9 @@ def first_time(found: Mapping[str, Column], column: str = "time_s") -> float:
     return float(found[column].min())
 
 
-def last_time(found: Mapping[str, Column], column: str = "time_s") -> float:
-    """The latest time in a column."""
-    return float(found[column].max())
+def last_time(found: Mapping[str, Column]) -> float:
+    """The time of the latest fact."""
+    return float(found["time_s"].max())
 
 
 def overall_span(what: str, start_s: Floats, end_s: Floats, cause: str) -> Span:

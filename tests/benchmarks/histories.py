@@ -9,9 +9,10 @@ from time import process_time
 
 from feitian_sim.checking.history import History
 from feitian_sim.checking.linearizability import check, check_all
-from feitian_sim.checking.models import Deterministic, Register, TokenFile
+from feitian_sim.checking.models import Deterministic, Register
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.benchmarks.line import Line
+from tests.checking.sample_models import TokenFile
 
 OPERATIONS = 10_000
 CLIENTS = 10

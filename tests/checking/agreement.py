@@ -12,9 +12,10 @@ from collections import Counter
 
 from feitian_sim.checking.history import Operation
 from feitian_sim.checking.linearizability import Verdict, check
-from feitian_sim.checking.models import Deterministic, Register, TokenFile
+from feitian_sim.checking.models import Deterministic, Register
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.checking.brute import EFFECTS, explains, precedes, random_history
+from tests.checking.sample_models import TokenFile
 
 #: Histories that give each verdict at least 200,000 times.
 ENOUGH = 525_000

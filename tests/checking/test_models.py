@@ -8,17 +8,11 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.history import UNKNOWN, Part
-from feitian_sim.checking.models import (
-    Deterministic,
-    Directory,
-    Register,
-    Rejection,
-    Together,
-    TokenFile,
-)
+from feitian_sim.checking.models import Deterministic, Register, Rejection, Together
 from feitian_sim.nuwa.invariants.histories import TreeNode
 from feitian_sim.services.ots.invariants import RowGroup
 from tests.checking.brute import EFFECTS, OPS
+from tests.checking.sample_models import Directory, TokenFile
 
 NO_NODE, EXISTS, BAD_VERSION = Rejection.NO_NODE, Rejection.EXISTS, Rejection.BAD_VERSION
 

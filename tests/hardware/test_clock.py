@@ -103,7 +103,7 @@ def test_whoever_holds_timers_learns_of_each_change_while_it_lives() -> None:
     sim = Simulation(seed=1)
     clock, _ = clock_of(sim)
     owner, received = sim.owner("p"), []
-    clock.on_change(owner, lambda: received.append(clock.rates_ppb[0]))
+    clock.on_change(owner, lambda: received.append(clock._monotonic.rate_ppb))
     clock.set_rate(1_000_000)
     clock.set_rate(TRUE_RATE_PPB)
     owner.kill()

@@ -21,10 +21,10 @@ def test_a_change_of_one_machine_leaves_nothing_for_a_review_of_all(scenarios: P
     elided: list[int] = []
 
     def review_all(_: object) -> None:
-        before = hearts.elided, tuple(signs._elided)
+        before = tuple(hearts._elided), tuple(signs._elided)
         hearts.review()
         signs.review()
-        assert (hearts.elided, tuple(signs._elided)) == before
+        assert (tuple(hearts._elided), tuple(signs._elided)) == before
         elided.append(len(before[0]) + len(before[1]))
 
     platform.datacenter.on_change(review_all)
