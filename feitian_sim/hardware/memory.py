@@ -11,6 +11,7 @@ leak starts, and again when half of the time until then is over, since other pro
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.facts import OutOfMemory
@@ -25,15 +26,13 @@ if TYPE_CHECKING:
 BASE_BYTES = 50_000_000
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class Leak:
     """Memory that a process allocates and never frees; it restarts from zero in each incarnation."""
 
-    __slots__ = ("bytes_per_s", "daemon", "since_ns")
-
-    def __init__(self, daemon: Daemon, bytes_per_s: int, since_ns: int) -> None:
-        self.daemon = daemon
-        self.bytes_per_s = bytes_per_s
-        self.since_ns = since_ns
+    daemon: Daemon
+    bytes_per_s: int
+    since_ns: int
 
 
 class Memory:

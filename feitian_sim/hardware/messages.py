@@ -19,6 +19,7 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any
 
@@ -47,32 +48,20 @@ def _overlap_ns(size_bytes: int, out_nic_ns: int, in_nic_ns: int) -> int:
     return min(out_nic_ns, in_nic_ns) * max(0, size_bytes - _PACKET_BYTES) // max(1, size_bytes)
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class _Message:
     """Message between two machines. ``through_ns``: when the receiver has taken it in, once that is computed."""
 
-    __slots__ = ("args", "deliver", "due_ns", "nic_ns", "on_loss", "pair", "tail_ns", "take_ns", "through_ns")
-
-    def __init__(
-        self,
-        pair: _Pair,
-        nic_ns: int,
-        take_ns: int,
-        tail_ns: int,
-        due_ns: int,
-        deliver: Callable[..., object],
-        args: tuple[Any, ...],
-        on_loss: Callable[..., object] | None,
-    ) -> None:
-        self.pair = pair
-        self.nic_ns = nic_ns
-        self.take_ns = take_ns
-        self.tail_ns = tail_ns
-        # Time of delivery if no other message is before it.
-        self.due_ns = due_ns
-        self.deliver = deliver
-        self.args = args
-        self.on_loss = on_loss
-        self.through_ns = _UNSERVED
+    pair: _Pair
+    nic_ns: int
+    take_ns: int
+    tail_ns: int
+    #: Time of delivery if no other message is before it.
+    due_ns: int
+    deliver: Callable[..., object]
+    args: tuple[Any, ...]
+    on_loss: Callable[..., object] | None
+    through_ns: int = _UNSERVED
 
     def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
         """Return the target machine's name and the delivery callback with its arguments, for event traces."""
@@ -140,50 +129,27 @@ class _Inlet:
         self._free_ns, self._taken_ns = min(self._free_ns, now_ns), min(self._taken_ns, now_ns)
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class _Pair:
     """Cached path data for messages from one machine to another, valid while no link is degraded."""
 
-    __slots__ = (
-        "checked",
-        "in_bytes_per_s",
-        "in_link",
-        "inlet",
-        "is_well",
-        "jitter",
-        "out_bytes_per_s",
-        "out_link",
-        "outlet",
-        "path",
-        "source",
-        "target",
-        "way_ns",
-    )  # fmt: skip
+    source: Station
+    target: Station
+    path: tuple[int, ...]
+    way_ns: int
+    jitter: Stream
+    outlet: _Outlet
+    inlet: _Inlet
+    out_bytes_per_s: float
+    in_bytes_per_s: float
+    out_link: int = field(init=False)
+    in_link: int = field(init=False)
+    #: Whether no fault was between the two at the network change with the number ``checked``.
+    is_well: bool = False
+    checked: int = -1
 
-    def __init__(
-        self,
-        source: Station,
-        target: Station,
-        path: tuple[int, ...],
-        way_ns: int,
-        jitter: Stream,
-        outlet: _Outlet,
-        inlet: _Inlet,
-        out_bytes_per_s: float,
-        in_bytes_per_s: float,
-    ) -> None:
-        self.source = source
-        self.target = target
-        self.path = path
-        self.out_link, self.in_link = (path[0], path[-1]) if path else (-1, -1)
-        self.way_ns = way_ns
-        self.jitter = jitter
-        self.outlet = outlet
-        self.inlet = inlet
-        self.out_bytes_per_s = out_bytes_per_s
-        self.in_bytes_per_s = in_bytes_per_s
-        # Whether no fault was between the two at the network change with this number.
-        self.is_well = False
-        self.checked = -1
+    def __post_init__(self) -> None:
+        self.out_link, self.in_link = (self.path[0], self.path[-1]) if self.path else (-1, -1)
 
 
 class Messenger:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Protocol
 
@@ -18,37 +19,24 @@ from feitian_sim.kernel import Owner, Simulation
 Service = int | Callable[[], int]
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class Job:
     """Job in a queue."""
 
-    __slots__ = (
-        "account",
-        "args",
-        "at_once",
-        "callback",
-        "dropped",
-        "has_started",
-        "owner",
-        "rank",
-        "service",
-        "since_ns",
-    )
+    service: Service
+    owner: Owner
+    callback: Callable[..., object]
+    args: tuple[Any, ...]
+    has_started: bool = False
+    dropped: bool = False
+    #: Whether its end concerns the hardware only, so that it is not deferred while the process is paused.
+    at_once: bool = False
     #: The account of its process, set where accounts are kept.
-    account: Any
+    account: Any = field(init=False)
     #: When it started to wait; set only if it is queued.
-    since_ns: int
+    since_ns: int = field(init=False)
     #: Its place among waiting jobs, set by a queue that orders them.
-    rank: float
-
-    def __init__(self, service: Service, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
-        self.service = service
-        self.owner = owner
-        self.callback = callback
-        self.args = args
-        self.has_started = False
-        self.dropped = False
-        #: Whether its end concerns the hardware only, so that it is not deferred while the process is paused.
-        self.at_once = False
+    rank: float = field(init=False)
 
     def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
         """Return the owner's name and the completion callback with its arguments, for event traces."""

@@ -13,6 +13,7 @@ together (gRPC proposal A6; Brooker, "Exponential backoff and jitter", AWS 2015)
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Protocol
 
@@ -64,39 +65,24 @@ class ServiceAddresses:
             callback()
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class ServiceCall:
     """The state of one call to a service, kept across retries."""
 
-    __slots__ = (
-        "address",
-        "attempts",
-        "failed",
-        "incarnation",
-        "message",
-        "number",
-        "over",
-        "repeatable",
-        "replied",
-        "target",
-        "tried",
-        "until_ns",
-    )
-
-    def __init__(self, target: str, message: object, until_ns: int, replied: Replied, failed: Failed) -> None:
-        self.target = target
-        self.message = message
-        self.until_ns = until_ns
-        self.replied = replied
-        self.failed = failed
-        self.repeatable = False
-        self.number = 0
-        self.attempts = 0
-        self.tried: list[str] = []
-        #: The server that may have executed the call: no other server may get it.
-        self.address = ""
-        #: The server's incarnation as it was known at the first attempt.
-        self.incarnation = 0
-        self.over = False
+    target: str
+    message: object
+    until_ns: int
+    replied: Replied
+    failed: Failed
+    repeatable: bool = False
+    number: int = 0
+    attempts: int = 0
+    tried: list[str] = field(default_factory=list)
+    #: The server that may have executed the call: no other server may get it.
+    address: str = ""
+    #: The server's incarnation as it was known at the first attempt.
+    incarnation: int = 0
+    over: bool = False
 
 
 class ServiceCaller:

@@ -13,6 +13,7 @@ when it is over.
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
@@ -47,19 +48,17 @@ Notice = Callable[[Fired], object]
 _PINGS = 3
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class PendingOperation:
     """An operation that has not ended."""
 
-    __slots__ = ("done", "message", "op", "path", "since_ns", "tries")
-
-    def __init__(self, message: Write | Read, op: str, path: str, since_ns: int, done: Done) -> None:
-        self.message = message
-        self.op = op
-        self.path = path
-        self.since_ns = since_ns
-        self.done = done
-        #: Number of attempts that failed because there was no leader.
-        self.tries = 0
+    message: Write | Read
+    op: str
+    path: str
+    since_ns: int
+    done: Done
+    #: Number of attempts that failed because there was no leader.
+    tries: int = 0
 
 
 class NuwaClient:

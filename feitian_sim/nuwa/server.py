@@ -11,6 +11,7 @@ replaced sends its clients to another one.
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Any
 
 from feitian_sim.hardware import DataCenter, Disk, Machine
@@ -49,16 +50,14 @@ NUWA_PORT = 7200
 NUWA_ROLE = "nuwa.server"
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class AttachedClient:
     """A client connected to this server: its address, connection number and count of notifications sent."""
 
-    __slots__ = ("address", "attach", "events", "session")
-
-    def __init__(self, session: int, address: str, attach: int = 0) -> None:
-        self.session = session
-        self.address = address
-        self.attach = attach
-        self.events = 0
+    session: int
+    address: str
+    attach: int = 0
+    events: int = 0
 
 
 class NuwaServer:
