@@ -55,20 +55,30 @@ class Recoverable(KnowsMembers):
         return True
 
 
-class AnsweredAgain(Invariant):
-    """Base class that checks that a service's operations succeed again after the faults are healed."""
+class BoundedLiveness(Invariant):
+    """Base class of invariants that demand progress within a time bound after the core was healed."""
 
     when: ClassVar[When] = "liveness"
-    #: The service whose histories it checks.
-    service: ClassVar[str]
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__()
         assert config.liveness is not None
         self._recoverable = recoverable
+        self._core = dict.fromkeys(config.liveness.core)
         self._healed_ns = config.liveness.after
-        self._from_ns = config.liveness.after + config.converge
         self._bound_ns = config.converge
+        #: When the bound has passed.
+        self._from_ns = self._healed_ns + self._bound_ns
+
+
+class AnsweredAgain(BoundedLiveness):
+    """Base class that checks that a service's operations succeed again after the faults are healed."""
+
+    #: The service whose histories it checks.
+    service: ClassVar[str]
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__(config, recoverable)
         self._open: dict[tuple[str, int], tuple[int, protocols.Invoked]] = {}
         self._is_served = False
 
@@ -102,7 +112,7 @@ class AnsweredAgain(Invariant):
     def at_end(self, now_ns: int) -> None:
         """Report operations that have been pending for longer than the time bound."""
         for (client, _), (started_ns, requested) in self._open.items():
-            since_ns = max(started_ns, self._from_ns - self._bound_ns)
+            since_ns = max(started_ns, self._healed_ns)
             if now_ns - since_ns < self._bound_ns:
                 continue
             self.evaluated += 1

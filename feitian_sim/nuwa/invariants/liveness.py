@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
+from feitian_sim.checking.invariant import on
+from feitian_sim.checking.liveness import AnsweredAgain, BoundedLiveness, Recoverable
 from feitian_sim.kernel import Fact
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 
@@ -30,23 +30,19 @@ class NodesAreServedAgain(AnsweredAgain):
     service = "nuwa"
 
 
-class OneLeaderStays(Invariant):
+class OneLeaderStays(BoundedLiveness):
     """NW15a: leaders are stable; a member that can send but not receive must not keep deposing them."""
 
     id = "NW15a"
     name = "replog.stable-leader"
     needs = ("nuwa",)
     claim = "in a core that has been healthy for the bound, leaders are not elected again and again"
-    when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
-        super().__init__()
-        self._recoverable = recoverable
-        assert config.liveness is not None
-        self._from_ns = config.liveness.after + config.converge
+        super().__init__(config, recoverable)
         self._quiet_ns = config.end_early.quiet if config.end_early is not None else config.converge
         #: The last election, or when the core was healed.
-        self._last_ns = config.liveness.after
+        self._last_ns = self._healed_ns
         self._elections: dict[str, int] = {}
 
     @on("history.invoked")
@@ -79,7 +75,7 @@ class OneLeaderStays(Invariant):
             self.violate(now_ns, f"member {fact.member} of {fact.group} was elected {late_s:.2f} s after the bound")
 
 
-class SilentSessionsEnd(Invariant):
+class SilentSessionsEnd(BoundedLiveness):
     """NW9, liveness: abandoned sessions expire."""
 
     id = "NW9L"
@@ -87,15 +83,10 @@ class SilentSessionsEnd(Invariant):
     needs = ("nuwa",)
     claim = "with a healthy core, the session of a dead client ends, and its ephemeral files are deleted"
     remedy = "a client must lose its session: add a load of kind lock with a session shorter than the faults"
-    when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, tree: TreeIsAsCommanded, recoverable: Recoverable) -> None:
-        super().__init__()
-        assert config.liveness is not None
+        super().__init__(config, recoverable)
         self._tree = tree
-        self._recoverable = recoverable
-        self._healed_ns = config.liveness.after
-        self._bound_ns = config.converge
         self._timeouts: dict[int, int] = {}
         self._lost: dict[int, int] = {}
 
@@ -130,7 +121,7 @@ class SilentSessionsEnd(Invariant):
                 )
 
 
-class NoticesArrive(Invariant):
+class NoticesArrive(BoundedLiveness):
     """NW10, liveness: watches fire."""
 
     id = "NW10L"
@@ -138,16 +129,10 @@ class NoticesArrive(Invariant):
     needs = ("nuwa-history",)
     claim = "with a healthy core, a watch fires when its file has changed"
     remedy = "give the nuwa-history load more operations on fewer files, so that a watched file changes"
-    when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, tree: TreeIsAsCommanded, recoverable: Recoverable) -> None:
-        super().__init__()
-        assert config.liveness is not None
+        super().__init__(config, recoverable)
         self._tree = tree
-        self._recoverable = recoverable
-        self._healed_ns = config.liveness.after
-        self._bound_ns = config.converge
-        self._core = config.liveness.core
         self._waiting: dict[tuple[str, int], facts.WatchSet] = {}
         # By watch: the slot shown by the read that set it. By client: watches whose read has no answer yet, by path and
         # time of the read, since the later of two reads may be answered first.

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.checking.invariant import on
+from feitian_sim.checking.liveness import BoundedLiveness, Recoverable
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
     from feitian_sim.nuwa import facts
 
 
-class ChangesOfMembersEnd(Invariant):
+class ChangesOfMembersEnd(BoundedLiveness):
     """NW14L: a membership change finishes, unless the new server's machine stays faulty or lost its disk."""
 
     id = "NW14L"
@@ -21,15 +21,10 @@ class ChangesOfMembersEnd(Invariant):
     needs = ("members",)
     claim = "with a healthy core, every change of members comes to its end"
     remedy = "add nuwa.commands, or let disks be lost (check.budget.disk_loss_probability)"
-    when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
-        super().__init__()
-        assert config.liveness is not None
-        self._recoverable = recoverable
-        self._healed_ns = config.liveness.after
-        self._bound_ns = config.converge
-        self._able = {"", *config.liveness.core}
+        super().__init__(config, recoverable)
+        self._able = {"", *self._core}
         self._open: tuple[int, Any] | None = None
 
     @on("hardware.disk_failed")

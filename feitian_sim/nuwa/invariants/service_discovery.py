@@ -7,12 +7,12 @@ list that its resolver last read.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, ClassVar, Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.checking.invariant import on
+from feitian_sim.checking.liveness import BoundedLiveness, Recoverable
 
 if TYPE_CHECKING:
     from feitian_sim.nuwa import facts
@@ -54,19 +54,13 @@ class Server:
     over_ns: int = -1
 
 
-class _Names(Invariant):
+class _Names(BoundedLiveness):
     """Base class of both discovery invariants: tracks the servers and the addresses each machine resolved."""
 
-    when: ClassVar[When] = "liveness"
     needs = ("rpc",)
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
-        super().__init__()
-        assert config.liveness is not None
-        self._recoverable = recoverable
-        self._core = dict.fromkeys(config.liveness.core)
-        self._healed_ns = config.liveness.after
-        self._bound_ns = config.converge
+        super().__init__(config, recoverable)
         # By service and address.
         self._servers: dict[tuple[str, str], Server] = {}
         # By machine and service: the addresses that it read last.
