@@ -56,56 +56,31 @@ class CallFailed(SimulatedError):
 _UNCOUNTED = Method("")
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class PendingCall:
     """Caller-side state of a call in progress.
 
     Exactly one of its callbacks is called, once, unless the call is cancelled.
     """
 
-    __slots__ = (
-        "address",
-        "broken",
-        "caller",
-        "method",
-        "number",
-        "on_error",
-        "on_reply",
-        "peer",
-        "proxy",
-        "since_ns",
-        "stream",
-        "suspicion",
-        "until_ns",
-        "within_ns",
-    )
-
-    def __init__(
-        self,
-        caller: Endpoint,
-        number: int,
-        address: str,
-        proxy: Proxy,
-        on_reply: Callable[[Any], object],
-        on_error: Callable[[CallError], object],
-    ) -> None:
-        self.caller = caller
-        self.number = number
-        self.address = address
-        #: The server's proxy and machine.
-        self.proxy = proxy
-        self.peer: Machine = proxy.machine
-        self.on_reply = on_reply
-        self.on_error = on_error
-        self.since_ns = 0
-        self.method: Method = _UNCOUNTED
-        #: The timeout, its deadline, and the flow that carries the reply's data, if there is one.
-        self.within_ns = 0
-        self.until_ns = 0
-        self.stream: Flow | None = None
-        # Set by the keepalive: the timer that runs while the peer is unreachable, and whether the peer's machine has gone
-        # down since the call started.
-        self.suspicion: Timer | None = None
-        self.broken = False
+    caller: Endpoint
+    number: int
+    address: str
+    #: The server's proxy and machine.
+    proxy: Proxy
+    peer: Machine
+    on_reply: Callable[[Any], object]
+    on_error: Callable[[CallError], object]
+    since_ns: int = 0
+    method: Method = _UNCOUNTED
+    #: The timeout, its deadline, and the flow that carries the reply's data, if there is one.
+    within_ns: int = 0
+    until_ns: int = 0
+    stream: Flow | None = None
+    #: Set by the keepalive: the timer that runs while the peer is unreachable, and whether the peer's machine has gone
+    #: down since the call started.
+    suspicion: Timer | None = None
+    broken: bool = False
 
     @property
     def moves(self) -> bool:

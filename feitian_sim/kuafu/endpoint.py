@@ -159,7 +159,7 @@ class Endpoint:
         kuafu = self._kuafu
         target = kuafu.proxies_by_address.get(address) or kuafu.proxy_at(address)
         kuafu.last_number = number = kuafu.last_number + 1
-        pending = PendingCall(self, number, address, target, on_reply, on_error)
+        pending = PendingCall(self, number, address, target, target.machine, on_reply, on_error)
         owner = self.owner
         if not owner.alive:
             return pending
@@ -187,7 +187,7 @@ class Endpoint:
             target = kuafu.proxies_by_address.get(address) or kuafu.proxy_at(address)
             size_bytes = wire_bytes(message)
             method = kuafu.method_of(type(message))
-            method.told += 1
+            method.notes += 1
             method.sent_bytes += size_bytes
             self._send(target, address, 0, message, size_bytes, kuafu.sim.now, 0)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 #: Name of the project's top-level package.
 _PROJECT = __name__.partition(".")[0]
 
@@ -16,19 +18,18 @@ def method_name(message_class: type) -> str:
     return f"{part}.{message_class.__name__}"
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class Method:
     """Counters of one message class."""
 
-    __slots__ = ("answered", "calls", "expired", "failed", "latency_ns", "name", "sent_bytes", "told")
-
-    def __init__(self, name: str) -> None:
-        self.name = name
-        self.calls = 0
-        self.told = 0
-        self.answered = 0
-        self.failed = 0
-        #: Requests that arrived after their deadline.
-        self.expired = 0
-        self.sent_bytes = 0
-        #: Sum over the answered calls.
-        self.latency_ns = 0
+    name: str
+    calls: int = 0
+    #: One-way messages sent.
+    notes: int = 0
+    answered: int = 0
+    failed: int = 0
+    #: Requests that arrived after their deadline.
+    expired: int = 0
+    sent_bytes: int = 0
+    #: Sum over the answered calls.
+    latency_ns: int = 0

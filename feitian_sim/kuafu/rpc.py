@@ -382,7 +382,7 @@ class Kuafu:
                 MethodTotals(
                     method.name,
                     method.calls,
-                    method.told,
+                    method.notes,
                     method.answered,
                     method.failed,
                     method.expired,

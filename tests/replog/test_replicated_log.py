@@ -102,15 +102,15 @@ def test_the_next_command_reports_what_was_chosen_and_after_the_last_a_heartbeat
     bench = Bench(config=ReplogConfig.model_validate({"announce_after": "1s"}))
     bench.run(1)
     heartbeats = bench.kuafu.method_of(Heartbeat)
-    before = heartbeats.told
+    before = heartbeats.notes
     for number in range(10):
         bench.propose(0, number)
         bench.run(0.4)
-    assert heartbeats.told == before
+    assert heartbeats.notes == before
     assert [len(bench.states[member].commands) for member in range(5)] == [10, 9, 9, 9, 9]
     bench.run(0.7)
     assert [len(state.commands) for state in bench.states.values()] == [10] * 5
-    assert heartbeats.told == before + 4
+    assert heartbeats.notes == before + 4
 
 
 @pytest.mark.slow
