@@ -16,7 +16,7 @@ from typing import Any
 
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CELL, CredentialIssuer
-from feitian_sim.authority.facts import Allowed, CapabilityLookedAt, Denied, RulesSet, Totals
+from feitian_sim.authority.facts import Allowed, CapabilityInspected, Denied, RulesSet, Totals
 from feitian_sim.authority.messages import RENEWAL
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Simulation
@@ -156,7 +156,7 @@ class Authorizer:
         """Decide whether a server on ``machine`` allows the call."""
         self.checked += 1
         if not permission:
-            return self._for_anybody(machine, subject, resource)
+            return self._check_without_capability(machine, subject, resource)
         trust = self._trusts.get(machine) or self.trust(machine)
         known = trust.known.get(capability)
         clock = trust.clock
@@ -171,7 +171,7 @@ class Authorizer:
             return self._reject(machine, subject, permission, resource, reason, self._config.check_cpu)
         return self._first_sight(trust, machine, subject, capability, permission, resource)
 
-    def _for_anybody(self, machine: str, subject: str, resource: str) -> Verdict:
+    def _check_without_capability(self, machine: str, subject: str, resource: str) -> Verdict:
         """Check a call without a capability: an authenticated process may only request its own capabilities."""
         if resource != RENEWAL:
             return self._reject(machine, subject, "", resource, Reason.NOT_PERMITTED, self._config.check_cpu)
@@ -200,10 +200,10 @@ class Authorizer:
             reason = verify(capability, self.signatures, trust.keyring, trust.revocations, CELL, now_ns, config.skew)
         if reason is Reason.KEY_UNKNOWN and machine in self.on_unknown_key:
             self.on_unknown_key[machine]()
-        if self._sim.facts.wants(CapabilityLookedAt):
+        if self._sim.facts.wants(CapabilityInspected):
             root = capability.chain[0]
             checked = (machine, capability.subject, root.serial, root.key_id, now_ns)
-            self._sim.emit(CapabilityLookedAt(*checked, reason.value if reason is not None else ""))
+            self._sim.emit(CapabilityInspected(*checked, reason.value if reason is not None else ""))
         if reason is None:
             if known is None:
                 known = Known(capability, self._from_ns(capability), self._until_ns(trust, capability))

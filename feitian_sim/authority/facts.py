@@ -57,7 +57,7 @@ class RenewalDue(Fact):
 
 
 @fact("zhongkui.news_heard")
-class NewsHeard(Fact):
+class KeyUpdatesReceived(Fact):
     """A machine received a key or revocation update."""
 
     machine: str
@@ -100,7 +100,7 @@ class KeyProposed(Fact):
 
 
 @fact("zhongkui.looked_at", canonical=False, detail=True)
-class CapabilityLookedAt(Fact):
+class CapabilityInspected(Fact):
     """A server verified a capability for the first time since its last key or revocation update.
 
     ``reason`` says why the capability is invalid, and is empty if it is valid.

@@ -9,7 +9,7 @@ from feitian_sim.zhongkui import Capability, Keyring, Revocations
 
 #: Resource for requesting one's own capabilities: it needs only an authenticated connection.
 RENEWAL = "zhongkui://cell/renewal"
-NEWS = "zhongkui://cell/news"
+KEY_UPDATES = "zhongkui://cell/news"
 KEYS = "zhongkui://cell/keys"
 _CAPABILITY_BYTES = 400
 _ENTRY_BYTES = 64
@@ -79,7 +79,7 @@ class News:
 NEEDS: dict[type, Need] = {
     Renew: Need("", RENEWAL),
     AskNews: Need("", RENEWAL),
-    News: Need("write", NEWS),
+    News: Need("write", KEY_UPDATES),
     Rotate: Need("admin", KEYS),
     Revoke: Need("admin", KEYS),
 }

@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 
 from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.credentials import CredentialIssuer
-from feitian_sim.authority.facts import NewsHeard
+from feitian_sim.authority.facts import KeyUpdatesReceived
 from feitian_sim.authority.messages import NEEDS, AskNews, Done, News
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Simulation
@@ -86,4 +86,4 @@ class KeyUpdateAgent:
         if updates.version > self._known:
             self._known = updates.version
             self._authorizer.learn(self._machine.name, updates.keyring, updates.revocations)
-            self._sim.emit(NewsHeard(self._machine.name, updates.version))
+            self._sim.emit(KeyUpdatesReceived(self._machine.name, updates.version))

@@ -20,7 +20,7 @@ class AuthorityCell:
     def __init__(self, context: CellContext, config: ZhongkuiConfig) -> None:
         sim, kuafu, datacenter = context.sim, context.kuafu, context.datacenter
         assert isinstance(context.identities, CredentialIssuer), "the authority issues the credentials of all processes"
-        assert isinstance(kuafu.guard, Authorizer), "the authority tells machines by which keys to judge calls"
+        assert isinstance(kuafu.guard, Authorizer), "the authority distributes the keys that verify calls"
         self.issuer, self.authorizer = issuer, authorizer = context.identities, kuafu.guard
         self._nuwa = context.cell(NuwaCell)
         election = context.election(SERVICE, ELECTION, config.session)

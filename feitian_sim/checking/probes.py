@@ -94,7 +94,7 @@ class _Changes:
         self._watches[fact.owner, fact.number] = self._elections
         return False
 
-    def told(self, fact: Any) -> bool:
+    def watch_fired(self, fact: Any) -> bool:
         """Whether the watch was set under an earlier leader."""
         return self._watches.pop((fact.owner, fact.number), self._elections) < self._elections
 
@@ -237,7 +237,7 @@ def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
         ("a call was denied", "zhongkui.denied", _always),
         ("", "replog.leader_elected", changes.elected),
         ("", "nuwa.watch_set", changes.set_watch),
-        ("a watch fired that was set under another leader", "nuwa.notice", changes.told),
+        ("a watch fired that was set under another leader", "nuwa.notice", changes.watch_fired),
         ("", "history.invoked", changes.invoked),
         ("a fresh read was called under another leader", "history.returned", changes.returned),
         ("a snapshot was installed while clients wrote", "replog.snapshot_saved", changes.installed),

@@ -47,7 +47,7 @@ class TimeAdvances(Invariant):
         self.evaluated += 1
 
 
-class DeadIsDead(Invariant):
+class NoEffectsAfterCrash(Invariant):
     """G4: a process that has died sends, applies and writes nothing."""
 
     id = "G4"
@@ -65,7 +65,7 @@ class DeadIsDead(Invariant):
     def _started(self, now_ns: int, fact: protocols.ProcessStarted) -> None:
         self.evaluated += 1
         if fact.machine in self._down:
-            self.violate(now_ns, f"{fact.role} began on {fact.machine}, which is down")
+            self.violate(now_ns, f"{fact.role} started on {fact.machine}, which is down")
         self._dead.pop((fact.machine, fact.role), None)
 
     @on("hardware.process_ended")
@@ -81,10 +81,10 @@ class DeadIsDead(Invariant):
         self._down.pop(fact.machine, None)
 
     @on("pangu.master_ready")
-    def _spoke(self, now_ns: int, fact: protocols.MasterReady) -> None:
+    def _on_master_ready(self, now_ns: int, fact: protocols.MasterReady) -> None:
         self.evaluated += 1
         if fact.machine in self._down or (fact.machine, "pangu.master") in self._dead:
-            self.violate(now_ns, f"a dead master on {fact.machine} began to lead")
+            self.violate(now_ns, f"a dead master on {fact.machine} started to lead")
 
     @on("pangu.stored")
     def _stored(self, now_ns: int, fact: protocols.ReplicaExtended) -> None:

@@ -115,7 +115,9 @@ class NetworkPartition(Fault):
         """Partition the network, and heal it when the fault ends."""
         network = context.datacenter.network
         if self.split in ("ring", "bridge"):
-            return partial(network.heal, network.limit_sight(_sight(context, target, is_ring=self.split == "ring")))
+            return partial(
+                network.heal, network.restrict_reachability(_sight(context, target, is_ring=self.split == "ring"))
+            )
         where = context.places()
         named = _sides_of(target, where)
         if self.among is not None:

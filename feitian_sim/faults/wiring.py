@@ -42,12 +42,12 @@ def install(
     context = FaultContext(sim, datacenter, daemons, leaders or {})
     if any(fault.affects_messages for fault in faults):
         context.injector = injector = FaultyMessages(sim)
-        datacenter.network.meddle(injector, -1)
+        datacenter.network.install_injector(injector, -1)
         for from_ns, until_ns in _explicit_spans(faults, explicit_until_ns, margin_ns):
             if from_ns:
                 sim.call_at(from_ns, _end_elision, datacenter, injector, until_ns)
             else:
-                datacenter.network.meddle(injector, until_ns)
+                datacenter.network.install_injector(injector, until_ns)
     installed: list[InstalledFault] = []
     of_kind: dict[str, int] = {}
     for position, fault in enumerate(faults):
@@ -89,7 +89,7 @@ def _span(fault: Fault) -> tuple[int, float]:
 
 
 def _end_elision(datacenter: DataCenter, injector: FaultyMessages, until_ns: float) -> None:
-    datacenter.network.meddle(injector, until_ns)
+    datacenter.network.install_injector(injector, until_ns)
     datacenter.changed()
 
 

@@ -165,14 +165,14 @@ class MachineAccount:
 
     def of(self, owner: Owner) -> ProcessAccount:
         """Return the usage counters of the process to which ``owner`` belongs."""
-        return self._owners.get(owner) or self._meet(owner)
+        return self._owners.get(owner) or self._register(owner)
 
     def of_disk_user(self, owner: Owner | None) -> ProcessAccount:
         """Return the counters to charge for ``owner``'s disk transfers; the storage role's if it is remote."""
         account = self.process("") if owner is None else self.of(owner)
         return self.process(self._machine.storage_role) if account is self.processes.get("") else account
 
-    def _meet(self, owner: Owner) -> ProcessAccount:
+    def _register(self, owner: Owner) -> ProcessAccount:
         whole = owner.whole or owner
         found = self.process(
             next((daemon.role for daemon in self._machine.daemons if daemon.is_current_incarnation(whole)), "")

@@ -115,7 +115,7 @@ class MachineClock:
         return owner.timer(max(0, time_ns - self._sim.now), callback, *args)
 
     def on_change(self, owner: Owner, callback: Callable[[], object]) -> None:
-        """Call ``callback()`` after each change of the monotonic reading's rate or value, while ``owner`` lives."""
+        """Call ``callback()`` after each change of the monotonic reading's rate or value, while ``owner`` is alive."""
         if owner.alive:
             self._listeners[callback] = None
             owner.on_death(lambda: self._listeners.pop(callback, None))

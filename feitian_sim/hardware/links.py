@@ -117,7 +117,7 @@ class Links:
         """Whether the link drops messages or is clogged."""
         return link in self.loss or link in self._clogged
 
-    def all_well(self, path: tuple[int, ...]) -> bool:
+    def is_path_healthy(self, path: tuple[int, ...]) -> bool:
         """Whether none of these links is degraded."""
         return self._degraded.keys().isdisjoint(path)
 

@@ -12,17 +12,19 @@ from feitian_sim.kernel import Simulation
 if TYPE_CHECKING:
     from feitian_sim.hardware.topology import Station
 
-Told = Callable[..., object]
+Callback = Callable[..., object]
 
 
-class MessageWitness:
+class MessageTracer:
     """Traces every message: when it is sent, and whether it is delivered or lost."""
 
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim
         self._last = 0
 
-    def follow(self, source: Station, target: Station, deliver: Told, on_loss: Told | None) -> tuple[Told, Told | None]:
+    def follow(
+        self, source: Station, target: Station, deliver: Callback, on_loss: Callback | None
+    ) -> tuple[Callback, Callback | None]:
         """Wrap the callbacks so that each publishes its fact first. Copies made by faults are not traced."""
         self._last += 1
         number = self._last
@@ -30,6 +32,6 @@ class MessageWitness:
         lost = None if on_loss is None else partial(self._emit, MessageLost(number), on_loss)
         return partial(self._emit, MessageArrived(number), deliver), lost
 
-    def _emit(self, outcome: MessageArrived | MessageLost, then: Told, *args: Any) -> None:
+    def _emit(self, outcome: MessageArrived | MessageLost, then: Callback, *args: Any) -> None:
         self._sim.emit(outcome)
         then(*args)

@@ -25,7 +25,7 @@ from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware.facts import FrameDropped, MessageLeft
 from feitian_sim.hardware.message_faults import MessageFault, MessageInjector
-from feitian_sim.hardware.message_trace import MessageWitness
+from feitian_sim.hardware.message_trace import MessageTracer
 from feitian_sim.kernel import MILLISECOND, SECOND, Owner, Stream
 
 if TYPE_CHECKING:
@@ -145,7 +145,7 @@ class _Pair:
     out_link: int = field(init=False)
     in_link: int = field(init=False)
     #: Whether no fault was between the two at the network change with the number ``checked``.
-    is_well: bool = False
+    is_healthy: bool = False
     checked: int = -1
 
     def __post_init__(self) -> None:
@@ -176,7 +176,7 @@ class Messenger:
         self._slowed: deque[tuple[int, int, _Message, tuple[int, ...], int]] = deque()
         #: The fault injector for single messages, in a run whose scenario has such faults.
         self.injector: MessageInjector | None = None
-        self._witness = MessageWitness(self._sim) if self._sim.facts.wants(MessageLeft) else None
+        self._witness = MessageTracer(self._sim) if self._sim.facts.wants(MessageLeft) else None
 
     def send(
         self,
@@ -215,15 +215,15 @@ class Messenger:
             return
         if self._witness is not None:
             deliver, on_loss = self._witness.follow(source, target, deliver, on_loss)
-        pair = self._pairs[source].get(target) or self._meet(source, target)
+        pair = self._pairs[source].get(target) or self._add_pair(source, target)
         if source is target:
             message = _Message(pair, 0, take_ns, tail_ns, 0, deliver, args, on_loss)
             self._sim.call_later(lead_ns + self._latency.local + take_ns + tail_ns, self._hand_over, message)
             return
         outcome = None if self.injector is None else self.injector.outcome(source, target, self._path(pair))
-        if outcome is not None or not (pair.is_well if pair.checked == self._network.changes else self._check(pair)):
+        if outcome is not None or not (pair.is_healthy if pair.checked == self._network.changes else self._check(pair)):
             parcel = size_bytes, lead_ns, take_ns, tail_ns
-            self._carry_unsound(pair, outcome or _UNHARMED, *parcel, deliver, args, on_loss, on_copy)
+            self._carry_with_faults(pair, outcome or _UNHARMED, *parcel, deliver, args, on_loss, on_copy)
             return
         now_ns = self._sim.now
         outlet = pair.outlet
@@ -251,7 +251,7 @@ class Messenger:
         heappush(pair.inlet.coming, (there_ns, self._next_number, message))
         self._sim.call_later(due_ns - now_ns, self._enter, message)
 
-    def _carry_unsound(
+    def _carry_with_faults(
         self,
         pair: _Pair,
         outcome: MessageFault,
@@ -406,17 +406,19 @@ class Messenger:
         """Cache and return whether the path between two machines is fault-free, ignoring per-message faults."""
         network = self._network
         pair.checked = network.changes
-        pair.is_well = network.is_sound or (
-            network.has_one_way and network.links.all_well(pair.path) and network.connected(pair.source, pair.target)
+        pair.is_healthy = network.is_sound or (
+            network.has_one_way
+            and network.links.is_path_healthy(pair.path)
+            and network.connected(pair.source, pair.target)
         )
-        return pair.is_well
+        return pair.is_healthy
 
     def latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
         """Latency of a message on idle NICs, without jitter."""
         if source is target:
             return self._latency.local
-        pair = self._pairs[source].get(target) or self._meet(source, target)
-        if pair.is_well if pair.checked == self._network.changes else self._check(pair):
+        pair = self._pairs[source].get(target) or self._add_pair(source, target)
+        if pair.is_healthy if pair.checked == self._network.changes else self._check(pair):
             out_nic_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
             in_nic_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
             return pair.way_ns + out_nic_ns + in_nic_ns - _overlap_ns(size_bytes, out_nic_ns, in_nic_ns)
@@ -437,8 +439,8 @@ class Messenger:
 
     def _hand_over(self, message: _Message) -> None:
         pair = message.pair
-        is_well = pair.is_well if pair.checked == self._network.changes else self._check(pair)
-        if pair.target.up and (is_well or self._network.connected(pair.source, pair.target)):
+        is_healthy = pair.is_healthy if pair.checked == self._network.changes else self._check(pair)
+        if pair.target.up and (is_healthy or self._network.connected(pair.source, pair.target)):
             message.deliver(*message.args)
         elif message.on_loss is not None:
             message.on_loss(*message.args)
@@ -470,7 +472,7 @@ class Messenger:
             stream = self._losses[key] = self._sim.stream("network", f"{source.name}>{target.name}", "loss")
         return stream.uniform() >= survival
 
-    def _meet(self, source: Station, target: Station) -> _Pair:
+    def _add_pair(self, source: Station, target: Station) -> _Pair:
         path = self._network.topology.route(source.index, target.index)
         nominal, way_ns = self._network.links.nominal_bytes_per_s, self._network.links.way_ns(path)
         pair = self._pairs[source][target] = _Pair(

@@ -347,7 +347,7 @@ class Network:
 
         return self._cut(cuts)
 
-    def limit_sight(self, sees: Mapping[Station, Sequence[Station]]) -> int:
+    def restrict_reachability(self, sees: Mapping[Station, Sequence[Station]]) -> int:
         """Restrict which machines in ``sees`` can reach each other, and return a token for :meth:`heal`.
 
         Each key of ``sees`` can reach only those other keys that are listed for it.
@@ -364,7 +364,7 @@ class Network:
         return token
 
     def heal(self, token: int) -> None:
-        """Undo a :meth:`partition` or :meth:`limit_sight`."""
+        """Undo a :meth:`partition` or :meth:`restrict_reachability`."""
         self._partitions.pop(token, None)
         self._notify()
 
@@ -398,7 +398,7 @@ class Network:
         """Whether per-message fault injection is active, so that the simulator may not skip any message."""
         return self.messenger.injector is not None and self.sim.now <= self._explicit_until_ns
 
-    def meddle(self, injector: MessageInjector, until_ns: float = math.inf) -> None:
+    def install_injector(self, injector: MessageInjector, until_ns: float = math.inf) -> None:
         """Install the per-message fault injector; until ``until_ns``, the simulator skips no message."""
         self._explicit_until_ns = until_ns
         self.messenger.injector = injector

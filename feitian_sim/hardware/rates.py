@@ -92,7 +92,7 @@ def fast(
 @cache
 def compiled() -> Update:
     """Return the solver compiled by numba, without fast-math, so that the results stay bit-identical."""
-    _is_compiled()  # It deletes what is stale, also when :func:`compile_now` asks for the compiled form.
+    _is_compiled()  # It deletes what is stale, also when :func:`compile_now` requests the compiled form.
     from numba import njit
     from numba.extending import overload, register_jitable
 

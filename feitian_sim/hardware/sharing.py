@@ -5,9 +5,9 @@ served in pieces, which are not preempted. The rule is a deficit round robin (Sh
 which small requests go first:
 
 - A small request waits only for the piece in service, as long as small requests take no more than their share. The time
-  that they take is owed to the bulk transfers, in proportion to the weights.
-- When a whole piece is owed, it is served before the next small request. So on a contended disk, each gets its weight /
-  (sum of the weights).
+  that they take adds to the deficit of the bulk transfers, in proportion to the weights.
+- When the deficit reaches a whole piece, that piece is served before the next small request. So on a contended disk,
+  each gets its weight / (sum of the weights).
 - A small request has the weight of its class (messages and syncs: ``online``), and all bulk transfers of a class together
   have the weight of that class. So users do not wait longer because a job has more transfers in flight.
 - After small requests have interrupted the bulk transfers of a hard disk, the head must return to their data: the next
@@ -103,9 +103,29 @@ class SharedLink:
     """The link of a disk or NIC, shared by small requests and bulk transfers."""
 
     __slots__ = (
-        "_engine", "_has_classes", "_last_ns", "_left_before_ns", "_left_ns", "_link", "_online", "_only_class",
-        "_owed_ns", "_owed_ratio", "_piece_bytes", "_piece_ns", "_served_ns", "_short", "_since_ns", "_solves",
-        "_spare_ns", "_taken_ns", "_until_ns", "_use", "first_piece_ns", "flows", "resumed_ns",
+        "_deficit_ns",
+        "_deficit_ratio",
+        "_engine",
+        "_has_classes",
+        "_last_ns",
+        "_left_before_ns",
+        "_left_ns",
+        "_link",
+        "_online",
+        "_only_class",
+        "_piece_bytes",
+        "_piece_ns",
+        "_served_ns",
+        "_short",
+        "_since_ns",
+        "_solves",
+        "_spare_ns",
+        "_taken_ns",
+        "_until_ns",
+        "_use",
+        "first_piece_ns",
+        "flows",
+        "resumed_ns",
     )  # fmt: skip
 
     def __init__(self, engine: FlowEngine, link: int, piece_bytes: int, config: SharingConfig) -> None:
@@ -120,15 +140,15 @@ class SharedLink:
         self._short: dict[int, int] = {}
         # The class of all bulk transfers since the link was last idle; None if they had several.
         self._only_class: TrafficClass | None = None
-        # As of the last solve: the share of the link that bulk transfers use, the time that they are owed for each
+        # As of the last solve: the share of the link that bulk transfers use, the deficit that they gain for each
         # nanosecond of a small request, the time of a piece.
         self._solves = -1
-        self._use = self._owed_ratio = 0.0
+        self._use = self._deficit_ratio = 0.0
         self._piece_ns = 1
         # Small requests: time that they were served in all, when the last of them ends, and how long it takes.
         self._served_ns = self._until_ns = self._last_ns = 0
         # Time that small requests took from the bulk transfers, and have not given back yet.
-        self._owed_ns = 0.0
+        self._deficit_ns = 0.0
         # Time that was not yet taken from the flows, and since when it was counted.
         self._taken_ns = self._since_ns = 0
         # Free time of the link that small requests have not used.
@@ -201,18 +221,18 @@ class SharedLink:
         wait_ns = due_ns - clock_ns if due_ns > clock_ns and due_ns > left_ns + 1 else 0
         if self._has_classes:
             idle_ns = start_ns - self._until_ns if start_ns > self._until_ns else 0
-            owed_ns = self._owed_ns - idle_ns - wait_ns
-            if owed_ns < 0.0:
-                owed_ns = 0.0
-            elif owed_ns >= piece_ns:
+            deficit_ns = self._deficit_ns - idle_ns - wait_ns
+            if deficit_ns < 0.0:
+                deficit_ns = 0.0
+            elif deficit_ns >= piece_ns:
                 return_ns = max(0, left_ns - clock_ns - wait_ns)
-                if owed_ns >= return_ns + piece_ns:
-                    turn_ns = return_ns + int((owed_ns - return_ns) / piece_ns) * piece_ns
+                if deficit_ns >= return_ns + piece_ns:
+                    turn_ns = return_ns + int((deficit_ns - return_ns) / piece_ns) * piece_ns
                     wait_ns += turn_ns
-                    owed_ns -= turn_ns
-            self._owed_ns = owed_ns + service_ns * self._owed_ratio / weight
+                    deficit_ns -= turn_ns
+            self._deficit_ns = deficit_ns + service_ns * self._deficit_ratio / weight
         if start_ns + wait_ns >= end_ns:
-            self._owed_ns = 0.0
+            self._deficit_ns = 0.0
             return max(0, end_ns - start_ns)
         self._left_before_ns = left_ns
         if resume_ns and clock_ns + wait_ns > left_ns + (self.first_piece_ns - left_ns) % period_ns:
@@ -229,7 +249,7 @@ class SharedLink:
 
     def speed_up(self, now_ns: int, ratio: float) -> None:
         """Scale the pending service times on this link by ``ratio``, after the link became faster."""
-        self._owed_ns *= ratio
+        self._deficit_ns *= ratio
         self._taken_ns, self._last_ns = int(self._taken_ns * ratio), int(self._last_ns * ratio)
         self._until_ns -= int(max(0, self._until_ns - now_ns) * (1.0 - ratio))
         self._since_ns = min(self._since_ns, self._until_ns)
@@ -248,7 +268,7 @@ class SharedLink:
                 share = engine.weights[self._only_class] / self._online
             else:
                 share = plain_sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
-            self._owed_ratio = share if use >= FULL else min(share, use / (1.0 - use))
+            self._deficit_ratio = share if use >= FULL else min(share, use / (1.0 - use))
             piece_bytes: float = self._piece_bytes
             for slot, size_bytes in self._short.items():
                 piece_bytes -= (self._piece_bytes - size_bytes) * (engine.rate_of(slot) / rate)

@@ -82,7 +82,7 @@ class Topology:
 
     def graph(self) -> nx.DiGraph[str]:
         """The graph of machines, switches and links, for drawing and other algorithms; capacities in bytes per second."""
-        import networkx as nx  # A tenth of all imports, so only where a graph is asked for.
+        import networkx as nx  # A tenth of all imports, so only where a graph is requested.
 
         graph: nx.DiGraph[str] = nx.DiGraph()
         for link, (source, other, rate) in self._ends.items():

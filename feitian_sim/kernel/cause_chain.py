@@ -99,22 +99,22 @@ class CauseChains:
         if sort == NEEDS and self._is_late(step.number, span):
             return step.other
         if sort == QUEUED:
-            return self._let_go(step, step.cause, step.other, span)
+            return self._choose_cause(step, step.cause, step.other, span)
         if sort == ANSWER and (call := _find(self._by_answer, step.number)):
-            return self._let_go(step, calls.arrived[call], step.cause, span)
+            return self._choose_cause(step, calls.arrived[call], step.cause, span)
         if sort == MESSAGE and (call := _find(self._by_arrival, step.number)):
-            return self._let_go(step, calls.sent[call], step.cause, span)
+            return self._choose_cause(step, calls.sent[call], step.cause, span)
         return step.cause
 
-    def _let_go(self, step: Step, requested: int, let_go: int, span: _Span) -> int:
-        """Choose the cause of a step: the step that ``requested`` it, or the step ``let_go`` that unblocked it."""
+    def _choose_cause(self, step: Step, requested: int, unblocked: int, span: _Span) -> int:
+        """Choose the cause of a step: the step that ``requested`` it, or the step that ``unblocked`` it."""
         if not requested or step.time_ns - self._causes.times[requested] > span.long_ns:
-            return let_go
-        for earlier in self._work_before(let_go):
+            return unblocked
+        for earlier in self._work_before(unblocked):
             if earlier <= requested:
-                return let_go if earlier == requested else requested
+                return unblocked if earlier == requested else requested
             if self._causes.sort(earlier) == NEEDS and self._is_late(earlier, span):
-                return let_go
+                return unblocked
         return requested
 
     def _is_late(self, step: int, span: _Span) -> bool:

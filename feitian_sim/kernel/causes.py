@@ -92,7 +92,7 @@ class Causes:
         self._numbers: dict[Label, int] = {("start",): 0}
         self._names: list[Label] = [("start",)]
         #: For each kind of fact, the steps that emitted it, in the order of its table's rows; and its class.
-        self.told: dict[str, array[int]] = {}
+        self.fact_steps: dict[str, array[int]] = {}
         self.facts: dict[str, type[Fact]] = {}
         self.calls = Calls()
 
@@ -226,9 +226,9 @@ class CausalSimulation(Simulation):
             self.cause = self.causes.add(self.now, self.cause, (NEEDS, started[1]), started[0])
 
     def _reported(self, _: int, item: Fact) -> None:
-        steps = self.causes.told.get(item.kind)
+        steps = self.causes.fact_steps.get(item.kind)
         if steps is None:
-            steps = self.causes.told[item.kind] = array("i")
+            steps = self.causes.fact_steps[item.kind] = array("i")
             self.causes.facts[item.kind] = type(item)
         if item.is_root:
             # One event may inject faults into several targets: the following steps are due to this fault.

@@ -203,7 +203,7 @@ class Owner:
             event = next(generator)
             while True:
                 if not self.alive:
-                    self._close_gagged(generator)
+                    self._close_suppressed(generator)
                     return None
                 if _may_claim(event.__class__):
                     self._note_claims(event)
@@ -232,7 +232,7 @@ class Owner:
                 self._resumed = Event(self._sim)
             yield self._resumed
 
-    def _close_gagged(self, generator: ProcessGenerator) -> None:
+    def _close_suppressed(self, generator: ProcessGenerator) -> None:
         was_suppressed = self._sim.suppress_scheduling(True)
         try:
             _close(generator)

@@ -68,9 +68,9 @@ def _methods(built: Any) -> dict[str, Any]:
 
 def _maker(built: Any) -> Any:
     """Generate a ``__new__`` that takes the fields as parameters, like a data class's ``__init__``."""
-    twin = type(built.__name__, built.__bases__, {"__slots__": built.__slots__})
-    names: dict[str, Any] = {"_twin": twin, "_new": object.__new__}
-    parameters, body = ["_cls"], ["    _self = _new(_twin)"]
+    mutable = type(built.__name__, built.__bases__, {"__slots__": built.__slots__})
+    names: dict[str, Any] = {"_mutable": mutable, "_new": object.__new__}
+    parameters, body = ["_cls"], ["    _self = _new(_mutable)"]
     for field in fields(built):
         has_default = field.default is not MISSING
         if has_default:

@@ -106,7 +106,7 @@ class Simulation(simpy.Environment):
         self._events = TieQueue(self.stream("kernel.ties")) if drawn_ties else EventQueue()
         self._buckets = self._events.buckets
         # True while the generators of a dead owner are closed: nothing that they schedule may reach the queue.
-        self._gagged = False
+        self._is_suppressed = False
         # Whether each entry may go straight to its place in the queue.
         self._is_plain = not drawn_ties
         self._drawn_ties = drawn_ties
@@ -146,7 +146,7 @@ class Simulation(simpy.Environment):
                 events.late += 1
                 ready = events.ready
                 ready.insert(bisect_left(ready, (key,)), (key, callback, args))
-            elif not self._gagged:
+            elif not self._is_suppressed:
                 events.push((key, callback, args))
             return
         try:
@@ -175,7 +175,7 @@ class Simulation(simpy.Environment):
         if key >= events.horizon:
             if delay_ns < 0:
                 raise _negative(delay_ns)
-            if self._gagged:
+            if self._is_suppressed:
                 # A timer that will never fire must not appear active.
                 timer.cancel()
             else:
@@ -190,11 +190,11 @@ class Simulation(simpy.Environment):
     @property
     def is_suppressed(self) -> bool:
         """Whether scheduling is suppressed, because the generators of a dead owner are being closed."""
-        return self._gagged
+        return self._is_suppressed
 
     def suppress_scheduling(self, is_suppressed: bool) -> bool:
         """Suppress all scheduling from now on, or allow it again; returns the previous setting."""
-        before, self._gagged = self._gagged, is_suppressed
+        before, self._is_suppressed = self._is_suppressed, is_suppressed
         if is_suppressed != before:
             self._events.suppress_scheduling(is_suppressed)
             self._is_plain = not (is_suppressed or self._drawn_ties)
@@ -207,7 +207,7 @@ class Simulation(simpy.Environment):
         events = self._events
         key = self._base + NORMAL - priority - (delay << 3)
         if key >= events.horizon:
-            if self._gagged:
+            if self._is_suppressed:
                 return
             ready = events.ready
             # The usual case: the SimPy event is due at once and becomes the next.
@@ -236,7 +236,7 @@ class Simulation(simpy.Environment):
         events = self._events
         key = self._base - (delay << 3)
         if key >= events.horizon:
-            if not self._gagged:
+            if not self._is_suppressed:
                 events.push((key, event, None))
             return event
         try:
@@ -336,7 +336,7 @@ class Simulation(simpy.Environment):
                         _raise_unhandled(callback)
             except StopSimulation:
                 if args is None:
-                    self._leave_over(callback, callbacks, waiting)
+                    self._requeue_callbacks(callback, callbacks, waiting)
                 raise
             finally:
                 self.event_count += taken - skipped
@@ -360,7 +360,7 @@ class Simulation(simpy.Environment):
                 f"{last}. Something repeats without a delay: look for a pause, latency or cost of 0s, or a very high rate"
             )
 
-    def _leave_over(self, event: Event, callbacks: list[Any], stopper: Any) -> None:
+    def _requeue_callbacks(self, event: Event, callbacks: list[Any], stopper: Any) -> None:
         """Requeue the callbacks of ``event`` that follow ``stopper``, to run first when the simulation resumes."""
         event.callbacks = callbacks[callbacks.index(stopper) + 1 :]
         self.schedule(event, EventPriority(-1))

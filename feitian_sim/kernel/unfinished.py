@@ -64,7 +64,7 @@ class UnfinishedWork:
         finally:
             self.end(number)
 
-    def told(self) -> Iterator[Unfinished]:
+    def facts(self) -> Iterator[Unfinished]:
         """Yield an :class:`Unfinished` fact for each operation still in progress."""
         for ends_as, what, load, start_ns in self._open.values():
             yield Unfinished(ends_as, what, load, start_ns, 1)

@@ -52,8 +52,8 @@ def format_value_error(error: ErrorDetails, written: str = "") -> str:
     if kind in {"value_error", "assertion_error"}:
         return str(context.get("error", error["msg"]))
     if kind in _COMPARISONS:
-        limit, words = _COMPARISONS[kind]
-        return f"must be {words} {context[limit]}; found {found}"
+        limit, comparison = _COMPARISONS[kind]
+        return f"must be {comparison} {context[limit]}; found {found}"
     if kind == "string_pattern_mismatch":
         return f"{found} does not fit: {context['pattern']}"
     if kind == "too_short":

@@ -92,7 +92,7 @@ class CausalEndpoint(Endpoint):
     def _blame(self, pending: PendingCall) -> bool:
         """Attribute subsequent events to an active server or network fault. Return False if there is none."""
         sim, address = self.sim, pending.address
-        if blame_way(self._kuafu, self.machine, pending.peer):
+        if blame_path(self._kuafu, self.machine, pending.peer):
             return True
         server = self._kuafu.process_at(address)
         if server is None or not server.alive:
@@ -119,12 +119,12 @@ class CausalConnectionEnd(ConnectionEnd):
     def lost(self, envelope: Envelope) -> None:
         """See :class:`ConnectionEnd`."""
         before = self._sim.cause
-        blame_way(self._kuafu, self.machine, self.peer)
+        blame_path(self._kuafu, self.machine, self.peer)
         super().lost(envelope)
         self._sim.cause = before
 
 
-def blame_way(kuafu: Kuafu, here: Machine, there: Machine) -> bool:
+def blame_path(kuafu: Kuafu, here: Machine, there: Machine) -> bool:
     """Attribute subsequent events to ``there`` being down or to a network fault on the path, if any."""
     if not there.up:
         return kuafu.sim.blame(f"{there.name} is down")

@@ -247,7 +247,7 @@ class Endpoint:
         return sent
 
     def query(self, address: str, message: object, deadline_ns: int) -> CallEvent:
-        """Make a call and wait for it: ``reply = yield endpoint.ask(...)``. Raises :class:`CallFailed`."""
+        """Make a call and wait for it: ``reply = yield endpoint.query(...)``. Raises :class:`CallFailed`."""
         ended = CallEvent(self._kuafu.sim)
         self.call(address, message, deadline_ns, ended.arrived, ended.failed)
         return ended

@@ -112,7 +112,7 @@ class EnvelopeArrived(Fact):
 
 
 @fact("kuafu.account_told", canonical=False, detail=True)
-class AccountTold(Fact):
+class AccountReported(Fact):
     """The final state of a flow-control account: credits in use, and bytes that wait for credit.
 
     Emitted at the end of the run for each account of every connection that is neither broken nor half-open.
@@ -126,7 +126,7 @@ class AccountTold(Fact):
 
 
 @fact("kuafu.request_came", canonical=False, detail=True)
-class RequestCame(Fact):
+class RequestArrived(Fact):
     """A message has reached a process that has a handler for it, and is about to be authorized."""
 
     machine: str
@@ -134,7 +134,7 @@ class RequestCame(Fact):
 
 
 @fact("kuafu.request_judged", canonical=False, detail=True)
-class RequestJudged(Fact):
+class RequestChecked(Fact):
     """A message has gone through ``checks`` authorization checks, one per required permission.
 
     ``needs``: one line per permission, with its resource after a space. ``capability``: the text form of the presented
@@ -225,7 +225,7 @@ class MessageServed(Fact):
 
 
 @fact("kuafu.message_came", canonical=False, detail=True)
-class MessageCame(Fact):
+class MessageReceived(Fact):
     """A request or one-way message of ``message_class`` has arrived and passed authorization."""
 
     message_class: type
@@ -239,7 +239,7 @@ class MessageDenied(Fact):
 
 
 @fact("kuafu.result_came", canonical=False, detail=True)
-class ResultCame(Fact):
+class ResultReceived(Fact):
     """A call has ended for its caller: with an ``answer``, or with this kind of ``error``."""
 
     answer: object

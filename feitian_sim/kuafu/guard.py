@@ -59,7 +59,7 @@ class Credential(Protocol):
 
 
 class Holder(Protocol):
-    """A process that uses a credential as long as it lives."""
+    """A process that uses a credential for its whole lifetime."""
 
     @property
     def owner(self) -> Owner:

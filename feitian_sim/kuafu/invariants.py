@@ -36,7 +36,7 @@ class _RpcEnded(Protocol):
     late_ns: int
 
 
-class _RpcBegun(Protocol):
+class _RpcStarted(Protocol):
     """The fields of the fact ``kuafu.rpc_begun``."""
 
     load: str
@@ -118,7 +118,7 @@ class EndsByItsDeadline(Invariant):
         self._open: dict[tuple[str, int], int] = {}
 
     @on("kuafu.rpc_begun")
-    def _on_started(self, now_ns: int, fact: _RpcBegun) -> None:
+    def _on_started(self, now_ns: int, fact: _RpcStarted) -> None:
         self._open[fact.load, fact.number] = fact.until_ns
 
     @on("kuafu.rpc_ended")
@@ -177,14 +177,14 @@ class CreditsAreConserved(Invariant):
             book[1] -= 1
 
     @on("kuafu.account_told")
-    def _on_report(self, now_ns: int, fact: facts.AccountTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.AccountReported) -> None:
         self.evaluated += 1
         known = self._books.get(fact.account, [0])[0]
         if fact.used_bytes != known:
             self.violate(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {known}")
 
 
-class NobodyStarves(Invariant):
+class NoStarvation(Invariant):
     """KF4: senders (flows) that wait for flow-control credit are served fairly, and none starves.
 
     While a flow's first message waits, another flow may send one quantum per elapsed round-robin round, plus one message.
@@ -236,7 +236,7 @@ class NobodyStarves(Invariant):
         return False
 
     @on("kuafu.account_told")
-    def _on_report(self, now_ns: int, fact: facts.AccountTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.AccountReported) -> None:
         """Check at the end of the run that no message between healthy machines has waited too long for credit."""
         liveness = self._config.liveness
         flows = self._waiting.get(fact.account)
@@ -386,6 +386,6 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         RepliesMatch(),
         EndsByItsDeadline(),
         CreditsAreConserved(),
-        NobodyStarves(context.config),
+        NoStarvation(context.config),
         StreamsKeepTheirOrder(),
     ]

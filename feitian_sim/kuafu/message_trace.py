@@ -1,13 +1,13 @@
 """Message tracing: emits facts about the message classes that ports serve and receive.
 
-These endpoints are used only if :class:`MessageCame` has a subscriber, so other runs have no overhead.
+These endpoints are used only if :class:`MessageReceived` has a subscriber, so other runs have no overhead.
 """
 
 from __future__ import annotations
 
 from feitian_sim.kuafu.call import CallError, Request
 from feitian_sim.kuafu.endpoint import Endpoint
-from feitian_sim.kuafu.facts import MessageCame, MessageDenied, MessageServed, ResultCame
+from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ResultReceived
 from feitian_sim.kuafu.guard import Need
 
 
@@ -21,7 +21,7 @@ class MessageTracingEndpoint(Endpoint):
         super()._need(message_class, needs)
 
     def _admit(self, request: Request) -> None:
-        self.sim.emit(MessageCame(type(request.message)))
+        self.sim.emit(MessageReceived(type(request.message)))
         super()._admit(request)
 
     def _deny(self, request: Request, reason: str) -> None:
@@ -31,5 +31,5 @@ class MessageTracingEndpoint(Endpoint):
     def returned(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""
         if number in self.calls and self.owner.deferred is None:
-            self.sim.emit(ResultCame(message, "" if error is None else error.kind))
+            self.sim.emit(ResultReceived(message, "" if error is None else error.kind))
         super().returned(number, message, error)

@@ -154,7 +154,7 @@ class Proxy:
         if end.connection.broken or end.ready:
             return
         peer = end.far
-        if not peer.alive or not self._kuafu.is_way_clean(self.machine, end.peer):
+        if not peer.alive or not self._kuafu.is_path_healthy(self.machine, end.peer):
             self._send_syn(end, tries)
             return
         self._kuafu.opened(end.connection)
@@ -170,7 +170,7 @@ class Proxy:
             self._kuafu.wire.call_later(pause_ns, self._send_syn, end, tries + 1)
 
     def receive_syn(self, end: ConnectionEnd, tries: int) -> None:
-        """Handle a SYN from another proxy: acknowledge it, or refuse it if this proxy is down."""
+        """Handle a SYN from another proxy: acknowledge it, or reject it if this proxy is down."""
         kuafu = self._kuafu
         if end.connection.broken:
             return

@@ -23,7 +23,7 @@ from feitian_sim.kuafu.facts import (
     ConnectionOpened,
     Connections,
     EnvelopeLeft,
-    MessageCame,
+    MessageReceived,
     MethodTotals,
     ReleaseTotals,
     RequestAdmitted,
@@ -79,7 +79,7 @@ class Kuafu:
             sim.final_probes.append(self._explain_open_calls)
         if sim.facts.wants(CallMade):
             self._endpoint_class = _with_mixin(CallTracingEndpoint, self._endpoint_class)
-        if sim.facts.wants(MessageCame):
+        if sim.facts.wants(MessageReceived):
             self._endpoint_class = _with_mixin(MessageTracingEndpoint, self._endpoint_class)
         self._faulty_class = _with_mixin(FaultyEndpoint, self._endpoint_class)
         datacenter.network.connection_owners.append(self)
@@ -215,7 +215,7 @@ class Kuafu:
 
     def clean_way_ns(self, machine: Machine, peer: Machine) -> int:
         """Return the latency of an empty TCP segment to the peer, or 0 if the path has a fault."""
-        if not self.is_way_clean(machine, peer):
+        if not self.is_path_healthy(machine, peer):
             return 0
         return self._datacenter.network.message_latency_ns(machine, peer, RESET_BYTES)
 
@@ -223,7 +223,7 @@ class Kuafu:
         """Return the partition or link that blocks messages to the peer; empty if there is none."""
         return self._datacenter.network.obstacle(machine, peer)
 
-    def is_way_clean(self, machine: Machine, peer: Machine) -> bool:
+    def is_path_healthy(self, machine: Machine, peer: Machine) -> bool:
         """Whether the peer is up and the path to it has no fault."""
         network = self._datacenter.network
         return network.reachable(machine, peer) and not network.impaired(machine, peer)

@@ -13,13 +13,13 @@ from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 from feitian_sim.kuafu.credits import Credits
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.facts import (
-    AccountTold,
+    AccountReported,
     EnvelopeArrived,
     EnvelopeLeft,
     EnvelopeMade,
     RequestAdmitted,
-    RequestCame,
-    RequestJudged,
+    RequestArrived,
+    RequestChecked,
 )
 from feitian_sim.kuafu.guard import Need
 
@@ -83,7 +83,7 @@ class TracedConnectionEnd(ConnectionEnd):
         accounts.append((f"{self._name}/answers", self.response_credits))
         for name, account in accounts:
             waiting_bytes = account.waiting.size_bytes if account.waiting is not None else 0
-            reported = AccountTold(name, self.machine.name, self.peer.name, account.used, waiting_bytes)
+            reported = AccountReported(name, self.machine.name, self.peer.name, account.used, waiting_bytes)
             self._sim.emit(reported)
 
     def _send(self, envelope: Envelope) -> None:
@@ -154,10 +154,12 @@ class TracedEndpoint(Endpoint):
             return
         machine, subject, sim = self.machine.name, request.caller.credential.subject, self.sim
         self._rejected = ""
-        sim.emit(RequestCame(machine, subject))
+        sim.emit(RequestArrived(machine, subject))
         super().receive(request)
         needs, shown = _needs(need, request.message), str(request.capability or "")
-        sim.emit(RequestJudged(machine, subject, _checks(need), self._rejected, needs, shown, self.machine.clock.wall_ns))
+        sim.emit(
+            RequestChecked(machine, subject, _checks(need), self._rejected, needs, shown, self.machine.clock.wall_ns)
+        )
 
     def _deny(self, request: Request, reason: str) -> None:
         self._rejected = reason

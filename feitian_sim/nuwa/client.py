@@ -5,7 +5,7 @@ turns one into an event for a SimPy process.
 
 The client keeps its session alive by pings to the server to which it is connected. If that server does not answer, the
 client attaches to another one, registers its watches there, and sends its unanswered operations again with the same
-numbers, so that nothing is executed twice. The client knows until when its session certainly lives
+numbers, so that nothing is executed twice. The client knows until when its session is certainly valid
 (``lease_until_ns``). Callbacks report when the session is *suspended* (the servers have been silent for a while) and
 when it is over.
 """
@@ -26,7 +26,7 @@ from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.facts import (
     CommandSent,
     ContactMade,
-    NoticeTold,
+    NoticeDelivered,
     Operation,
     SessionLost,
     SessionOpened,
@@ -594,7 +594,7 @@ class NuwaClient:
             del self._watches[fired.number]
         elif not progress.is_new(fired.path, fired.zxid):
             return
-        self._sim.trace(NoticeTold, self.name, self.session, fired.number, fired.path, fired.kind, fired.zxid)
+        self._sim.trace(NoticeDelivered, self.name, self.session, fired.number, fired.path, fired.kind, fired.zxid)
         self._sim.trace(WatchFired, self.name, fired.path, fired.kind, fired.zxid)
         callback(fired)
 

@@ -43,7 +43,7 @@ class ServerReplaced(Fact):
 
 
 @fact("nuwa.change_begun", canonical=False, detail=True)
-class ChangeBegun(Fact):
+class MemberChangeStarted(Fact):
     """The operator has started a membership change. ``leaving`` and ``joining`` are machine names, or empty."""
 
     leaving: str
@@ -94,10 +94,10 @@ class Deposed(Fact):
 
 
 @fact("nuwa.office_vacant", canonical=False)
-class OfficeVacant(Fact):
+class ServiceLeaderless(Fact):
     """A service has a working leader again, after having none since ``start_ns``.
 
-    The gap began when the leader died, was deposed, was paused or was cut off from Nuwa. ``elected``: whether an election
+    The gap started when the leader died, was deposed, was paused or was cut off from Nuwa. ``elected``: whether an election
     ended the gap; otherwise the same leader continues.
     """
 
@@ -145,7 +145,7 @@ class CommandApplied(Fact):
 
 
 @fact("nuwa.state", canonical=False, detail=True)
-class StateTold(Fact):
+class StateReported(Fact):
     """Checksum of a server's file tree at a log slot; ``reason``: recovered, restored or end."""
 
     server: int
@@ -166,7 +166,7 @@ class WatchSet(Fact):
 
 
 @fact("nuwa.notice", canonical=False, detail=True)
-class NoticeTold(Fact):
+class NoticeDelivered(Fact):
     """A client's process was notified of a change by one of its watches."""
 
     owner: str

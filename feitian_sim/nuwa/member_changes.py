@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.hardware import Daemon, Machine
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.config import NuwaConfig
-from feitian_sim.nuwa.facts import ChangeBegun
+from feitian_sim.nuwa.facts import MemberChangeStarted
 from feitian_sim.nuwa.server import NuwaServer
 
 if TYPE_CHECKING:
@@ -64,7 +64,7 @@ class MemberChanges:
             daemon = self._cell.newcomer(self._machines[joining])
             self._installed(daemon)
             daemon.start()
-        self._endpoint.sim.trace(ChangeBegun, leaving, joining)
+        self._endpoint.sim.trace(MemberChangeStarted, leaving, joining)
         old, new = (self._server_on(name).address if name else "" for name in (leaving, joining))
         self._withdraw = self._operator.replace(old, new, self._done)
 

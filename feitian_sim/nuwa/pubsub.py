@@ -10,13 +10,13 @@ from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.messages import Fired
 from feitian_sim.nuwa.results import Answer
 
-Heard = Callable[[str, int], object]
+OnMessage = Callable[[str, int], object]
 
 
 class Subscription:
     """Calls ``received(path, zxid)`` once for each change below ``directory``, in order, on any server."""
 
-    def __init__(self, client: NuwaClient, directory: str, received: Heard) -> None:
+    def __init__(self, client: NuwaClient, directory: str, received: OnMessage) -> None:
         self._received = received
         client.read("stat", directory, noop, watch=self._fired, what="below")
 

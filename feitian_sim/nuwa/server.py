@@ -19,7 +19,7 @@ from feitian_sim.kernel import Owner, ScenarioError, Simulation, Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.nuwa.commands import Command, EndSession, OpenSession
 from feitian_sim.nuwa.config import NuwaConfig
-from feitian_sim.nuwa.facts import CommandApplied, SessionExpired, SessionFounded, StateTold
+from feitian_sim.nuwa.facts import CommandApplied, SessionExpired, SessionFounded, StateReported
 from feitian_sim.nuwa.messages import (
     Attach,
     Close,
@@ -298,7 +298,7 @@ class NuwaServer:
     def emit_state(self, reason: str) -> None:
         """Emit a checksum of the state for checkers."""
         if self._is_traced:
-            self._sim.emit(StateTold(self.number, self.state.zxid, tree_sum(self.state.tree), reason))
+            self._sim.emit(StateReported(self.number, self.state.zxid, tree_sum(self.state.tree), reason))
 
     def attach(self, session: int, address: str, watches: tuple[tuple[Watch, int], ...], number: int = 0) -> None:
         """Connect a client to this server. Watches fire immediately for changes that the client has missed."""

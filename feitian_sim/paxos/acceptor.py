@@ -131,5 +131,5 @@ class Acceptor:
             self.log.cut(snapshot.index)
             members = snapshot.members
         assert snapshot is not None or self.log.base == 0, "the log was cut at a snapshot that is not there"
-        assert snapshot is None or snapshot.index == self.log.base, "the snapshot is older than where the log begins"
+        assert snapshot is None or snapshot.index == self.log.base, "the snapshot is older than where the log starts"
         return members

@@ -22,7 +22,7 @@ class Named:
     place: KeyPath = ()
 
 
-def taken_apart(value: str | Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
+def split_reference(value: str | Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
     """Split ``file.py:Class`` or ``{kind: file.py:Class, ...}`` into the class reference and its options."""
     if isinstance(value, str):
         return value, {}

@@ -18,7 +18,7 @@ from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.discovery import Registration, Resolver, directory_of
 from feitian_sim.nuwa.election import Candidate
-from feitian_sim.nuwa.facts import OfficeVacant
+from feitian_sim.nuwa.facts import ServiceLeaderless
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.replog import Vacancy
 
@@ -131,7 +131,7 @@ class LeaderElection:
         self._latest: dict[str, Candidacy] = {}
         cell.named[service] = self
         #: The time without a leader.
-        self.vacancy = Vacancy(sim, service, OfficeVacant)
+        self.vacancy = Vacancy(sim, service, ServiceLeaderless)
         #: Address of the process that was elected before time 0; empty if there was none.
         self.first_address = ""
         above = ""

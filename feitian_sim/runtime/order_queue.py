@@ -18,21 +18,21 @@ class CommandQueue:
         self._owner = owner
         self._retry_ns = retry_ns
         # The unanswered commands; the first is in flight.
-        self._orders: deque[tuple[Callable[[OnReply, OnError], object], OnReply, OnError]] = deque()
+        self._commands: deque[tuple[Callable[[OnReply, OnError], object], OnReply, OnError]] = deque()
 
     def give(self, call: Callable[[OnReply, OnError], object], on_reply: OnReply, on_denied: OnError) -> None:
         """Queue a command; ``call`` makes one attempt, as for :func:`~feitian_sim.runtime.retry.send_until_answered`."""
-        self._orders.append((call, on_reply, on_denied))
-        if len(self._orders) == 1:
+        self._commands.append((call, on_reply, on_denied))
+        if len(self._commands) == 1:
             self._send()
 
     def _send(self) -> None:
-        call, on_reply, on_denied = self._orders[0]
+        call, on_reply, on_denied = self._commands[0]
         answered, denied = partial(self._ended, on_reply), partial(self._ended, on_denied)
         send_until_answered(self._owner, call, self._retry_ns, answered, on_denied=denied)
 
     def _ended(self, then: Callable[[Any], object], result: Any) -> None:
         then(result)
-        self._orders.popleft()
-        if self._orders:
+        self._commands.popleft()
+        if self._commands:
             self._send()

@@ -14,7 +14,7 @@ from typing import Any
 
 from feitian_sim.fuxi.job.program import key_of
 from feitian_sim.kernel.data_files import find_data_file
-from feitian_sim.runtime.custom_classes import Named, taken_apart
+from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import Position
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.custom_parts import OwnPart
@@ -57,7 +57,7 @@ class LoadCode(Mapping[str, Any]):
 
         Raises KeyError if the scenario does not name the file, and ScenarioError if the class cannot be loaded.
         """
-        reference, options = taken_apart(json.loads(key) if key.startswith("{") else key)
+        reference, options = split_reference(json.loads(key) if key.startswith("{") else key)
         name = reference.rpartition(":")[0]
         if all(part.reference.rpartition(":")[0] != name for part in self._parts.values()):
             raise KeyError(key)

@@ -12,7 +12,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.determinism_guard import DeterminismGuard
 from feitian_sim.checking.invariant import Invariant
-from feitian_sim.checking.simulation import DeadIsDead, EverythingEnds, TimeAdvances, TimeNeverGoesBack
+from feitian_sim.checking.simulation import EverythingEnds, NoEffectsAfterCrash, TimeAdvances, TimeNeverGoesBack
 from feitian_sim.hardware.invariants import invariants as hardware_invariants
 from feitian_sim.kuafu.invariants import invariants as kuafu_invariants
 from feitian_sim.operations.invariants import invariants as operation_invariants
@@ -59,7 +59,7 @@ def _all(config: CheckConfig, subsystems: Iterable[Subsystem]) -> list[Invariant
     ordered = sorted(subsystems, key=lambda system: _FIRST.index(system.name) if system.name in _FIRST else len(_FIRST))
     # Shared state subscribes before its users.
     found: list[Invariant] = [] if context.core is None else [context.recoverable, context.core]
-    found += [TimeNeverGoesBack(), TimeAdvances(), DeadIsDead(), EverythingEnds(), DeterminismGuard()]
+    found += [TimeNeverGoesBack(), TimeAdvances(), NoEffectsAfterCrash(), EverythingEnds(), DeterminismGuard()]
     for create in (
         kuafu_invariants,
         hardware_invariants,

@@ -100,4 +100,4 @@ def _value(tag: bytes, body: bytes) -> Value:
                 item, position = _decode(body, position)
                 items.append(item)
             return tuple(items)
-    raise NotCanonical(f"no value begins with {tag!r} and {len(body)} bytes")
+    raise NotCanonical(f"no value starts with {tag!r} and {len(body)} bytes")

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.authority.facts import Denied, NewsHeard
+from feitian_sim.authority.facts import Denied, KeyUpdatesReceived
 from feitian_sim.authority.messages import NEEDS, Done, Renew, Revoke, Rotate
 from feitian_sim.authority.server import AUTHORITY_ROLE
 from feitian_sim.authority.wiring import AuthorityCell
@@ -32,9 +32,9 @@ class Cell:
         self.platform: Platform = build(load_text(CELL + extra))
         self.sim = self.platform.sim
         self.denied: list[Denied] = []
-        self.received: list[NewsHeard] = []
+        self.received: list[KeyUpdatesReceived] = []
         self.sim.facts.subscribe(Denied, lambda _, item: self.denied.append(item))
-        self.sim.facts.subscribe(NewsHeard, lambda _, item: self.received.append(item))
+        self.sim.facts.subscribe(KeyUpdatesReceived, lambda _, item: self.received.append(item))
         self.operator = self.caller("r0/m0", self.platform.identities.operator(), 40_000)
         machine = self.platform.datacenter.machine("r3/m2")
         credential = self.platform.identities.module("test.echo", machine.name)

@@ -8,11 +8,11 @@ from itertools import product
 import pytest
 
 from feitian_sim.authority import CredentialIssuer, ZhongkuiConfig
-from feitian_sim.authority.facts import ChangeProposed, NewsHeard, RulesSet
+from feitian_sim.authority.facts import ChangeProposed, KeyUpdatesReceived, RulesSet
 from feitian_sim.authority.invariants.capabilities import Link, PermissionsAreJustified, RejectionsAreJustified
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.kernel import Simulation
-from feitian_sim.kuafu.facts import RequestJudged
+from feitian_sim.kuafu.facts import RequestChecked
 from feitian_sim.zhongkui import Capability, Grant, Pattern
 
 GRANT = Grant.of(("pangu://cell/home/**",), ("delegate", "read"), 1000, 2000)
@@ -36,7 +36,7 @@ class Evaluators:
         broken = []
         for rejected in ("", "expired"):
             try:
-                self.sim.emit(RequestJudged("r0/m0", "ann", 1, rejected, needs, str(shown), clock_ns))
+                self.sim.emit(RequestChecked("r0/m0", "ann", 1, rejected, needs, str(shown), clock_ns))
             except InvariantViolated as error:
                 broken.append(error.violation.invariant)
         assert broken in (["ZG6"], ["ZG7"])
@@ -66,9 +66,9 @@ def test_a_revocation_or_the_end_of_a_key_counts_where_it_was_heard(named: str) 
     evaluates = Evaluators()
     names = {"subject": "ann", "serial": evaluates.root.serial, "key": evaluates.root.key_id}
     evaluates.sim.emit(ChangeProposed(1, 0, True, **{key: name if key == named else "" for key, name in names.items()}))
-    evaluates.sim.emit(NewsHeard("r0/m1", 1))
+    evaluates.sim.emit(KeyUpdatesReceived("r0/m1", 1))
     assert evaluates.is_valid(evaluates.root)
-    evaluates.sim.emit(NewsHeard("r0/m0", 1))
+    evaluates.sim.emit(KeyUpdatesReceived("r0/m0", 1))
     assert not evaluates.is_valid(evaluates.root)
 
 

@@ -111,7 +111,7 @@ def test_the_time_until_the_first_election_is_no_vacancy() -> None:
     sim.run_until(5)
     vacancy.taken("first")
     assert not facts.columns(LeaderAbsent.kind)
-    assert not list(sim.unfinished.told())
+    assert not list(sim.unfinished.facts())
 
 
 def test_the_work_of_an_unfinished_job_is_a_lower_bound() -> None:

@@ -174,7 +174,7 @@ def test_a_failure_is_due_to_the_state_and_that_to_the_fault(story: Story) -> No
     sim.call_later(SECOND // 2, sim.call_later, 8 * SECOND, give_up)
     sim.run()
     assert story.chain("moved") == ["moved", "struck m1"]
-    reported = [story.causes[step].label[1] for step in story.causes.told["test.given_up"]]
+    reported = [story.causes[step].label[1] for step in story.causes.fact_steps["test.given_up"]]
     assert reported == ["m1 is silent"]
 
 

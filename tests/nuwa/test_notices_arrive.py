@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.checking.liveness import Recoverable
-from feitian_sim.nuwa.facts import NoticeTold, Operation, WatchSet
+from feitian_sim.nuwa.facts import NoticeDelivered, Operation, WatchSet
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 from feitian_sim.nuwa.invariants.liveness import NoticesArrive
 
@@ -38,11 +38,11 @@ class _Story:
         self.notify(time_s, Operation("c", "stat", "/f", int(started_s * _S), "", zxid))
 
     def notice(self, time_s: float, number: int) -> None:
-        self.notify(time_s, NoticeTold("c", 2, number, "/f", "deleted", 38))
+        self.notify(time_s, NoticeDelivered("c", 2, number, "/f", "deleted", 38))
 
     def owes(self) -> list[int]:
         """The watches that still wait for what has happened."""
-        return [watch.number for watch, _, _ in self._evaluate._owed()]
+        return [watch.number for watch, _, _ in self._evaluate._outstanding()]
 
     def end(self) -> None:
         self._evaluate.at_end(9 * _S)
@@ -56,7 +56,7 @@ def story() -> _Story:
 def test_a_watch_that_tells_nothing_of_a_change_after_what_was_read(story: _Story):
     story.watch(1, 3)
     story.answer(1.1, 1, 37)
-    with pytest.raises(InvariantViolated, match="watch 3 of c never told that /f changed in slot 38, after slot 37"):
+    with pytest.raises(InvariantViolated, match="watch 3 of c never reported that /f changed in slot 38, after slot 37"):
         story.end()
 
 

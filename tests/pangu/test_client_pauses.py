@@ -50,7 +50,7 @@ def outage(start: StartRequest, *, master_s: float = 0, servers_s: float = 0) ->
 
 def pauses(bench: CellBench) -> list[float]:
     """Seconds of each interruption; none is open any more."""
-    assert not list(bench.sim.unfinished.told())
+    assert not list(bench.sim.unfinished.facts())
     return [row["pause_s"] for row in bench.table("pangu.client_paused")]
 
 

@@ -76,7 +76,7 @@ def test_a_move_between_disks_that_has_not_ended_is_unfinished():
     open_at_s = []
     for time_s in range(300):
         bench.run(time_s)
-        if any(reported.ends_as == "pangu.disk_move" for reported in bench.sim.unfinished.told()):
+        if any(reported.ends_as == "pangu.disk_move" for reported in bench.sim.unfinished.facts()):
             open_at_s.append(time_s)
     moves = bench.table("pangu.disk_move")
     assert len(moves) > 2

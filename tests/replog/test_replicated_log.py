@@ -185,11 +185,11 @@ def test_the_time_without_a_leader_is_measured_while_it_lasts_too(how: str) -> N
     bench.run(1)
     (absent_s,) = tables.columns("replog.leader_absent")["time_s"] - tables.columns("replog.leader_absent")["start_s"]
     assert 0 < absent_s < 0.3
-    assert not list(bench.sim.unfinished.told())
+    assert not list(bench.sim.unfinished.facts())
     for daemon in bench.daemons[:4]:
         if daemon.alive:
             daemon.kill()
     bench.run(5)
-    (unfinished,) = bench.sim.unfinished.told()
+    (unfinished,) = bench.sim.unfinished.facts()
     assert (unfinished.ends_as, unfinished.what) == ("replog.leader_absent", "g")
     assert bench.sim.now - unfinished.start_ns == pytest.approx(5 * SECOND, abs=SECOND)

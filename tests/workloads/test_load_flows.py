@@ -88,7 +88,7 @@ def test_flows_that_had_not_ended_and_flows_that_failed_are_measured(tmp_path: P
     sim.run_until(100 * SECOND)
     for probe in sim.final_probes:
         probe()
-    for reported in sim.unfinished.told():
+    for reported in sim.unfinished.facts():
         sim.emit(reported)
     values = measure(METRICS, Tables(tables.columns, duration_s=100.0))
     assert (values["hardware.flow_s.count"], values["hardware.flow_s.open"]) == (1, 1)

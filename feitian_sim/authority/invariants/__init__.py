@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from feitian_sim.authority.invariants.authorization import (
+    AllCallersAreVerified,
     EachVerdictIsRecorded,
-    EverybodyIsVerified,
-    KeysChangeForNobody,
+    KeyRotationIsTransparent,
     NarrowedOnly,
     NothingWithoutRight,
 )
@@ -20,9 +20,9 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     return [
         NothingWithoutRight(),
         NarrowedOnly(),
-        EverybodyIsVerified(),
+        AllCallersAreVerified(),
         EachVerdictIsRecorded(),
-        KeysChangeForNobody(),
+        KeyRotationIsTransparent(),
         permissions,
         RejectionsAreJustified(permissions),
     ]

@@ -69,7 +69,7 @@ class NarrowedOnly(Invariant):
             self.violate(now_ns, f"{fact.load} was let through at {fact.target} with more than it was given")
 
 
-class EverybodyIsVerified(Invariant):
+class AllCallersAreVerified(Invariant):
     """ZG3: every message is authorized before it is handled, even if a platform module sent it."""
 
     id = "ZG3"
@@ -114,7 +114,7 @@ class EachVerdictIsRecorded(Invariant):
         self._records = 0
 
     @on("kuafu.request_came")
-    def _came(self, now_ns: int, fact: kuafu_facts.RequestCame) -> None:
+    def _came(self, now_ns: int, fact: kuafu_facts.RequestArrived) -> None:
         self._allows = self._denials = 0
 
     @on("zhongkui.allowed")
@@ -128,12 +128,12 @@ class EachVerdictIsRecorded(Invariant):
         self._records += fact.permission != "login"
 
     @on("kuafu.request_judged")
-    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
+    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         self.evaluated += 1
         # A denied message may have passed the first of two checks.
         right = self._denials == 1 if fact.rejected else (self._allows, self._denials) == (fact.checks, 0)
         if not right:
-            what = "refused" if fact.rejected else "let through"
+            what = "rejected" if fact.rejected else "admitted"
             text = (
                 f"a message of {fact.subject} was {what} at {fact.machine} after {fact.checks} checks, and recorded are"
             )
@@ -163,7 +163,7 @@ class Key:
         return self.successor is not None and self.successor[0].kept and now_ns > self.successor[1]
 
 
-class KeysChangeForNobody(Invariant):
+class KeyRotationIsTransparent(Invariant):
     """ZG4: signatures stay valid across key rotations and authority failovers.
 
     Whether a key is stored is determined from Nuwa's files.
@@ -217,11 +217,11 @@ class KeysChangeForNobody(Invariant):
             )
 
     @on("zhongkui.news_heard")
-    def _on_report(self, now_ns: int, fact: facts.NewsHeard) -> None:
+    def _on_report(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
         self._received[fact.machine] = max(self._received.get(fact.machine, 0), fact.version)
 
     @on("zhongkui.looked_at")
-    def _on_inspected(self, now_ns: int, fact: facts.CapabilityLookedAt) -> None:
+    def _on_inspected(self, now_ns: int, fact: facts.CapabilityInspected) -> None:
         key = self._keys.get(fact.key)
         # A forged capability may name any key. The keys of real ones are known, from the start and since they were
         # issued.
@@ -231,6 +231,6 @@ class KeysChangeForNobody(Invariant):
         knows = self._received.get(fact.machine, 0) >= key.version
         if fact.reason in _OF_THE_KEY and knows and fact.clock_ns <= key.good_until_ns:
             text = (
-                f"{fact.machine} refused {fact.serial} of {fact.subject} ({fact.reason}), whose key {fact.key} is valid"
+                f"{fact.machine} rejected {fact.serial} of {fact.subject} ({fact.reason}), whose key {fact.key} is valid"
             )
             self.violate(now_ns, text)

@@ -102,7 +102,7 @@ class RightsModel:
         links = self.chain(capability)[0] if capability else ()
         return any(name in self._proposed for link in links for name in (link.serial, link.subject, "*"))
 
-    def objection(self, fact: kuafu_facts.RequestJudged) -> str:
+    def objection(self, fact: kuafu_facts.RequestChecked) -> str:
         """The reason why the message of a fact ``kuafu.request_judged`` must be denied; empty if there is none."""
         if fact.needs == f" {_RENEWAL}":
             return ""
@@ -145,15 +145,15 @@ class RightsModel:
         if clock_ns > last.expires_ns + skew_ns:
             return f"{last.serial} expired at {last.expires_ns} ns, and the tolerance is {skew_ns} ns"
         if last.not_before_ns and clock_ns < last.not_before_ns - skew_ns:
-            return f"{last.serial} begins at {last.not_before_ns} ns, and the tolerance is {skew_ns} ns"
+            return f"{last.serial} starts at {last.not_before_ns} ns, and the tolerance is {skew_ns} ns"
         return ""
 
-    def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestJudged) -> str:
+    def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestChecked) -> str:
         """Return why a revocation or key expiry known to the machine voids the capability; empty if none does."""
         kept, received = self._kept, self.received.get(fact.machine, 0)
         for link in links:
             if link.serial in kept and kept[link.serial][0].version <= received:
-                return f"the machine has heard that {link.serial} is revoked"
+                return f"the machine was notified that {link.serial} is revoked"
             for subject in (link.subject, "*"):
                 if subject in kept and sum(change.version <= received for change in kept[subject]) > link.epoch:
                     return f"the machine knows that the capabilities of {subject} are revoked"
@@ -171,7 +171,7 @@ def _widened(links: list[Link]) -> str:
         if "delegate" not in above.permissions:
             return f"{above.serial} may not be passed on"
         if link.expires_ns > above.expires_ns or link.not_before_ns < above.not_before_ns:
-            return f"{link.serial} lives longer than {above.serial}, from which it is derived"
+            return f"{link.serial} expires later than {above.serial}, from which it is derived"
         if excess := link.excess_over(above):
             return f"{link.serial} has {excess}, which {above.serial} above it lacks"
     return ""
@@ -187,7 +187,7 @@ def _outside(link: Link, needs: str) -> str:
     return ""
 
 
-def _request(now_ns: int, fact: kuafu_facts.RequestJudged) -> str:
+def _request(now_ns: int, fact: kuafu_facts.RequestChecked) -> str:
     needs = fact.needs.replace("\n", " and ")
     return f"{fact.subject} asked {fact.machine}, whose clock is wrong by {fact.clock_ns - now_ns} ns, to {needs}"
 
@@ -226,7 +226,7 @@ class PermissionsAreJustified(Invariant):
         self.model.changed(fact)
 
     @on("zhongkui.news_heard")
-    def _on_received(self, now_ns: int, fact: facts.NewsHeard) -> None:
+    def _on_received(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
         self.model.received[fact.machine] = max(fact.version, self.model.received.get(fact.machine, 0))
 
     @on("zhongkui.issued")
@@ -242,7 +242,7 @@ class PermissionsAreJustified(Invariant):
             self.violate(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")
 
     @on("kuafu.request_judged")
-    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
+    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         if fact.rejected:
             return
         self.evaluated += 1
@@ -267,10 +267,10 @@ class RejectionsAreJustified(Invariant):
         self._model = permissions.model
 
     @on("kuafu.request_judged")
-    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
+    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         if not fact.rejected or fact.rejected in _EVALUATED_ELSEWHERE:
             return
         self.evaluated += 1
         is_excused = fact.rejected == "revoked" and self._model.may_be_revoked(fact.capability)
         if not is_excused and not self._model.objection(fact):
-            self.violate(now_ns, f"{_request(now_ns, fact)}, and was refused ({fact.rejected}) with a valid capability")
+            self.violate(now_ns, f"{_request(now_ns, fact)}, and was rejected ({fact.rejected}) with a valid capability")

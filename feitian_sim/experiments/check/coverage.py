@@ -20,7 +20,7 @@ from typing import Literal, get_args
 from feitian_sim.faults.facts import FaultStarted
 from feitian_sim.kernel import FactBus
 from feitian_sim.kuafu.call import ErrorKind
-from feitian_sim.kuafu.facts import MessageCame, MessageDenied, MessageServed, ResultCame
+from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ResultReceived
 from feitian_sim.kuafu.method_stats import method_name
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario import Scenario
@@ -56,9 +56,9 @@ class Tally:
         """Start counting; to be called before the platform is built."""
         facts.subscribe(FaultStarted, lambda _, fact: self._add("faults", fact.fault_kind))
         facts.subscribe(MessageServed, lambda _, fact: self._add("messages", method_name(fact.message_class), 0))
-        facts.subscribe(MessageCame, lambda _, fact: self._add("messages", method_name(fact.message_class)))
+        facts.subscribe(MessageReceived, lambda _, fact: self._add("messages", method_name(fact.message_class)))
         facts.subscribe(MessageDenied, lambda _, fact: self._add("refusals", f"zhongkui.{fact.reason}"))
-        facts.subscribe(ResultCame, self._ended)
+        facts.subscribe(ResultReceived, self._ended)
 
     def with_invariants(self, evaluated: Mapping[str, int]) -> dict[Item, int]:
         """Return the run's coverage counts, merged with the evaluation count of each invariant."""
@@ -67,7 +67,7 @@ class Tally:
     def _add(self, group: Group, name: str, times: int = 1) -> None:
         self._counts[group, name] += times
 
-    def _ended(self, _: int, fact: ResultCame) -> None:
+    def _ended(self, _: int, fact: ResultReceived) -> None:
         if fact.error:
             self._add("refusals", f"kuafu.{fact.error}")
             return

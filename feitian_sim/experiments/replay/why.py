@@ -97,7 +97,7 @@ def why(directory: str | Path, requested: Asked, name: str, run: int = 0, listen
     done = run_once(loaded, stored_run.number, reporter, 0, causes=causes)
     check_repeated(results, stored_run, done.record.digest)
     fields = done.facts.row(*reported)
-    step = causes.told[reported.kind][reported.row]
+    step = causes.fact_steps[reported.kind][reported.row]
     now_ns = causes.times[step]
     started_ns = _started_ns(fields, now_ns)
     chains = CauseChains(causes, tuple(load_names(loaded.scenario.load)))
@@ -145,7 +145,7 @@ def _facts_of(causes: Causes, done: Done, steps: list[Step], reported: RecordedF
     """Return a function that formats the facts emitted in a step, omitting the many per-operation facts."""
     numbers = np.array([step.number for step in steps[1:]], dtype=np.int32)
     found: dict[int, list[str]] = {}
-    for kind, reported_in in causes.told.items():
+    for kind, reported_in in causes.fact_steps.items():
         what = causes.facts[kind]
         if what.canonical and not what.is_root and "start_ns" not in what.field_names:
             for row in np.flatnonzero(np.isin(np.frombuffer(reported_in, dtype=np.int32), numbers)).tolist():

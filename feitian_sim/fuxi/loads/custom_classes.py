@@ -13,7 +13,7 @@ from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.job_templates import JobFile
 from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.runtime.custom_classes import Named, taken_apart
+from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import KeyPath
 
 #: The base class of a user's own class, with the methods that it must have.
@@ -64,7 +64,7 @@ def _of_job(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path])
 def _of_tasks(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool = False) -> Iterator[Named]:
     for name, task in tasks.items():
         if isinstance(task, TaskConfig) and task.program is not None:
-            reference, options = taken_apart(task.program)
+            reference, options = split_reference(task.program)
             place = (*path, name, "program")
             yield Named(place, reference, options, *TASK, path if at_file else place)
 

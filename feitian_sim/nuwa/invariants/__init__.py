@@ -19,7 +19,7 @@ from feitian_sim.nuwa.invariants.histories import LinearizableNodes
 from feitian_sim.nuwa.invariants.liveness import NodesAreServedAgain, NoticesArrive, OneLeaderStays, SilentSessionsEnd
 from feitian_sim.nuwa.invariants.member_changes import ChangesOfMembersEnd
 from feitian_sim.nuwa.invariants.read_freshness import FreshReadsAreFresh, ReadsQueryTheNewestLeader
-from feitian_sim.nuwa.invariants.service_discovery import FoundAgain, NobodyDeadIsListed
+from feitian_sim.nuwa.invariants.service_discovery import DeadServersAreUnlisted, FoundAgain
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:
@@ -48,6 +48,6 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         ChangesOfMembersEnd(context.config, context.recoverable),
         SilentSessionsEnd(context.config, tree, context.recoverable),
         NoticesArrive(context.config, tree, context.recoverable),
-        NobodyDeadIsListed(context.config, context.recoverable),
+        DeadServersAreUnlisted(context.config, context.recoverable),
         FoundAgain(context.config, context.recoverable),
     ]

@@ -119,7 +119,7 @@ class StateIsTheLog(Invariant):
         self._tree = tree
 
     @on("nuwa.state")
-    def _on_report(self, now_ns: int, fact: facts.StateTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.StateReported) -> None:
         expected = self._tree.model.sums.get(fact.slot)
         if expected is None:
             return
@@ -164,7 +164,7 @@ class ReadsNeverGoBack(Invariant):
         self._note(reported, now_ns, fact.zxid)
 
     @on("nuwa.notice")
-    def _noticed(self, now_ns: int, fact: facts.NoticeTold) -> None:
+    def _noticed(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         self._note(self._reported.setdefault(fact.owner, []), now_ns, fact.zxid)
 
     @staticmethod
@@ -194,7 +194,7 @@ class NoticesInOrder(Invariant):
         self._set[fact.session, fact.number] = fact
 
     @on("nuwa.notice")
-    def _on_report(self, now_ns: int, fact: facts.NoticeTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         self.evaluated += 1
         watch = self._set.get((fact.session, fact.number))
         if watch is None:
@@ -232,7 +232,7 @@ class NoticeBeforeEffect(Invariant):
             self._requested.setdefault(fact.owner, []).append((fact.number, fact.path))
 
     @on("nuwa.notice")
-    def _on_report(self, now_ns: int, fact: facts.NoticeTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         self._fired[fact.owner, fact.number] = None
         path, since = self._open.get(fact.owner, {}).pop(fact.number, ("", 0))
         self.evaluated += bool(path)

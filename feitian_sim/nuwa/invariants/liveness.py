@@ -162,7 +162,7 @@ class NoticesArrive(BoundedLiveness):
             self._waiting.pop((fact.owner, number), None)
 
     @on("nuwa.notice")
-    def _on_report(self, now_ns: int, fact: facts.NoticeTold) -> None:
+    def _on_report(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         if self._waiting.pop((fact.owner, fact.number), None) is not None:
             self.evaluated += 1
 
@@ -194,9 +194,9 @@ class NoticesArrive(BoundedLiveness):
 
     def settled(self, now_ns: int) -> bool:
         """Return whether no watch notification is outstanding."""
-        return next(self._owed(), None) is None
+        return next(self._outstanding(), None) is None
 
-    def _owed(self) -> Iterator[tuple[Any, int, int]]:
+    def _outstanding(self) -> Iterator[tuple[Any, int, int]]:
         """Yield (watch, last slot seen, slot of the change) for each unfired watch whose path has changed."""
         for (owner, number), watch in self._waiting.items():
             since = self._since.get((owner, number))
@@ -213,8 +213,8 @@ class NoticesArrive(BoundedLiveness):
 
     def at_end(self, now_ns: int) -> None:
         """Check that no watch notification is overdue."""
-        for watch, since, changed in self._owed():
+        for watch, since, changed in self._outstanding():
             due_ns = max(self._times.get(changed, 0), self._healed_ns) + self._bound_ns
             if due_ns <= now_ns and not self._recoverable.rejection_reason():
-                text = f"watch {watch.number} of {watch.owner} never told that {watch.path} changed in slot {changed}"
+                text = f"watch {watch.number} of {watch.owner} never reported that {watch.path} changed in slot {changed}"
                 self.violate(now_ns, f"{text}, after slot {since}")

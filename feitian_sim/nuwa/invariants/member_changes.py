@@ -32,7 +32,7 @@ class ChangesOfMembersEnd(BoundedLiveness):
         self._able.discard(fact.disk.rpartition("/")[0])
 
     @on("nuwa.change_begun")
-    def _on_started(self, now_ns: int, fact: facts.ChangeBegun) -> None:
+    def _on_started(self, now_ns: int, fact: facts.MemberChangeStarted) -> None:
         self._open = (now_ns, fact)
 
     @on("nuwa.server_replaced")

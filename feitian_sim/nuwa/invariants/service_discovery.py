@@ -23,7 +23,7 @@ _ENOUGH = 10
 _TOLERANCE = 3
 
 
-class _ServerBegan(Protocol):
+class _ServerStarted(Protocol):
     """The fields of the fact ``kuafu.server_began``."""
 
     service: str
@@ -31,7 +31,7 @@ class _ServerBegan(Protocol):
     balance: str
 
 
-class _ServerOver(Protocol):
+class _ServerStopped(Protocol):
     """The fields of the fact ``kuafu.server_over``."""
 
     service: str
@@ -48,10 +48,10 @@ class _Called(Protocol):
 
 @dataclass(slots=True)
 class Server:
-    """The times at which a server registered and ended. ``over_ns`` is -1 while it is alive."""
+    """The times at which a server registered and ended. ``ended_ns`` is -1 while it is alive."""
 
     since_ns: int
-    over_ns: int = -1
+    ended_ns: int = -1
 
 
 class _Names(BoundedLiveness):
@@ -67,14 +67,14 @@ class _Names(BoundedLiveness):
         self._known: dict[tuple[str, str], tuple[str, ...]] = {}
 
     @on("kuafu.server_began")
-    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
+    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
         self._servers[fact.service, fact.address] = Server(now_ns)
 
     @on("kuafu.server_over")
-    def _over(self, now_ns: int, fact: _ServerOver) -> None:
+    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
         server = self._servers[fact.service, fact.address]
-        if server.over_ns < 0:
-            server.over_ns = now_ns
+        if server.ended_ns < 0:
+            server.ended_ns = now_ns
 
     @on("nuwa.resolved")
     def _resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
@@ -84,7 +84,7 @@ class _Names(BoundedLiveness):
         return address.removeprefix("tcp://").rpartition(":")[0] in self._core
 
 
-class NobodyDeadIsListed(_Names):
+class DeadServersAreUnlisted(_Names):
     """NW16: dead servers are soon removed from their service's address list."""
 
     id = "NW16"
@@ -100,11 +100,11 @@ class NobodyDeadIsListed(_Names):
             for address in addresses:
                 server = self._servers.get((service, address))
                 self.evaluated += 1
-                if server is None or server.over_ns < 0 or self._recoverable.rejection_reason():
+                if server is None or server.ended_ns < 0 or self._recoverable.rejection_reason():
                     continue
-                due_ns = max(server.over_ns, self._healed_ns) + self._bound_ns
+                due_ns = max(server.ended_ns, self._healed_ns) + self._bound_ns
                 if due_ns <= now_ns:
-                    late_s = (now_ns - server.over_ns) / 1e9
+                    late_s = (now_ns - server.ended_ns) / 1e9
                     self.violate(now_ns, f"{machine} lists {address} under {service}, {late_s:.1f} s after it was over")
 
 
@@ -123,13 +123,13 @@ class FoundAgain(_Names):
         self._even: dict[str, None] = {}
         self._agreed = False
 
-    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
+    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
         super()._on_started(now_ns, fact)
         if fact.balance == "round-robin":
             self._even[fact.service] = None
         self._restart(now_ns)
 
-    def _over(self, now_ns: int, fact: _ServerOver) -> None:
+    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
         self._evaluate_spread(now_ns)
         self._evaluate_listed(now_ns, fact.service, fact.address)
         super()._over(now_ns, fact)
@@ -156,13 +156,13 @@ class FoundAgain(_Names):
 
     def _restart(self, now_ns: int) -> None:
         self._runs.clear()
-        lives: dict[str, dict[str, None]] = {}
+        live: dict[str, dict[str, None]] = {}
         for (service, address), server in self._servers.items():
-            if server.over_ns < 0:
-                lives.setdefault(service, {})[address] = None
+            if server.ended_ns < 0:
+                live.setdefault(service, {})[address] = None
         # Only machines of the core that know the name.
         known = [(service, found) for (machine, service), found in self._known.items() if machine in self._core]
-        same = all(dict.fromkeys(found) == lives.get(service, {}) for service, found in known)
+        same = all(dict.fromkeys(found) == live.get(service, {}) for service, found in known)
         self._agreed = bool(known) and same and now_ns >= self._healed_ns
 
     @on("kuafu.rpc_run")
@@ -173,16 +173,16 @@ class FoundAgain(_Names):
     def _evaluate_spread(self, now_ns: int) -> None:
         if not self._agreed or len(self._even) != 1:
             return
-        lives = [address for (_, address), server in self._servers.items() if server.over_ns < 0]
+        live = [address for (_, address), server in self._servers.items() if server.ended_ns < 0]
         runs = sum(self._runs.values())
-        if len(lives) < 2 or runs < _ENOUGH * len(lives):
+        if len(live) < 2 or runs < _ENOUGH * len(live):
             return
-        mean = runs / len(lives)
-        for address in lives:
+        mean = runs / len(live)
+        for address in live:
             self.evaluated += 1
             share = self._runs.get(address, 0)
             if not mean <= share * _TOLERANCE <= mean * _TOLERANCE**2:
-                self.violate(now_ns, f"{address} has run {share} of {runs} calls that {len(lives)} servers share")
+                self.violate(now_ns, f"{address} has run {share} of {runs} calls that {len(live)} servers share")
 
     # All servers are found
 
@@ -190,7 +190,7 @@ class FoundAgain(_Names):
         """Check that a server still up at the convergence deadline is listed by all healthy resolvers."""
         server = self._servers[service, address]
         due_ns = max(server.since_ns, self._healed_ns) + self._bound_ns
-        if server.over_ns >= 0 or due_ns > now_ns or not self._in_core(address):
+        if server.ended_ns >= 0 or due_ns > now_ns or not self._in_core(address):
             return
         for (machine, known), addresses in self._known.items():
             if known != service or machine not in self._core:

@@ -33,7 +33,7 @@ class _RenewalDue(Protocol):
     retry_ns: int
 
 
-class _NewsHeard(Protocol):
+class _KeyUpdatesReceived(Protocol):
     """The fields of the ``zhongkui.news_heard`` fact that are read here."""
 
     machine: str
@@ -121,7 +121,7 @@ class KeyUpdatesArrive(EventualInvariant):
         self._made_ns.append(now_ns)
 
     @on("zhongkui.news_heard")
-    def _on_received(self, now_ns: int, fact: _NewsHeard) -> None:
+    def _on_received(self, now_ns: int, fact: _KeyUpdatesReceived) -> None:
         self.evaluated += 1
         self._known[fact.machine] = fact.version
 

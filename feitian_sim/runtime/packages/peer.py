@@ -55,9 +55,9 @@ class Peer:
         if ticket in self._calls:
             # The caller must get an answer before its timeout, or it would consider the tracker dead.
             left_ns = max(0, call.deadline_ns - now_ns - self._settings.margin_ns)
-            self._endpoint.owner.call_later(left_ns, self._hurry, ticket, tracker)
+            self._endpoint.owner.call_later(left_ns, self._answer_before_deadline, ticket, tracker)
 
-    def _hurry(self, ticket: int, tracker: Tracker) -> None:
+    def _answer_before_deadline(self, ticket: int, tracker: Tracker) -> None:
         self._answer(tracker.answer_now(ticket))
 
     def _answer(self, answers: list[Answer]) -> None:

@@ -82,7 +82,7 @@ class Tracker:
         self.requested_ns = now_ns
         self._give_up(now_ns)
         if request.failed:
-            self._has_not(request.failed)
+            self._drop_source(request.failed)
         member = self._member(request)
         self._end(member, request.ended)
         self._learn(member, request.have)
@@ -139,7 +139,7 @@ class Tracker:
         if member.waits:
             self._wanted |= member.missing or self._all
 
-    def _has_not(self, name: str) -> None:
+    def _drop_source(self, name: str) -> None:
         """Stop using a machine as a source after a failed upload, until it reports its package blocks again."""
         member = self._members.get(name)
         if member is not None:
@@ -222,13 +222,13 @@ class Tracker:
         missing = member.missing
         if not missing:
             return NOTHING if self._available or self._may_seed else None
-        if not self._may_seed and not missing & self._givable(member):
+        if not self._may_seed and not missing & self._available_pieces(member):
             return None
         answer = self._choose(member, missing)
         self._start(member, answer, now_ns)
         return answer
 
-    def _givable(self, member: _Member) -> int:
+    def _available_pieces(self, member: _Member) -> int:
         """Return a bitmask of the package blocks that peers can currently send to ``member``."""
         if self._max_imports is None or self._imports.get(member.rack, 0) < self._max_imports:
             return self._available
@@ -240,7 +240,7 @@ class Tracker:
 
     def _choose(self, member: _Member, missing: int) -> PieceAt:
         """Choose a machine's next package block and its source. The caller guarantees that one exists."""
-        givable = missing & self._givable(member)
+        givable = missing & self._available_pieces(member)
         # Machines that request at the same time start with different pieces.
         turn = len(self._in_flight) % self._pieces
         if self._may_seed:

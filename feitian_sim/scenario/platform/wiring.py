@@ -328,7 +328,7 @@ class Platform:
             self._inspections.finish()
         for probe in sim.final_probes:
             probe()
-        for reported in sim.unfinished.told():
+        for reported in sim.unfinished.facts():
             sim.emit(reported)
         self.datacenter.emit_disk_use()
         if self.checker is not None:

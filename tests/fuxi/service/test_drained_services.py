@@ -99,7 +99,7 @@ def test_a_drain_without_another_place_says_what_it_waits_for_until_the_machine_
     drainer.drain(machine)
     bench.run(10)
     assert machine not in drainer.ended
-    (waiting,) = bench.sim.unfinished.told()
+    (waiting,) = bench.sim.unfinished.facts()
     assert (waiting.ends_as, waiting.what) == ("fuxi.machine_drained", "service kv")
     assert bench.owners.whole()
     # Another operator returns it.
@@ -108,5 +108,5 @@ def test_a_drain_without_another_place_says_what_it_waits_for_until_the_machine_
     bench.run(10)
     assert other.ended == {"r9/m9": "there is no such machine", machine: ""}
     assert drainer.ended[machine] == "the machine was returned to service"
-    assert not list(bench.sim.unfinished.told())
+    assert not list(bench.sim.unfinished.facts())
     assert bench.owners.whole()

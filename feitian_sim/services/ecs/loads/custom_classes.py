@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.job.program import is_reference
-from feitian_sim.runtime.custom_classes import Named, taken_apart
+from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 
@@ -15,7 +15,7 @@ HOST_POLICY = ("feitian_sim.services.ecs.placement.HostPolicy", ("choose",))
 
 def of_packing(path: KeyPath, load: PackingLoad, *_: object) -> Iterator[Named]:
     """Yield the host policy of a packing load, if it is a user-defined class."""
-    reference, options = taken_apart(load.policy)
+    reference, options = split_reference(load.policy)
     if is_reference(reference):
         top = (*path, "policy")
         yield Named(top, reference, options, *HOST_POLICY, (*top, "kind") if options else top)
