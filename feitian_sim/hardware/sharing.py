@@ -103,29 +103,9 @@ class SharedLink:
     """The link of a disk or NIC, shared by small requests and bulk transfers."""
 
     __slots__ = (
-        "_deficit_ns",
-        "_deficit_ratio",
-        "_engine",
-        "_has_classes",
-        "_last_ns",
-        "_left_before_ns",
-        "_left_ns",
-        "_link",
-        "_online",
-        "_only_class",
-        "_piece_bytes",
-        "_piece_ns",
-        "_served_ns",
-        "_short",
-        "_since_ns",
-        "_solves",
-        "_spare_ns",
-        "_taken_ns",
-        "_until_ns",
-        "_use",
-        "first_piece_ns",
-        "flows",
-        "resumed_ns",
+        "_deficit_ns", "_deficit_ratio", "_engine", "_has_classes", "_last_ns", "_left_before_ns", "_left_ns", "_link",
+        "_online", "_only_class", "_piece_bytes", "_piece_ns", "_served_ns", "_short", "_since_ns", "_solves",
+        "_spare_ns", "_taken_ns", "_until_ns", "_use", "first_piece_ns", "flows", "resumed_ns",
     )  # fmt: skip
 
     def __init__(self, engine: FlowEngine, link: int, piece_bytes: int, config: SharingConfig) -> None:

@@ -36,7 +36,7 @@ class _RpcEnded(Protocol):
     late_ns: int
 
 
-class _RpcStarted(Protocol):
+class _RpcBegun(Protocol):
     """The fields of the fact ``kuafu.rpc_begun``."""
 
     load: str
@@ -118,7 +118,7 @@ class EndsByItsDeadline(Invariant):
         self._open: dict[tuple[str, int], int] = {}
 
     @on("kuafu.rpc_begun")
-    def _on_started(self, now_ns: int, fact: _RpcStarted) -> None:
+    def _on_started(self, now_ns: int, fact: _RpcBegun) -> None:
         self._open[fact.load, fact.number] = fact.until_ns
 
     @on("kuafu.rpc_ended")

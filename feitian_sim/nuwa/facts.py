@@ -97,7 +97,7 @@ class Deposed(Fact):
 class ServiceLeaderless(Fact):
     """A service has a working leader again, after having none since ``start_ns``.
 
-    The gap started when the leader died, was deposed, was paused or was cut off from Nuwa. ``elected``: whether an election
+    The gap started when the leader died or was deposed, paused or cut off from Nuwa. ``elected``: whether an election
     ended the gap; otherwise the same leader continues.
     """
 

@@ -23,7 +23,7 @@ _ENOUGH = 10
 _TOLERANCE = 3
 
 
-class _ServerStarted(Protocol):
+class _ServerBegan(Protocol):
     """The fields of the fact ``kuafu.server_began``."""
 
     service: str
@@ -31,7 +31,7 @@ class _ServerStarted(Protocol):
     balance: str
 
 
-class _ServerStopped(Protocol):
+class _ServerOver(Protocol):
     """The fields of the fact ``kuafu.server_over``."""
 
     service: str
@@ -67,11 +67,11 @@ class _Names(BoundedLiveness):
         self._known: dict[tuple[str, str], tuple[str, ...]] = {}
 
     @on("kuafu.server_began")
-    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
+    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
         self._servers[fact.service, fact.address] = Server(now_ns)
 
     @on("kuafu.server_over")
-    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
+    def _over(self, now_ns: int, fact: _ServerOver) -> None:
         server = self._servers[fact.service, fact.address]
         if server.ended_ns < 0:
             server.ended_ns = now_ns
@@ -123,13 +123,13 @@ class FoundAgain(_Names):
         self._even: dict[str, None] = {}
         self._agreed = False
 
-    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
+    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
         super()._on_started(now_ns, fact)
         if fact.balance == "round-robin":
             self._even[fact.service] = None
         self._restart(now_ns)
 
-    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
+    def _over(self, now_ns: int, fact: _ServerOver) -> None:
         self._evaluate_spread(now_ns)
         self._evaluate_listed(now_ns, fact.service, fact.address)
         super()._over(now_ns, fact)

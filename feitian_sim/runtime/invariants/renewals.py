@@ -18,8 +18,14 @@ _AUTHORITY = "zhongkui.authority"
 _UPDATES_NS = 3_000_000_000
 
 
-class _SubjectFact(Protocol):
-    """The fields of the ``zhongkui.revoked`` and ``zhongkui.issued`` facts that are read here."""
+class _Revoked(Protocol):
+    """The fields of the ``zhongkui.revoked`` fact that are read here."""
+
+    subject: str
+
+
+class _Issued(Protocol):
+    """The fields of the ``zhongkui.issued`` fact that are read here."""
 
     subject: str
 
@@ -78,11 +84,11 @@ class CapabilitiesAreRenewed(EventualInvariant):
         self._revoked: dict[str, None] = {}
 
     @on("zhongkui.revoked")
-    def _barred(self, now_ns: int, fact: _SubjectFact) -> None:
+    def _barred(self, now_ns: int, fact: _Revoked) -> None:
         self._revoked[fact.subject] = None
 
     @on("zhongkui.issued")
-    def _issued(self, now_ns: int, fact: _SubjectFact) -> None:
+    def _issued(self, now_ns: int, fact: _Issued) -> None:
         self.evaluated += 1
         self._revoked.pop(fact.subject, None)
 
