@@ -16,9 +16,10 @@ from typing import Any, TypeVar
 import msgpack
 
 from feitian_sim.fuxi.service.partition_log import PartitionLog
-from feitian_sim.kernel import SECOND, Owner, Simulation, Steps
+from feitian_sim.kernel import SECOND, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
+from feitian_sim.runtime.elected_server import ElectedServer
 
 R = TypeVar("R")
 #: A record that replaces another one, or (kind, id) of one that is removed.
@@ -31,28 +32,26 @@ _pack = msgpack.Packer().pack
 
 
 class RecordLog:
-    """In-memory records backed by a log in a Pangu folder, written by the server with this ``epoch``.
+    """In-memory records backed by a log in a Pangu folder, written by ``server`` in its term ``epoch``.
 
-    ``kinds``: the record classes, in an order that never changes. ``on_lost``: called when another server has taken over
-    the log. ``on_durable``: called with all records after the log is read, and with the changes after each durable write.
+    ``kinds``: the record classes, in an order that never changes. ``on_durable``: called with all records after the log
+    is read, and with the changes after each durable write.
     """
 
     def __init__(
         self,
-        sim: Simulation,
-        owner: Owner,
+        server: ElectedServer[Any],
         pangu: PanguClient,
         folder: str,
         epoch: int,
         kinds: Sequence[type[Any]],
-        on_lost: Callable[[], object],
         on_durable: Callable[[Sequence[Change]], object] = lambda _: None,
     ) -> None:
-        self._sim = sim
-        self._owner = owner
-        self._on_lost = on_lost
+        self._server = server
+        self._epoch = epoch
+        self._sim, self._owner = server.machine.sim, server.process.owner
         self._on_durable = on_durable
-        self._log = PartitionLog(sim, pangu, owner, folder, epoch)
+        self._log = PartitionLog(self._sim, pangu, self._owner, folder, epoch)
         self._kinds = tuple(kinds)
         self._fields = {kind: tuple(field.name for field in fields(kind)) for kind in kinds}
         self._tables: dict[type[Any], dict[str, Any]] = {kind: {} for kind in kinds}
@@ -62,17 +61,20 @@ class RecordLog:
         self._written = self._durable = 0
         self._waiting: deque[tuple[int, Callable[[], object]]] = deque()
 
-    def open_as_leader(self, is_leader: Callable[[], bool]) -> Generator[Any, Any, bool]:
+    def open_as_leader(self) -> Generator[Any, Any, bool]:
         """Open the log, retrying on Pangu errors while this server is leader; return whether it still is leader."""
         while True:
             try:
                 yield from self.open()
             except PanguError:
                 yield self._sim.timeout(SECOND)
-                if not is_leader():
+                if not self._is_leader():
                     return False
             else:
-                return is_leader()
+                return self._is_leader()
+
+    def _is_leader(self) -> bool:
+        return self._server.is_elected and self._server.epoch == self._epoch
 
     def open(self) -> Steps:
         """Take the log over and read the records. Raises :class:`PanguError`."""
@@ -82,7 +84,7 @@ class RecordLog:
             return
         for value in (self._log.state, *values):
             self._apply(self._unpacked(value))
-        self._on_durable([stored_record for table in self._tables.values() for stored_record in table.values()])
+        self._on_durable(self._records())
         self._since_checkpoint = len(values)
 
     def all(self, kind: type[R]) -> dict[str, R]:
@@ -104,7 +106,7 @@ class RecordLog:
             self._since_checkpoint += 1
             if self._since_checkpoint >= _CHECKPOINT:
                 self._since_checkpoint = 0
-                self._owner.process(self._restart())
+                self._owner.process(self._checkpoint())
         if then is not None:
             self._waiting.append((self._written, then))
             self._notify_durable()
@@ -112,6 +114,9 @@ class RecordLog:
     def close(self) -> None:
         """Stop using the log: callbacks that wait for a write are no longer called."""
         self._is_lost = True
+
+    def _records(self) -> list[Change]:
+        return [record for table in self._tables.values() for record in table.values()]
 
     def _apply(self, changes: Iterable[Change]) -> None:
         for change in changes:
@@ -149,20 +154,15 @@ class RecordLog:
             self._waiting.popleft()[1]()
 
     def _lose(self) -> None:
-        if not self._is_lost:
-            self._is_lost = True
-            self._on_lost()
+        """Step down because the log is no longer writable: another server took it over, or Pangu is unresponsive."""
+        was_lost, self._is_lost, term = self._is_lost, True, self._server.term
+        if not was_lost and term is not None and term.epoch == self._epoch:
+            self._server.step_down()
 
-    def _restart(self) -> Steps:
+    def _checkpoint(self) -> Steps:
         state: list[bytes] = []
-
-        def rolled() -> None:
-            state.append(
-                self._packed([stored_record for table in self._tables.values() for stored_record in table.values()])
-            )
-
         try:
-            yield from self._log.roll(rolled)
+            yield from self._log.roll(lambda: state.append(self._packed(self._records())))
             yield from self._log.commit(state[0], since_roll=True)
         except PanguError:
             self._lose()

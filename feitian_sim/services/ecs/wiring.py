@@ -15,12 +15,12 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kuafu import Credential, Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
-from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import send_until_answered
+from feitian_sim.services.common.startup import Latch, write_initial_file
 from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.history_program import HistoryProgram
@@ -107,8 +107,9 @@ class EcsCell:
             host.process.on_start.append(partial(observer.check_reachability, host.machine))
         sim.final_probes.append(lambda: self.active_master.emit_places(sim))
         context.at_inspection.append(lambda: self.active_master.emit_hosts(sim, self.hosts.values(), config.hosts))
-        #: Callbacks that wait until instances can be created; None once they can.
-        self._waiting: list[Callable[[], object]] | None = []
+        self._ready = Latch()
+        #: Calls its callback as soon as instances can be created.
+        self.when_ready = self._ready.when_open
         self._has_images = False
         self._workers_started = 0
         self._fuxi.services.programs[HOST_ROLE] = self
@@ -161,13 +162,7 @@ class EcsCell:
     def _write_images(self, machine: Machine) -> Generator[Any, Any, None]:
         pangu = self._pangu.client(machine, "ecs.images")
         for name, image in self.config.images.items():
-            while True:
-                try:
-                    yield from pangu.write_file(image_path(name), image.size)
-                except PanguError:
-                    yield self._sim.timeout(SECOND)
-                else:
-                    break
+            yield from write_initial_file(self._sim, pangu, image_path(name), image.size)
         self._has_images = True
         self._check_if_ready()
         self._sim.call_later(_GATHER_NS, self._check_if_ready, 1)
@@ -175,15 +170,13 @@ class EcsCell:
     def _check_if_ready(self, needed: int = 0) -> None:
         """Run the waiting callbacks once the images and the hosts are ready."""
         needed = needed or self._count
-        if self._waiting is None or not self._has_images or self._workers_started < needed:
+        if self._ready.is_open or not self._has_images or self._workers_started < needed:
             return
         # After a failure Fuxi may put two workers on one machine.
         if sum([host.held[0] for host in self._opened.values()]) < needed * self._resources.amounts()["cpu"]:
             return
-        waiting, self._waiting = self._waiting, None
-        for then in waiting:
-            # The hosts that have just come up must register first.
-            self._sim.call_later(SECOND, then)
+        # The hosts that have just come up must register first.
+        self._ready.open(partial(self._sim.call_later, SECOND))
 
     def _vacate(self, operator: Endpoint, machine: str, is_back: bool, done: Callable[[], object]) -> None:
         """See :data:`~feitian_sim.runtime.cell_context.Vacate`."""
@@ -194,13 +187,6 @@ class EcsCell:
         send_until_answered(operator.owner, call, SECOND, lambda _: done())
 
     # Interface for other packages
-
-    def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as instances can be created."""
-        if self._waiting is None:
-            then()
-        else:
-            self._waiting.append(then)
 
     def client(
         self, machine: Machine, user: str, *, name: str = "", load: str = "", credential: Credential | None = None

@@ -115,16 +115,11 @@ class OdpsMaster(ElectedServer[Term]):
     def _start(self, epoch: int) -> Generator[Any, Any, None]:
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"odps.master.{epoch}")
-        log = RecordLog(sim, process.owner, pangu, f"{FOLDER}/master/", epoch, KINDS, lambda: self._lost(epoch))
-        if not (yield from log.open_as_leader(lambda: self.is_elected and self.epoch == epoch)):
+        log = RecordLog(self, pangu, f"{FOLDER}/master/", epoch, KINDS)
+        if not (yield from log.open_as_leader()):
             return
         config, contents = parts.queries.config, parts.queries.contents
         warehouse = Warehouse(sim, process.owner, log, pangu, config, contents)
         queries = Queries(sim, warehouse, parts.fuxi(process), parts.queries)
         self.term = Term(epoch, warehouse, queries, Statements(sim, warehouse, queries, parts.queries))
         self.announce()
-
-    def _lost(self, epoch: int) -> None:
-        """Step down because the log is no longer writable: another master took it over, or Pangu is unresponsive."""
-        if self.term is not None and self.term.epoch == epoch:
-            self.step_down()

@@ -101,11 +101,8 @@ class Queries:
     def run(self, query: Query, compiled: Compiled, call: IncomingCall) -> None:
         """Start a query, and answer the call when it is recorded."""
         self._compiled[query.id] = compiled
-        self._log.write((query,), lambda: self._answer(call, query.id))
+        self._log.write((query,), lambda: call.reply(m.StatementIs(self._log.all(Query)[query.id])))
         self._admit(query)
-
-    def _answer(self, call: IncomingCall, query: str) -> None:
-        call.reply(m.StatementIs(self._log.all(Query)[query]))
 
     def _admit(self, query: Query) -> None:
         """Admission control: run a query, or queue it behind others of its project."""

@@ -34,7 +34,6 @@ class Warehouse:
         self._owner = owner
         self.log = log
         self._pangu = pangu
-        self._config = config
         self._contents = contents
         # By the id of the table, in the order in which they were made.
         self._stored: dict[str, StoredTable] = {}

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterable, Mapping
+from collections.abc import Generator, Iterable, Mapping
+from functools import cache
 from typing import Any
 
 import pyarrow as pa
 
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
-from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.services.common.startup import Latch, write_initial_file
 from feitian_sim.services.odps.client import OdpsClient
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.config import OdpsConfig
@@ -58,8 +58,9 @@ class OdpsCell:
         )
         self._clients = 0
         self._tables = [first_table(table, context.data_file) for table in config.tables]
-        #: Callbacks that wait for the initial tables; None once these exist.
-        self._waiting: list[Callable[[], object]] | None = []
+        self._ready = Latch()
+        #: Calls its callback as soon as the scenario's initial tables have been loaded.
+        self.when_ready = self._ready.when_open
         context.at_start.append(lambda: sim.process(self._load()))
         sim.probes.append(self._sample)
         sim.final_probes.append(self._emit_waiting)
@@ -71,9 +72,7 @@ class OdpsCell:
         machine = self._context.datacenter.machines[0]
         written = [self._sim.process(self._write(machine, table, partitions)) for table, partitions in self._tables]
         yield self._sim.all_of(written)
-        waiting, self._waiting = self._waiting or [], None
-        for then in waiting:
-            then()
+        self._ready.open()
 
     def _write(self, machine: Machine, table: Table, partitions: tuple[FirstPartition, ...]) -> Generator[Any, Any, None]:
         """Write a table's files, each from a different machine, then register the table with the master."""
@@ -97,22 +96,9 @@ class OdpsCell:
     def _write_file(self, number: int, path: str, size_bytes: int) -> Generator[Any, Any, None]:
         machines = self._context.datacenter.machines
         pangu = self._pangu.client(machines[number % len(machines)], f"odps.load.{path}")
-        while True:
-            try:
-                yield from pangu.write_file(path, max(1, size_bytes))
-            except PanguError:
-                yield self._sim.timeout(SECOND)
-            else:
-                return
+        yield from write_initial_file(self._sim, pangu, path, max(1, size_bytes))
 
     # Interface for other packages
-
-    def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as the scenario's initial tables have been loaded."""
-        if self._waiting is None:
-            then()
-        else:
-            self._waiting.append(then)
 
     def has_rows(self, project: str) -> bool:
         """Whether all initial tables of a project have actual rows, rather than only statistics."""
@@ -127,13 +113,8 @@ class OdpsCell:
 
     def client_of(self, endpoint: Endpoint, project: str, user: str, name: str, load: str = "") -> OdpsClient:
         """Create a client for the process that owns ``endpoint``."""
-        pangu: list[Any] = []
-
-        def reader() -> Any:
-            if not pangu:
-                pangu.append(self._pangu.client_of(endpoint.owner, endpoint.machine, f"odps.{name}"))
-            return pangu[0]
-
+        # The client of Pangu is created on first use.
+        reader = cache(lambda: self._pangu.client_of(endpoint.owner, endpoint.machine, f"odps.{name}"))
         directory = self._election.directory_on(endpoint.machine)
         return OdpsClient(
             self._sim,

@@ -8,6 +8,7 @@ entries.
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Sequence
+from contextlib import suppress
 from typing import Any
 
 from feitian_sim.kernel import Owner, SimulatedError, Simulation, Steps
@@ -90,7 +91,5 @@ def _row(key: RowKey, upload: str, due_ns: int) -> dict[str, Any]:
 
 def _forgiven(steps: Steps) -> Steps:
     """Run the steps and ignore a failure: the collector finishes the work."""
-    try:
+    with suppress(SimulatedError):
         yield from steps
-    except SimulatedError:
-        return

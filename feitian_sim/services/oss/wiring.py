@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from functools import partial
 from typing import Any
 
@@ -15,6 +15,7 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.named_servers import NamedServers
+from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.oss.client import SERVICE, ObjectClient
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.facts import BucketPreloaded, ErrorsCounted, Operation
@@ -54,8 +55,9 @@ class OssCell:
         self._errors: Counter[tuple[str, str]] = Counter()
         sim.facts.subscribe(Operation, self._count_error)
         sim.final_probes.append(self._emit_errors)
-        #: Callbacks that wait for the store to serve; None once it does.
-        self._waiting: list[Callable[[], object]] | None = []
+        self._ready = Latch()
+        #: Calls its callback as soon as OSS is ready to serve, that is, once its OTS tables exist.
+        self.when_ready = self._ready.when_open
         self._ots.when_ready(lambda: sim.process(self._create_tables()))
 
     def _server(self, machine: Machine, number: int) -> OssServer:
@@ -88,13 +90,6 @@ class OssCell:
         caller = ServiceCaller(endpoint, self._names.resolver(machine), stream, balance="least-outstanding")
         return ObjectClient(self._sim, owner, caller, self.config.client, name=name, load=load)
 
-    def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as OSS is ready to serve, that is, once its OTS tables exist."""
-        if self._waiting is None:
-            then()
-        else:
-            self._waiting.append(then)
-
     def _create_tables(self) -> Generator[Any, Any, None]:
         machine = self.servers[0].process.machine
         owner = self._sim.owner("oss.setup")
@@ -105,9 +100,7 @@ class OssCell:
                 yield from insist(partial(tables.create_table, name, key))
             except OtsError as error:
                 raise ScenarioError(f"oss: its table {name} cannot be created: {error}") from None
-        waiting, self._waiting = self._waiting or [], None
-        for then in waiting:
-            then()
+        self._ready.open()
 
     # Errors
 

@@ -18,6 +18,7 @@ from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TIMEOUT, OtsError
@@ -70,8 +71,9 @@ class OtsCell:
         policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
         self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)
         self._service = _described(config, bounds)
-        #: Callbacks that wait until the tables exist and are served; None from then on.
-        self._waiting: list[Callable[[], object]] | None = []
+        self._ready = Latch()
+        #: Calls its callback as soon as the tables of the scenario exist and are served.
+        self.when_ready = self._ready.when_open
         context.at_start.append(self._submit)
 
     def client(self, endpoint: Endpoint, *, internal: bool = False) -> TableClient:
@@ -87,13 +89,6 @@ class OtsCell:
 
     def _session(self, endpoint: Endpoint, number: int) -> NuwaClient:
         return self._nuwa.client(endpoint.owner, endpoint.machine, f"ots.{endpoint.identity}.{number}")
-
-    def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as the tables of the scenario exist and are served."""
-        if self._waiting is None:
-            then()
-        else:
-            self._waiting.append(then)
 
     # Startup
 
@@ -117,9 +112,7 @@ class OtsCell:
             keys = [decoded_key(low) for low in self._bounds[table.name]][1:]
             for first in range(0, len(keys), MAX_ROWS_READ):
                 yield from insist(partial(tables.get_batch, table.name, keys[first : first + MAX_ROWS_READ]))
-        waiting, self._waiting = self._waiting or [], None
-        for then in waiting:
-            then()
+        self._ready.open()
 
 
 def insist(operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:

@@ -76,11 +76,9 @@ class DatabaseInstances:
 
     def _order(self, client: InstanceClient) -> None:
         for database in self._config.databases:
-            self._sim.call_at(max(self._sim.now, self._start_ns(database)), self._make, client, database)
-
-    def _start_ns(self, database: DatabaseConfig) -> int:
-        """When a database is created: at once, or at its restore point if it is restored."""
-        return 0 if database.restore is None else database.restore.at
+            # A restored database is created at its restore point, any other at once.
+            start_ns = 0 if database.restore is None else database.restore.at
+            self._sim.call_at(max(self._sim.now, start_ns), self._make, client, database)
 
     def _make(self, client: InstanceClient, database: DatabaseConfig) -> None:
         self._sim.emit(DatabaseOrdered(database.name))

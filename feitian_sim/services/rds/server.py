@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Mapping
 
 from feitian_sim.hardware import Machine
+from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ecs.program import RunningInstance
 from feitian_sim.services.rds.member import Backups, Member, MemberSettings
 
@@ -25,12 +27,13 @@ class DatabaseProgram:
         self._backups = backups
         # The members that run, by the ids of their instances.
         self._members: dict[str, Member] = {}
-        # Callbacks that wait for the first primary of a database; None once it has served.
-        self._waiting: dict[str, list[Callable[[], object]] | None] = {}
+        #: By database: opens when its first primary serves.
+        self.served: defaultdict[str, Latch] = defaultdict(Latch)
 
     def start(self, instance: RunningInstance) -> None:
         """See :class:`InstanceProgram`."""
-        self._members[instance.id] = Member(instance, self.settings[instance.settings], self._backups, self._serves)
+        settings = self.settings[instance.settings]
+        self._members[instance.id] = Member(instance, settings, self._backups, lambda name: self.served[name].open())
         instance.owner.on_death(lambda: self._members.pop(instance.id, None))
 
     def prepare_stop(self, instance: RunningInstance, done: Callable[[], object]) -> None:
@@ -42,20 +45,6 @@ class DatabaseProgram:
             member.prepare_stop(done)
 
     # For others
-
-    def _serves(self, database: str) -> None:
-        """Run the callbacks that wait for the database's first primary to serve."""
-        for then in self._waiting.get(database) or ():
-            then()
-        self._waiting[database] = None
-
-    def when_served(self, database: str, then: Callable[[], object]) -> None:
-        """Call ``then`` once the database's first primary starts serving, or now if it already has."""
-        waiting = self._waiting.setdefault(database, [])
-        if waiting is None:
-            then()
-        else:
-            waiting.append(then)
 
     def primary_of(self, database: str) -> Member | None:
         """The primary of a database, if it has one now."""

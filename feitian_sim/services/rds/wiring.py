@@ -51,7 +51,7 @@ class RdsCell:
 
     def when_ready(self, database: str, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as a primary of the database serves for the first time."""
-        self.program.when_served(database, then)
+        self.program.served[database].when_open(then)
 
     def primary_machine(self) -> str | None:
         """Return the machine of the first database's primary, skipping databases that currently have none."""

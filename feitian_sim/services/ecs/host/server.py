@@ -8,6 +8,7 @@ expires without a reply from the master, it stops them itself (self-fencing), si
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -307,17 +308,19 @@ class EcsHost:
         return self.process.owner.process(steps)
 
     def _report_up(self, guest: Guest) -> None:
-        def record_contact(reply: m.Wanted) -> None:
+        def stop_if_unwanted(reply: m.Wanted) -> None:
             if not reply.is_wanted and not guest.is_moving:
                 self._over(guest, "stopped")
 
-        self._notify_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot), guest, record_contact)
+        self._notify_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot), stop_if_unwanted)
 
-    def _notify_master(self, message: object, guest: Guest, received: Callable[[Any], object] = lambda _: None) -> None:
+    def _notify_master(
+        self, message: object, on_reply: Callable[[Any], object] = lambda _: None, retry_ns: int = _RETRY_NS
+    ) -> None:
         registration = self._registration
         assert registration is not None, "a host with instances is registered"
         call = partial(registration.finder.call, message, _CALL_NS)
-        send_until_answered(self.process.owner, call, _RETRY_NS, received)
+        send_until_answered(self.process.owner, call, retry_ns, on_reply)
 
     def _over(self, guest: Guest, reason: str) -> None:
         """Stop an instance without a command from the master, and notify the master."""
@@ -325,7 +328,7 @@ class EcsHost:
             self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, reason))
             guest.owner.kill()
             guest.io.kill()
-            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, reason), guest)
+            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, reason))
 
     def _died(self) -> None:
         for guest in list(self.guests.values()):
@@ -347,12 +350,10 @@ class EcsHost:
             self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, reason))
             guest.is_moving = True
             guest.owner.kill()
-            try:
+            # After an error, the next host to open the disks fences this one.
+            with suppress(SimulatedError):
                 for disk in tuple(guest.disks.values()):
                     yield from disk.close()
-            except SimulatedError:
-                # The next host to open them fences this one.
-                pass
             guest.io.kill()
         call.reply(m.Done())
 
@@ -435,10 +436,7 @@ class EcsHost:
 
     def _query_master(self, message: object) -> Any:
         answered: Any = self._sim.event()
-        registration = self._registration
-        assert registration is not None, "a host with instances is registered"
-        call = partial(registration.finder.call, message, _CALL_NS)
-        send_until_answered(self.process.owner, call, _RETRY_NS // 10, answered.succeed)
+        self._notify_master(message, answered.succeed, _RETRY_NS // 10)
         return answered
 
     def _advance(self, guest: Guest) -> Steps:
@@ -484,7 +482,7 @@ class EcsHost:
         guest.owner.kill()
         # If the host has not registered since it started, the master detects that by timeout.
         if self._registration is not None:
-            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, "host-closed"), guest)
+            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, "host-closed"))
 
     def _arrive(self, guest: Guest) -> Steps:
         """Resume an instance that migrated here, unless the master no longer wants it."""
@@ -503,7 +501,7 @@ class EcsHost:
         if guest is None or guest.boot != order.boot or not guest.is_up or guest.is_moving:
             call.fail(f"{order.instance} does not run here, or is being moved")
         elif guest.plugging or order.number < guest.plugged:
-            call.fail("another order about a disk has come, or is being carried out")
+            call.fail("another disk command is newer or in progress")
         else:
             guest.plugged = order.number
             guest.plugging += 1

@@ -231,9 +231,6 @@ class Controller:
         self._placed(housed, reason)
         self._order_boot(housed)
 
-    def _reconcile_again(self, instance: str) -> None:
-        self._reconcile(self.instances.get(instance))
-
     def _place_pending(self) -> None:
         for name in list(self._pending):
             instance = self.instances.get(name)
@@ -380,7 +377,7 @@ class Controller:
         else:
             pause_ns = min(2 * self._pauses.get(instance.id, (_AGAIN_NS // 2, 0))[0], _LONGEST_AGAIN_NS)
             self._pauses[instance.id] = pause_ns, self._sim.now + pause_ns
-            self._process.later(pause_ns, self._reconcile_again, instance.id)
+            self._process.later(pause_ns, lambda: self._reconcile(self.instances.get(instance.id)))
         self._reconcile(self.instances.get(instance.id))
 
     # Migration

@@ -123,11 +123,8 @@ class HostRegistry:
 
     def silent(self, now_ns: int) -> list[Host]:
         """Mark the hosts whose heartbeats have timed out as dead, and return the newly dead hosts."""
-        found = [self.hosts[name] for name in self._silent_names(now_ns) if name in self.hosts]
-        return [host for host in found if self.died(host)]
-
-    def _silent_names(self, now_ns: int) -> list[str]:
-        return [self._names[number] for number in self._detector.silent(now_ns)]
+        hosts = [self.hosts.get(self._names[number]) for number in self._detector.silent(now_ns)]
+        return [host for host in hosts if host is not None and self.died(host)]
 
     def died(self, host: Host) -> bool:
         """Mark a host dead. Return True if it was alive until now or still has VMs allocated on it."""

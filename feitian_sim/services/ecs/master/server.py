@@ -55,13 +55,13 @@ class MasterContext:
     on_hosts_change: Callable[[], object]
 
 
+@dataclass(frozen=True, slots=True, eq=False)
 class Term:
     """The state of one leadership term of the master: its epoch, controller and request handler."""
 
-    def __init__(self, epoch: int, controller: Controller, requests: InstanceRequests) -> None:
-        self.epoch = epoch
-        self.controller = controller
-        self.requests = requests
+    epoch: int
+    controller: Controller
+    requests: InstanceRequests
 
 
 class EcsMaster(ElectedServer[Term]):
@@ -74,7 +74,7 @@ class EcsMaster(ElectedServer[Term]):
         self._parts = parts
         process.daemon.export("ecs.instances_waiting_count", self._instances_waiting)
         for message_class, need in NEEDS.items():
-            self.serve(message_class, _request, need)
+            self.serve(message_class, lambda term, call: term.requests.serve(call), need)
         self.serve(m.VacateHost, _vacate, OPERATE)
         self.serve(m.HelloHost, _hello, BE_HOST)
         self.serve(m.BeatHost, self._beat, BE_HOST)
@@ -92,8 +92,8 @@ class EcsMaster(ElectedServer[Term]):
     def _start(self, epoch: int) -> Steps:
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"ecs.master.{epoch}")
-        log = RecordLog(sim, process.owner, pangu, FOLDER, epoch, KINDS, lambda: self._lost(epoch), self._emit_recorded)
-        if not (yield from log.open_as_leader(lambda: self.is_elected and self.epoch == epoch)):
+        log = RecordLog(self, pangu, FOLDER, epoch, KINDS, self._emit_recorded)
+        if not (yield from log.open_as_leader()):
             return
         stream = parts.stream(f"term {epoch}")
         registry = HostRegistry(parts.config.hosts, parts.policy, stream, parts.machines, sim.now, epoch)
@@ -112,11 +112,6 @@ class EcsMaster(ElectedServer[Term]):
             for change in records:
                 if isinstance(change, Instance):
                     self._sim.emit(InstanceRecorded(change.id, change.boot, change.host))
-
-    def _lost(self, epoch: int) -> None:
-        """Step down because the log is no longer writable: another master took it over, or Pangu is unresponsive."""
-        if self.term is not None and self.term.epoch == epoch:
-            self.step_down()
 
     def ended(self, term: Term) -> None:
         """Stop sending commands to hosts, because this leadership term has ended."""
@@ -138,10 +133,6 @@ def _hello(term: Term, call: IncomingCall) -> None:
     # Reply before the first command of this session.
     call.reply(m.Welcome(term.epoch, host.session, call.message.sent_ns))
     term.controller.compare(host, call.message)
-
-
-def _request(term: Term, call: IncomingCall) -> None:
-    term.requests.serve(call)
 
 
 def _vacate(term: Term, call: IncomingCall) -> None:

@@ -6,7 +6,7 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Durations, Metric, Tables
+from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 
 
@@ -17,16 +17,12 @@ def _requests(tables: Tables) -> LoadRequests | None:
 _measured = partial(measured, _requests)
 
 
-def _of_op(op: str, requests: LoadRequests) -> Durations | None:
-    return requests.latency(requests.with_op(op))
-
-
 def _latency(op: str, what: str, *headline: str) -> Metric:
     return Metric(
         f"ots.{op}_latency_s",
         "s",
         f"As ots.latency_s, of {what} alone.",
-        _measured(partial(_of_op, op)),
+        _measured(lambda requests: requests.latency(requests.with_op(op))),
         label=f"OTS {op} latency",
         category="duration",
         better="lower",

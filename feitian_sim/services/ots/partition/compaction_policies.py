@@ -80,7 +80,7 @@ class LevelledCompaction(CompactionPolicy):
                 levels.setdefault(file.level, []).append(file)
         fullest, maximum = 0, 1.0
         for level, held in levels.items():
-            fill = _total(held) / (self.level1 * self.factor ** (level - 1))
+            fill = sum([file.size_bytes for file in held]) / (self.level1 * self.factor ** (level - 1))
             if fill > maximum:
                 fullest, maximum = level, fill
         if fullest:
@@ -184,7 +184,3 @@ def _cheapest(held: Files, below: Files) -> FileMeta:
 def _only_own(files: Files) -> Compaction | None:
     """Choose a compaction that removes other partitions' rows from a file, as HBase does after a split."""
     return next((Compaction((file,), file.level, file.run) for file in files if file.is_cut), None)
-
-
-def _total(files: Files) -> int:
-    return sum([file.size_bytes for file in files])

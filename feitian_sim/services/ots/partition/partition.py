@@ -17,7 +17,6 @@ from feitian_sim.fuxi.service.messages import NEVER, Answered, Request
 from feitian_sim.fuxi.service.partition_log import PartitionLog, reason_of
 from feitian_sim.fuxi.service.program import PartitionContext
 from feitian_sim.kernel import Steps
-from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.ots.messages import ReadRows, RowsRead, RowsScanned, ScanRows, WriteRows
 from feitian_sim.services.ots.partition.blocks import BlockReader, Blocks, Missing
 from feitian_sim.services.ots.partition.compactions import Compactions
@@ -58,7 +57,7 @@ class TablePartition:
         self._tree = tree
         self._blocks = blocks
         self._compactions = compactions
-        self._writes = Writes(tree, log, done, compactions.written, self._log_failed)
+        self._writes = Writes(tree, log, done, compactions.written, lambda error: context.give_up(reason_of(error)))
         # Writes that wait for compactions, and since when.
         self._stalled: deque[tuple[WriteRows, Answer, int]] = deque()
         self._stalled_ns = self._stall_number = 0
@@ -225,9 +224,6 @@ class TablePartition:
         stalled, self._stalled = self._stalled, deque()
         for write in stalled:
             self._write(*write)
-
-    def _log_failed(self, error: PanguError) -> None:
-        self._context.give_up(reason_of(error))
 
     # Observability
 

@@ -80,7 +80,7 @@ class RedoLog:
         # By member that copies pages: the LSN after which records are retained for it, and until when.
         self._kept_for: dict[str, tuple[int, int]] = {}
         #: Flushes, and records in them.
-        self.flushes = self.flushed_records = 0
+        self.flushes = 0
 
     # Recovery
 
@@ -169,7 +169,6 @@ class RedoLog:
             self._position, self._seal = self._position + count, seal
             self._pending_blocks -= sum([blocks_of((record,)) for record in batch])
             self.flushes += 1
-            self.flushed_records += len(batch)
             self.durable_lsn = batch[-1].lsn
             self._notify_durable()
         self._is_writing = False

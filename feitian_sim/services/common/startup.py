@@ -1,0 +1,39 @@
+"""Helpers for the startup of a service: its readiness, and the files that it needs before it can serve."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from feitian_sim.kernel import SECOND, Simulation, Steps
+from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.client.retry import PanguError
+
+
+class Latch:
+    """Holds callbacks back until it is opened. It never closes again."""
+
+    def __init__(self) -> None:
+        self.is_open = False
+        self._waiting: list[Callable[[], object]] = []
+
+    def when_open(self, then: Callable[[], object]) -> None:
+        """Call ``then`` when the latch opens, or now if it is open."""
+        if self.is_open:
+            then()
+        else:
+            self._waiting.append(then)
+
+    def open(self, run: Callable[[Callable[[], object]], object] = lambda then: then()) -> None:
+        """Open the latch, and pass the waiting callbacks to ``run`` in their order."""
+        self.is_open = True
+        while self._waiting:
+            run(self._waiting.pop(0))
+
+
+def write_initial_file(sim: Simulation, pangu: PanguClient, path: str, size_bytes: int) -> Steps:
+    """Write a file, retrying every second until Pangu accepts it."""
+    while True:
+        try:
+            return (yield from pangu.write_file(path, size_bytes))
+        except PanguError:
+            yield sim.timeout(SECOND)
