@@ -20,7 +20,7 @@ from feitian_sim.runtime.coordination import NUWA
 from feitian_sim.services.ace.client import Browser, Visitor
 from feitian_sim.services.ace.config import AceConfig
 from feitian_sim.services.ace.subsystem import ACE
-from feitian_sim.services.ace.wiring import AceCell, Ground
+from feitian_sim.services.ace.wiring import AceCell, AceDependencies
 from feitian_sim.workloads.context import LoadContext
 
 #: Pages that only compute.
@@ -124,8 +124,8 @@ class AceBench:
             {**(ace or {}), "applications": [{"name": "app", "flavour": "f", "pages": PAGES, **application}]}
         )
         self.backends: Any = FakeBackends(self.sim)
-        ground = Ground(lambda _: self.ecs, lambda then: then(), "", {"f": 1}, self.backends)
-        self.cell: AceCell = self.context.build(replace(ACE, build=AceCell), config, ground=ground)
+        dependencies = AceDependencies(lambda _: self.ecs, lambda then: then(), "", {"f": 1}, self.backends)
+        self.cell: AceCell = self.context.build(replace(ACE, build=AceCell), config, dependencies=dependencies)
         self.context.cells[AceCell] = self.cell
         self.nuwa.start()
         for start in self.context.at_start:

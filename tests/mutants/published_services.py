@@ -24,7 +24,7 @@ _PAGES = "scenarios/check/pages.yaml"
 
 
 def _ended_instance_stays_down(patch: Patch, hit: Hit) -> None:
-    ended = Controller.ended_there
+    ended = Controller.on_instance_ended
 
     def noted(self: Controller, call: Any) -> None:
         name = call.message.instance
@@ -32,7 +32,7 @@ def _ended_instance_stays_down(patch: Patch, hit: Hit) -> None:
             meanwhile.setattr(Controller, "_reconcile", lambda *_: (hit(), self._pending.pop(name, None)))
             ended(self, call)
 
-    patch.setattr(Controller, "ended_there", noted)
+    patch.setattr(Controller, "on_instance_ended", noted)
 
 
 def _arriving_instance_is_not_counted(patch: Patch, hit: Hit) -> None:
@@ -41,10 +41,10 @@ def _arriving_instance_is_not_counted(patch: Patch, hit: Hit) -> None:
     def uncounted(self: Controller, instance: Any, target: str, then: Any) -> None:
         migrate(self, instance, target, then)
         hit()
-        self.roster.free(instance.id, self._moving[instance.id])
+        self.registry.free(instance.id, self._moving[instance.id])
 
     def counted(self: Controller, instance: Any, target: str, boot: int) -> None:
-        self.roster.restore(instance, target)
+        self.registry.restore(instance, target)
         moved(self, instance, target, boot)
 
     patch.setattr(Controller, "migrate", uncounted)

@@ -1,4 +1,4 @@
-"""Hot spots: partitions and workers with too many requests, and policies against them. Pure.
+"""Hot spots: policies that decide a partition split, move or merge under too many requests. Pure.
 
 A policy gets the rate of every partition and every serving worker, and names at most a few partitions to split, to move
 or to merge. Splitting turns a hot range into two that can be on different workers; moving balances the load of workers. A

@@ -94,7 +94,7 @@ class Content:
 
     def _write(self, client: ObjectClient, then: Callable[[], object]) -> Steps:
         for bucket, (objects, size_bytes) in self._buckets.items():
-            yield from self._insist(partial(client.create_bucket, bucket))
+            yield from self._retry(partial(client.create_bucket, bucket))
             left = iter(range(objects))
             writers = [self._sim.process(self._fill(client, bucket, size_bytes, left)) for _ in range(_WRITERS)]
             yield self._sim.all_of(writers)
@@ -103,9 +103,9 @@ class Content:
     def _fill(self, client: ObjectClient, bucket: str, size_bytes: int, left: Iterator[int]) -> Steps:
         for number in left:
             content = client.new_content(size_bytes)
-            yield from self._insist(partial(client.put, bucket, object_name(number), content))
+            yield from self._retry(partial(client.put, bucket, object_name(number), content))
 
-    def _insist(self, operation: Callable[[], Steps]) -> Steps:
+    def _retry(self, operation: Callable[[], Steps]) -> Steps:
         """Retry an operation until it succeeds."""
         while True:
             try:

@@ -87,7 +87,7 @@ def _steps(draft: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterato
         elif isinstance(step, GetObjectStep) and oss is None and draft.is_valid(("oss",)):
             yield draft.problem((*at, "bucket"), "objects are in OSS: add the sections ots: {} and oss: {}")
         elif isinstance(step, TransactionStep) and draft.is_valid(("rds",)):
-            databases = {one.name: one for one in rds.databases} if rds is not None else {}
+            databases = {database.name: database for database in rds.databases} if rds is not None else {}
             found = databases.get(step.database)
             if found is None:
                 hint = suggestion(step.database, databases) if databases else ": add the section rds with its databases"

@@ -36,7 +36,7 @@ _DRAIN_NS = 120 * SECOND
 
 
 @dataclass(frozen=True, slots=True)
-class Ground:
+class AceDependencies:
     """Dependencies of ACE: instances of ECS, and the services that pages use."""
 
     #: Makes a client of ECS for a process.
@@ -52,7 +52,7 @@ class Ground:
 class AceCell:
     """The ACE deployment in one cluster: its control servers, routers and guest program."""
 
-    def __init__(self, context: CellContext, config: AceConfig, ground: Ground) -> None:
+    def __init__(self, context: CellContext, config: AceConfig, dependencies: AceDependencies) -> None:
         self._context = context
         self._sim = sim = context.sim
         self._nuwa = nuwa = context.cell(NuwaCell)
@@ -63,23 +63,23 @@ class AceCell:
         for application in config.applications:
             nuwa.make(directory_of(pool_of(application.name)))
         #: What runs in the instances of all applications.
-        self.program = ApplicationProgram(self._applications, ground.backends, self._election.directory_on)
+        self.program = ApplicationProgram(self._applications, dependencies.backends, self._election.directory_on)
         parts = ControlContext(
             kuafu=context.kuafu,
             identities=context.identities,
             election=self._election,
             applications=config.applications,
             report_ns=config.report,
-            image=ground.image,
-            ecs=ground.ecs,
-            when_ready=ground.when_ready,
+            image=dependencies.image,
+            ecs=dependencies.ecs,
+            when_ready=dependencies.when_ready,
         )
         self.controls = context.servers(
             CONTROL_ROLE,
             lambda machine, _: ControlServer(sim, machine, parts),
             leads=lambda server: server.term is not None,
         )
-        cores = {application.name: ground.cores[application.flavour] for application in config.applications}
+        cores = {application.name: dependencies.cores[application.flavour] for application in config.applications}
         self._names = NamedServers(nuwa, ROUTERS, config.session)
         self.routers = context.servers(ROUTER_ROLE, lambda machine, _: self._router(machine, cores))
         sim.probes.append(self._sample)
@@ -177,14 +177,14 @@ class AceCell:
 def build(context: CellContext, config: AceConfig) -> AceCell:
     """Build ACE on top of ECS, and schedule the upload of the OSS objects that pages fetch."""
     ecs = context.cell(EcsCell)
-    ground = Ground(
+    dependencies = AceDependencies(
         ecs=lambda process: ecs.client_of(process.endpoint, _USER, name=f"ace@{process.machine.name}"),
         when_ready=ecs.when_ready,
         image=next(iter(ecs.config.images)),
         cores={name: flavour.cores for name, flavour in ecs.config.flavours.items()},
         backends=CellBackends(context),
     )
-    cell = AceCell(context, config, ground)
+    cell = AceCell(context, config, dependencies)
     ecs.programs[PROGRAM] = cell.program
     content = Content(context, config)
     cell.has_content = False

@@ -29,7 +29,7 @@ class ActiveMaster(ActiveLeader[Term]):
         """Set whether a host's heartbeats are elided (assumed to arrive) or simulated explicitly."""
         term = self.term
         if term is not None:
-            term.controller.roster.elide(server, elided)
+            term.controller.registry.elide(server, elided)
             if not elided:
                 # It may be silent for good.
                 term.controller.check()
@@ -38,11 +38,11 @@ class ActiveMaster(ActiveLeader[Term]):
         """Record that a host's last elided (assumed, not simulated) heartbeat arrived at ``at_ns``."""
         term = self.term
         if term is not None:
-            term.controller.roster.record_contact(server, at_ns)
+            term.controller.registry.record_contact(server, at_ns)
 
     def emit_hosts(self, sim: Simulation, hosts: Iterable[EcsHost], config: HostsConfig) -> None:
         """Emit, for checkers, which hosts are registered at the master with their current resources."""
-        known = self.term.controller.roster.hosts if self.term is not None else {}
+        known = self.term.controller.registry.hosts if self.term is not None else {}
         registered, closed = [], []
         for host in hosts:
             name = host.machine.name
@@ -59,7 +59,7 @@ class ActiveMaster(ActiveLeader[Term]):
         if self.term is None or not sim.facts.wants(HostTold):
             return
         controller = self.term.controller
-        for host, placed in controller.roster.places().items():
+        for host, placed in controller.registry.places().items():
             needed = [name for name in placed if controller.needs_place(name, host)]
             sim.emit(HostTold(host, " ".join(placed), " ".join(needed)))
 
@@ -68,7 +68,7 @@ class ActiveMaster(ActiveLeader[Term]):
         term = self.term
         if term is None or not sim.facts.wants(HostsSampled):
             return
-        table = term.controller.roster.table
+        table = term.controller.registry.table
         there = table.open_hosts
         if not there.any():
             return
@@ -79,7 +79,7 @@ class ActiveMaster(ActiveLeader[Term]):
         for need, count in zip(usual.needs, usual.rows[3].tolist(), strict=True):
             stranded += count * free[:, ~table.can_bear(need)[there]].sum(axis=1)
         stranded //= usual.requests
-        racks = term.controller.roster.rack_sizes
+        racks = term.controller.registry.rack_sizes
         sim.emit(
             HostsSampled(
                 int(there.sum()),

@@ -71,7 +71,7 @@ class EcsCell:
             programs=self,
             pangu=lambda process, name: self._pangu.client_of(process.owner, process.machine, name),
             stream=lambda purpose: sim.stream("ecs.placement", "", purpose),
-            on_turn=lambda: self._hearts.review(),
+            on_term_change=lambda: self._heartbeats.review(),
             on_hosts_change=lambda: self.active_master.sample(sim),
         )
         self.masters = context.servers(
@@ -93,10 +93,10 @@ class EcsCell:
         )
         self.hosts = {machine.name: EcsHost(sim, machine, host_parts) for machine in context.machines(HOST_ROLE)}
         times = BeatTimes(sim, config.hosts.heartbeat, _SCAN_NS, "ecs.heartbeat")
-        self._hearts = Heartbeats(sim, times, self.active_master, context.machines(MASTER_ROLE), elide=True)
-        datacenter.on_change(self._hearts.review)
+        self._heartbeats = Heartbeats(sim, times, self.active_master, context.machines(MASTER_ROLE), elide=True)
+        datacenter.on_change(self._heartbeats.review)
         for host in self.hosts.values():
-            host.hearts = self._hearts
+            host.hearts = self._heartbeats
             context.host(host.daemon)
         # The machines that are hosts or have been.
         self._opened: dict[str, EcsHost] = {}

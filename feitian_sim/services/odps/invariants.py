@@ -62,12 +62,12 @@ def _table(columns: str, text: str) -> Any:
     engine = _engine()
     names, *rows = csv.reader(io.StringIO(text))
     texts = pa.table([[row[at] or None for row in rows] for at in range(len(names))], names=names)
-    engine.execute(_parsed(f"CREATE TABLE told ({columns})").sql(dialect="duckdb"))
+    engine.execute(_parsed(f"CREATE TABLE reported ({columns})").sql(dialect="duckdb"))
     engine.register("texts", texts)
-    engine.execute("INSERT INTO told SELECT * FROM texts")
-    found = engine.sql("SELECT * FROM told").to_arrow_table()
+    engine.execute("INSERT INTO reported SELECT * FROM texts")
+    found = engine.sql("SELECT * FROM reported").to_arrow_table()
     engine.unregister("texts")
-    engine.execute("DROP TABLE told")
+    engine.execute("DROP TABLE reported")
     return found
 
 
@@ -208,7 +208,7 @@ class QuotasHold(Invariant):
     remedy = _REMEDY
 
     @on("odps.quota_stands")
-    def _stands(self, now_ns: int, fact: facts.QuotaStands) -> None:
+    def _on_quota(self, now_ns: int, fact: facts.QuotaStands) -> None:
         self.evaluated += 1
         if fact.running > fact.max_queries:
             self.violate(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.max_queries} may")

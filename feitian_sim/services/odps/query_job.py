@@ -69,11 +69,11 @@ class JobBuilder:
             count = counts[stage.name]
             scanned = 0
             taken = np.zeros(count, dtype=np.int64)
-            for one in stage.inputs:
-                if isinstance(one, TableInput):
-                    scanned += self._scanned_bytes(one, tables)
+            for stage_input in stage.inputs:
+                if isinstance(stage_input, TableInput):
+                    scanned += self._scanned_bytes(stage_input, tables)
                 else:
-                    source, pattern = stages[one.stage], pattern_of(stage, one)
+                    source, pattern = stages[stage_input.stage], pattern_of(stage, stage_input)
                     skew = source.shuffle_skew if pattern == "shuffle" else source.output_skew
                     shares = (1.0,) if pattern == "broadcast" else instance_shares(skew, count) or (1 / count,)
                     taken += (source.bytes_estimate * np.array(shares)).astype(np.int64)

@@ -61,7 +61,7 @@ class Statements:
     def _run(self, requested: m.RunStatement, call: IncomingCall) -> None:
         compiled = self._parts.compiler.compile(requested.project, requested.text, self._warehouse)
         statement = compiled.statement
-        if isinstance(statement, s.CreateTable) and self._is_there(requested, statement, call):
+        if isinstance(statement, s.CreateTable) and self._table_exists(requested, statement, call):
             return
         _check_size(compiled)
         query = Query(requested.token, requested.project, requested.user, requested.text, self._sim.now)
@@ -71,7 +71,7 @@ class Statements:
                 raise OdpsError(
                     errors.NO_ROWS,
                     f"of {', '.join(without)} only statistics are known, so there is no answer: give the table a file, "
-                    "or do not ask for answers",
+                    "or do not request answers",
                 )
             if isinstance(statement, s.Insert) and statement.dynamic and without:
                 raise OdpsError(
@@ -88,7 +88,7 @@ class Statements:
         finished = replace(query, state="finished")
         self._change(requested.project, statement, finished, lambda: call.reply(m.StatementIs(finished)))
 
-    def _is_there(self, requested: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
+    def _table_exists(self, requested: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
         """Return whether the table to create already exists, and if so, reply to the call.
 
         Raises :class:`OdpsError` if the table exists and the statement has no IF NOT EXISTS.

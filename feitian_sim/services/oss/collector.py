@@ -21,7 +21,7 @@ from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.oss.deleted_bytes import file_in
 from feitian_sim.services.oss.facts import FileRewritten, LeftoverCollected
 from feitian_sim.services.oss.index import FILES, OBJECTS, UNFINISHED, Index
-from feitian_sim.services.oss.intent_log import NOBODY, IntentLog
+from feitian_sim.services.oss.intent_log import NO_OBJECT, IntentLog
 from feitian_sim.services.oss.names import RowKey
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, row_of
 from feitian_sim.services.oss.space import Space
@@ -79,7 +79,7 @@ class Collector:
             return (yield from self._uploads.collect(key, upload))
         if file_in(what):
             return (yield from self._count_again(what))
-        if key == NOBODY:
+        if key == NO_OBJECT:
             yield from self._finish_shared(what)
         elif (yield from self._is_named(what, key, upload)):
             yield from self._intents.remove(what)
@@ -118,7 +118,7 @@ class Collector:
 
     def _finish_shared(self, path: str) -> Steps:
         """Recover a shared file: a server died before closing it, or while rewriting it."""
-        yield from self._intents.write(path, NOBODY)
+        yield from self._intents.write(path, NO_OBJECT)
         try:
             if self._preloaded.file_size_bytes(path):
                 # It never had a writer, but it may have been deleted.

@@ -228,7 +228,7 @@ class DataFiles:
             first = start - start % piece.block_bytes
             content = part_of((yield from self._read_blocks(piece, first, end)), start - first, end - first)
             if size_of(content) != end - start:
-                raise OssError(INTERNAL_ERROR, f"{piece.file} lacks bytes of an object")
+                raise OssError(INTERNAL_ERROR, f"{piece.file} is missing bytes of an object")
             found.append(content)
         return joined(found)
 

@@ -14,7 +14,7 @@ from typing import Any
 from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.index import FILES, Index
-from feitian_sim.services.oss.intent_log import NOBODY, IntentLog
+from feitian_sim.services.oss.intent_log import NO_OBJECT, IntentLog
 from feitian_sim.services.oss.object_rows import Piece
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
@@ -88,7 +88,7 @@ class DeletedBytes:
 
     def _note(self, file: str, count: Count) -> Steps:
         try:
-            yield from self._intents.write(count.note, NOBODY)
+            yield from self._intents.write(count.note, NO_OBJECT)
         except OtsError as error:
             # Those that wait for it fail too.
             del self._counts[file]
@@ -101,7 +101,7 @@ class DeletedBytes:
     def _wait(self) -> None:
         if not self._is_waiting:
             self._is_waiting = True
-            self._intents.later(self._every_ns, self._write_down)
+            self._intents.later(self._every_ns, self._persist)
 
     def add(self, pieces: Iterable[Piece]) -> None:
         """Add the sizes of these deleted object extents to their shared files' counters."""
@@ -115,7 +115,7 @@ class DeletedBytes:
             count.users -= 1
             count.is_certain &= is_certain
 
-    def _write_down(self) -> None:
+    def _persist(self) -> None:
         self._is_waiting = False
         for file, count in list(self._counts.items()):
             if count.noted.triggered and not count.users:

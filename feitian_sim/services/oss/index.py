@@ -118,7 +118,7 @@ class Index:
                 raise OssError(OPERATION_ABORTED, f"bucket {name} is being deleted")
         return bucket
 
-    def still_there(self, bucket: Bucket) -> Generator[Any, Any, bool]:
+    def still_exists(self, bucket: Bucket) -> Generator[Any, Any, bool]:
         """Whether the bucket still exists after a write; it may have been deleted during a slow write."""
         while self._sim.now - bucket.read_ns >= self._remember_ns:
             try:

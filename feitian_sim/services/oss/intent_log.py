@@ -21,7 +21,7 @@ from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.schema import MAX_ROWS_WRITTEN
 
 #: The key in notes that are about no single object.
-NOBODY: RowKey = (b"", b"")
+NO_OBJECT: RowKey = (b"", b"")
 
 
 class IntentLog:
@@ -52,7 +52,7 @@ class IntentLog:
 
     def claim(self, what: str) -> Generator[Any, Any, bool]:
         """Write an intent entry for ``what`` unless one exists, and return whether it was written."""
-        row = _row(NOBODY, "", self._sim.now + self._config.collect_after)
+        row = _row(NO_OBJECT, "", self._sim.now + self._config.collect_after)
         try:
             yield from self._tables.put(UNFINISHED, (what,), row, Condition(exists=False))
         except OtsError as error:
@@ -77,7 +77,7 @@ class IntentLog:
 
     def run(self, steps: Steps) -> Any:
         """Run ``steps`` in the background and return the SimPy process. Failed work is left to the collector."""
-        return self._owner.process(_forgiven(steps))
+        return self._owner.process(_ignoring_errors(steps))
 
     def later(self, delay_ns: int, what: Callable[..., object], *args: Any) -> None:
         """Call ``what(*args)`` after ``delay_ns``, unless the process has died by then."""
@@ -89,7 +89,7 @@ def _row(key: RowKey, upload: str, due_ns: int) -> dict[str, Any]:
     return {"path": path, "rest": rest, "upload": upload, "due": due_ns}
 
 
-def _forgiven(steps: Steps) -> Steps:
+def _ignoring_errors(steps: Steps) -> Steps:
     """Run the steps and ignore a failure: the collector finishes the work."""
     with suppress(SimulatedError):
         yield from steps

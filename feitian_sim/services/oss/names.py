@@ -35,7 +35,7 @@ def check_object_name(key: str) -> None:
     if not 1 <= len(key.encode()) <= _LONGEST_KEY_BYTES or key[0] in "/\\":
         raise OssError(
             INVALID_OBJECT_NAME,
-            f"{key[:40]!r}: an object's name has 1 to {_LONGEST_KEY_BYTES} bytes and does not begin with / or \\",
+            f"{key[:40]!r}: an object's name has 1 to {_LONGEST_KEY_BYTES} bytes and does not start with / or \\",
         )
 
 

@@ -93,7 +93,7 @@ class Objects:
 
     def confirm(self, bucket: Bucket, key: RowKey, new: Version) -> Steps:
         """Roll a write back if its bucket was deleted meanwhile."""
-        if not (yield from self._index.still_there(bucket)):
+        if not (yield from self._index.still_exists(bucket)):
             yield from self._space.change(key, lambda found: found.without(new.origin))
             raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
 

@@ -18,7 +18,7 @@ from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.deleted_bytes import Count, DeletedBytes
 from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.index import FILES, Index
-from feitian_sim.services.oss.intent_log import NOBODY, IntentLog
+from feitian_sim.services.oss.intent_log import NO_OBJECT, IntentLog
 from feitian_sim.services.oss.names import RowKey
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, given_up
 from feitian_sim.services.oss.space_use import SpaceUse
@@ -117,7 +117,7 @@ class Space:
 
     def start_shared(self, path: str) -> Steps:
         """Write the intent log entry and the table row for a shared file before the file is created."""
-        yield from self._intents.write(path, NOBODY)
+        yield from self._intents.write(path, NO_OBJECT)
         yield from self._index.tables.put(FILES, (path,), {"size": 0, "deleted": 0})
 
     def is_full(self, path: str, size_bytes: int, unused_bytes: int) -> Steps:

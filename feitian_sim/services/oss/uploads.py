@@ -98,7 +98,7 @@ class Uploads:
         # An earlier try may have made it, and the client may have uploaded parts since.
         new = Upload(key, upload, "", 0, None, {})
         yield from self._write(new, row, Condition(exists=False))
-        if not (yield from self._index.still_there(bucket)):
+        if not (yield from self._index.still_exists(bucket)):
             yield from self._remove(new, ())
             raise OssError(NO_SUCH_BUCKET, f"bucket {requested.bucket} was deleted")
         return m.UploadInitiated(upload)

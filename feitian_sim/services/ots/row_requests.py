@@ -159,7 +159,7 @@ class RowRequests:
             end = schema.encoded_key(high, is_whole=False) if high else schema.end
             if first > end:
                 raise OtsError(
-                    PARAMETER_INVALID, f"a scan of {schema.name} begins at {low!r} and ends before, at {high!r}"
+                    PARAMETER_INVALID, f"a scan of {schema.name} starts at {low!r} and ends before, at {high!r}"
                 )
             if limit is not None and limit < 1:
                 raise OtsError(PARAMETER_INVALID, f"a scan has a limit of 1 row at least; found {limit}")

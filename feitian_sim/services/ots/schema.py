@@ -82,7 +82,7 @@ class TableSchema:
 def check_name(name: str, what: str) -> None:
     """Raise :class:`OtsError` if ``name`` is not a valid table or column name."""
     if not isinstance(name, str) or not _is_name(name):
-        raise _wrong(f"{name!r} names no {what}: a name has 1 to 255 letters, digits and _, and begins with no digit")
+        raise _wrong(f"{name!r} names no {what}: a name has 1 to 255 letters, digits and _, and starts with no digit")
 
 
 @lru_cache(1 << 12)

@@ -70,7 +70,7 @@ class OtsCell:
         rows = InitialRows([*service_tables, *there], bounds, chain(reserved, files), config.storage.block)
         policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
         self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)
-        self._service = _described(config, bounds)
+        self._service = _service_description(config, bounds)
         self._ready = Latch()
         #: Calls its callback as soon as the tables of the scenario exist and are served.
         self.when_ready = self._ready.when_open
@@ -107,15 +107,15 @@ class OtsCell:
 
     def _create_tables(self, tables: TableClient) -> Generator[Any, Any, None]:
         for table in self._tables.values():
-            yield from insist(partial(tables.create_table, table.name, table.key))
+            yield from retry_on_timeout(partial(tables.create_table, table.name, table.key))
             # A partition that answers is served.
             keys = [decoded_key(low) for low in self._bounds[table.name]][1:]
             for first in range(0, len(keys), MAX_ROWS_READ):
-                yield from insist(partial(tables.get_batch, table.name, keys[first : first + MAX_ROWS_READ]))
+                yield from retry_on_timeout(partial(tables.get_batch, table.name, keys[first : first + MAX_ROWS_READ]))
         self._ready.open()
 
 
-def insist(operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
+def retry_on_timeout(operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
     """Execute an operation, retrying on timeout. A table that exists already is no error."""
     while True:
         try:
@@ -140,7 +140,7 @@ def _bounds(table: TableConfig, records: Records) -> tuple[bytes, ...]:
     return table_prefix(table.name), *(records.key(cut) for cut in cuts if cut)
 
 
-def _described(config: OtsConfig, bounds: tuple[bytes, ...]) -> ServiceDescription:
+def _service_description(config: OtsConfig, bounds: tuple[bytes, ...]) -> ServiceDescription:
     """Build the service description with which OTS is submitted to Fuxi."""
     role = {
         "instances": config.workers,

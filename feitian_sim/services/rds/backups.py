@@ -103,7 +103,7 @@ class BackupStore:
 
     def _restore(self, member: Member) -> Steps:
         wanted, start_ns = member.database.restore, member.sim.now
-        assert wanted is not None, f"{member.database.name} begins empty"
+        assert wanted is not None, f"{member.database.name} starts empty"
         bucket = (member.database.backup or BackupConfig()).bucket
         objects = self._objects_of(member.instance)
         while True:

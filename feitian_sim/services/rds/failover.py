@@ -1,7 +1,7 @@
 """Pure decision logic for failover: whether to promote a database server that has won the primary lease.
 
 Nuwa stores the *in-sync set*: the servers that have every committed transaction. Promoting any other server would lose
-commits, so that is rejected unless the database allows data loss. :mod:`.member` carries out the decision.
+commits, so that is rejected unless the database allows data loss. :mod:`.member` executes the decision.
 """
 
 from __future__ import annotations

@@ -106,11 +106,11 @@ class SerializableBank(Invariant):
             return
         from_ns, requested = opened
         if fact.outcome == "ok":
-            self._see(from_ns, now_ns, requested, fact.result)
+            self._observe(from_ns, now_ns, requested, fact.result)
         else:
-            self._see(from_ns, None, requested, "")
+            self._observe(from_ns, None, requested, "")
 
-    def _see(self, from_ns: int, to_ns: int | None, requested: Any, text: str) -> None:
+    def _observe(self, from_ns: int, to_ns: int | None, requested: Any, text: str) -> None:
         """Record what an operation observed, and in which interval."""
         database, op = requested.key, requested.op
         result: Any = UNKNOWN
@@ -139,7 +139,7 @@ class SerializableBank(Invariant):
     def at_end(self, now_ns: int) -> None:
         """Check the history of each bank."""
         for from_ns, requested in self._open.values():
-            self._see(from_ns, None, requested, "")
+            self._observe(from_ns, None, requested, "")
         history = History()
         for seen in sorted(self._seen, key=lambda seen: seen.from_ns):
             operation = history.invoke(seen.client, seen.database, seen.op, seen.argument, seen.from_ns)
@@ -271,7 +271,7 @@ class LogsMatch(Invariant):
         self.evaluated += 1
         inherited = self._inherited.get((fact.database, fact.epoch), fact.lsn)
         if fact.lsn_epoch < fact.epoch and fact.lsn > inherited:
-            text = f"{fact.member} follows the primary of epoch {fact.epoch}, which began after record {inherited}"
+            text = f"{fact.member} follows the primary of epoch {fact.epoch}, which started after record {inherited}"
             self.violate(now_ns, f"{text}, and keeps records of epoch {fact.lsn_epoch} up to {fact.lsn}")
 
 

@@ -34,7 +34,7 @@ def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
         elif database.flavour_in(ecs.flavours) is None:
             message = (
                 f"no flavour has {database.cores} cores and {rounded_size(database.memory)} of memory: add one to "
-                "ecs.flavours, or ask for less"
+                "ecs.flavours, or request less"
             )
             yield draft.problem((*path, "cores" if (*path, "cores") in draft.source.values else "memory"), message)
         if len(database.members) > hosts:

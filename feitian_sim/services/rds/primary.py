@@ -107,12 +107,12 @@ class Primary:
         except RdsError as error:
             is_open = transaction is not None and not transaction.error
             if transaction is not None:
-                self._rested(transaction)
+                self._mark_idle(transaction)
                 if not is_open:
                     self._forget(transaction)
             call.reply(m.Refused(error.code, error.text, is_open))
             return
-        self._rested(transaction)
+        self._mark_idle(transaction)
         if self._member.serves(self):
             call.reply(m.Executed(tuple(results), message.commit and self.gate.is_alone, rows_bytes))
         else:
@@ -133,7 +133,7 @@ class Primary:
             raise RdsError(READ_ONLY if self.is_leaving else SERVER_LOST, "the transaction is not known here")
         return found
 
-    def _rested(self, transaction: Transaction) -> None:
+    def _mark_idle(self, transaction: Transaction) -> None:
         transaction.is_running = False
         transaction.seen_ns = self._sim.now
 

@@ -15,7 +15,7 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
         return
     served = dict.fromkeys(tables.column("rds.primary_ready", "database").tolist())
     for name, since_s in zip(ordered["database"].tolist(), ordered["time_s"].tolist(), strict=True):
-        cause = next((text for kind in _REASONS if (text := _on_report(tables, kind, name))), "")
+        cause = next((text for kind in _REASONS if (text := _last_error(tables, kind, name))), "")
         if name not in served and (since_s < before_s or cause):
             reason = cause or "no primary serves it"
             yield Stalled("rds", f"database ({name})", 1, round(since_s * SECOND), reason)
@@ -25,6 +25,6 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
 _REASONS = ("rds.restore_failed", "rds.instance_refused")
 
 
-def _on_report(tables: Tables, kind: str, name: str) -> str:
+def _last_error(tables: Tables, kind: str, name: str) -> str:
     found = rows(tables.columns(kind), database=name)
     return str(found["text"][-1]) if found and len(found["text"]) else ""

@@ -37,10 +37,10 @@ def test_a_host_that_was_paused_for_longer_than_its_lease_obeys_no_order_of_befo
 
 
 def test_sessions_of_two_masters_differ(bench: InstanceBench):
-    before = {host.session for host in bench.controller.roster.hosts.values()}
+    before = {host.session for host in bench.controller.registry.hosts.values()}
     next(one for one in bench.cell.masters if one.term is not None).daemon.kill()
     bench.wait(6)
-    after = {host.session for host in bench.controller.roster.hosts.values()}
+    after = {host.session for host in bench.controller.registry.hosts.values()}
     assert after
     assert not before & after
 
@@ -51,4 +51,4 @@ def test_the_master_learns_of_resources_that_change_during_a_registration(bench:
     host.open(worker, 1000, 1 << 30)
     worker.kill()
     bench.wait(3)
-    assert bench.controller.roster.hosts[name].held == host.held
+    assert bench.controller.registry.hosts[name].held == host.held

@@ -1,7 +1,7 @@
 """Pure logic that decides whether a release finishes, rolls back or stays in progress.
 
 A release rolls back if its error rate exceeds that of the last good version by too much, or if it misses its progress
-deadline. :mod:`.reconciler` carries out the decision.
+deadline. :mod:`.reconciler` executes the decision.
 """
 
 from __future__ import annotations

@@ -26,15 +26,15 @@ class Health:
         needed = self._config.fall if self.is_healthy else 1 if self._is_new else self._config.rise
         if self._in_a_row < needed:
             return False
-        self._turn(ok)
+        self._set_health(ok)
         return True
 
     def rejected(self) -> bool:
         """Record that the instance rejected a request; returns whether the state changed."""
         if not self._config.mark_down_on_error or not self.is_healthy:
             return False
-        self._turn(False)
+        self._set_health(False)
         return True
 
-    def _turn(self, is_healthy: bool) -> None:
+    def _set_health(self, is_healthy: bool) -> None:
         self.is_healthy, self._is_new, self._in_a_row = is_healthy, False, 0

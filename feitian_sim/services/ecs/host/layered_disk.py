@@ -130,7 +130,7 @@ class LayeredDisk:
         yield from self._in_turn(self._close())
 
     def _close(self) -> Steps:
-        yield from self._quiet()
+        yield from self._quiesce()
         files, self._files = self._files, []
         for file in files:
             yield from file.close()
@@ -155,7 +155,7 @@ class LayeredDisk:
             raise PanguRejected(f"{self.path} was closed", "fenced")
         return [file.path for file in self._files]
 
-    def _quiet(self) -> Steps:
+    def _quiesce(self) -> Steps:
         """Quiesce: hold new operations, and wait until none is in flight."""
         if self._held is None:
             self._held = []
@@ -285,7 +285,7 @@ class LayeredDisk:
             return
         assert self._pangu is not None, f"{self.path} is not open"
         top = yield from self._file(self._pangu, record.files[-1])
-        yield from self._quiet()
+        yield from self._quiesce()
         try:
             for file in self._files:
                 yield from file.flush()
@@ -325,7 +325,7 @@ class LayeredDisk:
             return
         assert self._pangu is not None, f"{self.path} is not open"
         layers = yield from self._open_layers(self._pangu, record)
-        yield from self._quiet()
+        yield from self._quiesce()
         self._layers, self._files = layers, self._files[paths.index(record.files[0]) :]
         self.record = record
         self._advance()

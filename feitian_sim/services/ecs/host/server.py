@@ -211,7 +211,7 @@ class EcsHost:
 
     def _end_all(self, reason: str) -> None:
         for guest in list(self.guests.values()):
-            self._over(guest, reason)
+            self._terminate(guest, reason)
 
     # Instances
 
@@ -260,7 +260,7 @@ class EcsHost:
             code = error.code if isinstance(error, PanguRejected) else ""
             self._sim.trace(facts.DiskFailed, guest.id, guest.boot, self.machine.name, code, guest.failure)
             if not guest.is_moving:
-                self._over(guest, guest.failure)
+                self._terminate(guest, guest.failure)
 
     def _enter(self, guest: Guest) -> None:
         self.guests[guest.id] = guest
@@ -297,7 +297,7 @@ class EcsHost:
                 guest.compute(image.boot_cpu, computed.succeed)
                 yield computed
         except SimulatedError as error:
-            self._over(guest, str(error))
+            self._terminate(guest, str(error))
             return
         guest.is_up = True
         self._sim.emit(facts.InstanceRunning(guest.id, guest.boot, self.machine.name, start_ns))
@@ -310,7 +310,7 @@ class EcsHost:
     def _report_up(self, guest: Guest) -> None:
         def stop_if_unwanted(reply: m.Wanted) -> None:
             if not reply.is_wanted and not guest.is_moving:
-                self._over(guest, "stopped")
+                self._terminate(guest, "stopped")
 
         self._notify_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot), stop_if_unwanted)
 
@@ -322,7 +322,7 @@ class EcsHost:
         call = partial(registration.finder.call, message, _CALL_NS)
         send_until_answered(self.process.owner, call, retry_ns, on_reply)
 
-    def _over(self, guest: Guest, reason: str) -> None:
+    def _terminate(self, guest: Guest, reason: str) -> None:
         """Stop an instance without a command from the master, and notify the master."""
         if self.guests.get(guest.id) is guest:
             self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, reason))
@@ -413,9 +413,9 @@ class EcsHost:
             # Its operations belong to the target from now on. The command is answered first.
             self.process.later(0, io.kill)
         elif host == source:
-            yield from self._advance(guest)
+            yield from self._resume(guest)
         else:
-            self._over(guest, "stopped")
+            self._terminate(guest, "stopped")
         notify(error)
         return m.Refused(INSTANCE_STATUS, error) if error else m.Done()
 
@@ -439,7 +439,7 @@ class EcsHost:
         self._notify_master(message, answered.succeed, _RETRY_NS // 10)
         return answered
 
-    def _advance(self, guest: Guest) -> Steps:
+    def _resume(self, guest: Guest) -> Steps:
         """Open the disks of a paused instance and resume it here."""
         try:
             for disk in tuple(guest.disks.values()):
@@ -451,7 +451,7 @@ class EcsHost:
             return
         guest.is_moving = False
         if guest.failure:
-            self._over(guest, guest.failure)
+            self._terminate(guest, guest.failure)
             return
         if guest.cores.cores is None:
             self._cores.join(guest.cores)
@@ -489,9 +489,9 @@ class EcsHost:
         wanted = yield self._query_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot))
         if wanted.is_wanted:
             self._emit_started(guest)
-            yield from self._advance(guest)
+            yield from self._resume(guest)
         else:
-            self._over(guest, "stopped")
+            self._terminate(guest, "stopped")
 
     # Disks
 
@@ -522,14 +522,14 @@ class EcsHost:
             guest.plugging -= 1
         return m.Done()
 
-    def _found(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
+    def _attached_disk(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
         """Return the local VM that has this disk attached, together with the open disk; None if no VM has it."""
         disks = ((guest, disk) for guest in self.guests.values() for disk in guest.disks.values())
         return next((pair for pair in disks if pair[1].record.id == record.id), None)
 
     def _copy(self, call: IncomingCall) -> None:
         order: m.CopyDisk = call.message
-        found = self._found(order.disk)
+        found = self._attached_disk(order.disk)
         if found is not None:
             self._for_guest(found[0], call, self._copy_disk(found[1], order))
         else:

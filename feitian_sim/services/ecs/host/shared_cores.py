@@ -76,9 +76,9 @@ class VirtualCores:
         self._in_flight[computation] = None
         self._changed(before)
         if self.cores is not None and not computation.parts:
-            self._go(computation)
+            self._schedule(computation)
 
-    def _go(self, computation: _Computation) -> None:
+    def _schedule(self, computation: _Computation) -> None:
         assert self.cores is not None, "a paused instance does not compute"
         sim = self.cores.sim
         computation.speed, computation.since_ns, computation.parts = (
@@ -108,7 +108,7 @@ class VirtualCores:
         if self._waiting:
             following = self._waiting.popleft()
             self._in_flight[following] = None
-            self._go(following)
+            self._schedule(following)
         self._changed(before)
         self.owner.run(computation.then, *computation.args)
 
@@ -116,7 +116,7 @@ class VirtualCores:
         """Reschedule the running computations after the VM's effective CPU speed has changed."""
         for computation in self._in_flight:
             self._settle(computation)
-            self._go(computation)
+            self._schedule(computation)
 
     def pause(self) -> None:
         """Suspend the VM's computations until :meth:`SharedCores.join` adds its vCPUs to a host again."""
@@ -128,7 +128,7 @@ class VirtualCores:
     def advance(self) -> None:
         """Resume the in-flight computations after these vCPUs have joined a host."""
         for computation in self._in_flight:
-            self._go(computation)
+            self._schedule(computation)
 
 
 class SharedCores:

@@ -108,10 +108,13 @@ class EcsTenant(Tenant):
             yield from (wrong(name, expected, self._request, message) for name, message in messages.items())
         delete = m.ChangeInstance(user, running, "delete")
         yield wrong("delete an instance without the right", errors.FORBIDDEN, self._operator.query, delete)
-        yield wrong("await the instance of another user", errors.NO_INSTANCE, self._see, other)
+        yield wrong("await the instance of another user", errors.NO_INSTANCE, self._describe_as, other)
         # A new master knows neither the hosts nor what runs there.
         yield wrong(
-            "migrate to the same host", errors.SAME_HOST, self._stay, undecided=(errors.INSTANCE_STATUS, errors.NO_HOST)
+            "migrate to the same host",
+            errors.SAME_HOST,
+            self._migrate_to_first_host,
+            undecided=(errors.INSTANCE_STATUS, errors.NO_HOST),
         )
 
     def _too_large(self) -> dict[str, dict[str, object]]:
@@ -130,13 +133,13 @@ class EcsTenant(Tenant):
                 found[errors.NO_STOCK] = {"run what no host has room for": too_large}
         return found
 
-    def _see(self, user: str) -> Steps:
+    def _describe_as(self, user: str) -> Steps:
         """Describe the stopped instance as another user; raise :class:`EcsError` if it is hidden, as it must be."""
         described: m.Described = yield from self._request(m.Describe(user, self._stopped, "stopped"))
         if described.found is None:
             raise EcsError(errors.NO_INSTANCE)
 
-    def _stay(self) -> Steps:
+    def _migrate_to_first_host(self) -> Steps:
         """Request a migration to the instance's first host, which is invalid if it has never left that host."""
         hosts = self._hosts[self._running]
         error = None

@@ -65,7 +65,7 @@ class Controller:
         self._sim = process.machine.sim
         self.epoch = epoch
         self.log = log
-        self.roster = registry
+        self.registry = registry
         self.config = config
         self._programs = programs
         self.instances = log.all(Instance)
@@ -91,7 +91,7 @@ class Controller:
         """Restore VM allocations from the stored records. Hosts report what is running when they register."""
         for instance in self.instances.values():
             if instance.host:
-                self.roster.restore(instance, instance.host)
+                self.registry.restore(instance, instance.host)
             elif instance.goal == "running":
                 self._pending[instance.id] = "host-lost"
         self.check()
@@ -106,9 +106,9 @@ class Controller:
         """Check for dead hosts, and schedule the next check."""
         if self._is_over:
             return
-        for host in self.roster.silent(self._sim.now):
+        for host in self.registry.silent(self._sim.now):
             self.host_lost(host)
-        next_ns = self.roster.next_check_ns(self._sim.now)
+        next_ns = self.registry.next_check_ns(self._sim.now)
         if self._check is not None:
             self._check.cancel()
             self._check = None
@@ -163,7 +163,7 @@ class Controller:
         self.booted.pop(instance.id, None)
         target = self._moving.pop(instance.id, "")
         for host in filter(None, (instance.host, target)):
-            self.roster.free(instance.id, host)
+            self.registry.free(instance.id, host)
         self._down_ns.setdefault(instance.id, self._sim.now)
         self._replace(instance, host="")
         if instance.goal == "running":
@@ -201,13 +201,13 @@ class Controller:
             elif self.booted.get(instance.id) != instance.boot and instance.id not in self._moving:
                 self._order_boot(instance)
         elif instance.host:
-            self._order_end(self.roster.hosts[instance.host], instance.id, instance.boot)
+            self._order_end(self.registry.hosts[instance.host], instance.id, instance.boot)
         elif instance.goal == "deleted":
             self._remove(instance)
 
     def add(self, instance: Instance, disks: tuple[Disk, ...], then: Callable[[], object]) -> None:
         """Create an instance with its disks and start it. Raises :class:`EcsError` if no host has room."""
-        host = self.roster.place(instance)
+        host = self.registry.place(instance)
         if not host:
             raise EcsError(NO_STOCK, f"no host has room for {instance.flavour}")
         placed = replace(instance, host=host, boot=1)
@@ -223,7 +223,7 @@ class Controller:
         """Place an instance on a host. If none fits, it stays pending."""
         reason = self._pending.pop(instance.id, "started")
         is_paused = self._sim.now < self._pauses.get(instance.id, (0, 0))[1]
-        host = "" if is_paused else self.roster.place(instance)
+        host = "" if is_paused else self.registry.place(instance)
         if not host:
             self._pending[instance.id] = reason
             return
@@ -273,7 +273,7 @@ class Controller:
             return m.BootInstance(session, now, tuple([(device, self.disks[disk]) for device, disk in now.disks]))
 
         def durable() -> None:
-            host = self.roster.hosts[instance.host]
+            host = self.registry.hosts[instance.host]
             if host.is_alive and self._is_boot(instance):
                 self._send_command(host, order, partial(self._is_boot, instance))
 
@@ -335,7 +335,7 @@ class Controller:
 
         self._watch(instance.id, rebooted)
         self._send_command(
-            self.roster.hosts[instance.host],
+            self.registry.hosts[instance.host],
             lambda session: m.EndInstance(session, instance.id, instance.boot),
             is_boot,
             over,
@@ -344,7 +344,7 @@ class Controller:
 
     # Reports from hosts
 
-    def booted_there(self, call: IncomingCall) -> None:
+    def on_instance_booted(self, call: IncomingCall) -> None:
         """Handle a host's report that a VM has booted and its guest program is running."""
         reported: m.InstanceBooted = call.message
         instance = self.instances.get(reported.instance)
@@ -362,7 +362,7 @@ class Controller:
             self._sim.emit(facts.InstanceRecovered(instance.id, instance.boot, instance.host, down_ns))
         self._notify_watchers(instance.id)
 
-    def ended_there(self, call: IncomingCall) -> None:
+    def on_instance_ended(self, call: IncomingCall) -> None:
         """Handle a host's report that an instance ended unexpectedly."""
         reported: m.InstanceEnded = call.message
         instance = self.instances.get(reported.instance)
@@ -391,11 +391,11 @@ class Controller:
             raise EcsError(INSTANCE_STATUS, f"{instance.id} does not run, or is just being moved")
         if target == instance.host:
             raise EcsError(SAME_HOST, f"{instance.id} runs on {target} already")
-        found = self.roster.place(instance, avoid=instance.host, only=target)
+        found = self.registry.place(instance, avoid=instance.host, only=target)
         if not found:
             raise EcsError(NO_STOCK, f"{target or 'no other host'} has no room for {instance.flavour}")
         self._moving[instance.id] = found
-        source = self.roster.hosts[instance.host]
+        source = self.registry.hosts[instance.host]
         is_live = self._programs.is_live(instance.program)
         error = ["the instance has ended meanwhile"]
 
@@ -429,12 +429,12 @@ class Controller:
 
     def _stays(self, instance: Instance, target: str) -> None:
         del self._moving[instance.id]
-        self.roster.free(instance.id, target)
+        self.registry.free(instance.id, target)
         self._notify_watchers(instance.id)
 
     def _moved(self, instance: Instance, target: str, boot: int) -> None:
         del self._moving[instance.id]
-        self.roster.free(instance.id, instance.host)
+        self.registry.free(instance.id, instance.host)
         self.booted.pop(instance.id, None)
         self._placed(self._replace(instance, host=target, boot=boot), "moved")
 
@@ -457,7 +457,7 @@ class Controller:
 
     def _may_switch(self, instance: Instance, reported: m.SwitchHost) -> bool:
         is_moving = instance.host == reported.source and self._moving.get(instance.id) == reported.target
-        return is_moving and self.roster.hosts[reported.target].is_alive
+        return is_moving and self.registry.hosts[reported.target].is_alive
 
     def _arrived(self, name: str, boot: int, target: str) -> None:
         """Migration deadline: reboot the instance if it has not resumed on the target."""
@@ -478,9 +478,9 @@ class Controller:
         """
         instance = self.instances.get(disk.instance)
         if instance is not None and instance.host:
-            host = self.roster.hosts[instance.host]
+            host = self.registry.hosts[instance.host]
             return host if host.is_alive and self.booted.get(instance.id) == instance.boot else None
-        return next((host for host in self.roster.hosts.values() if host.is_alive), None)
+        return next((host for host in self.registry.hosts.values() if host.is_alive), None)
 
     def command_host_of(self, name: str, make: Callable[[int, Instance], object], then: Callable[[], object]) -> None:
         """Send a command to the host of an instance, then call ``then``.
@@ -501,7 +501,7 @@ class Controller:
             if instance is None or not instance.host:
                 done(None)
                 return True
-            host = self.roster.hosts[instance.host]
+            host = self.registry.hosts[instance.host]
             place = instance.boot, host.name, host.session
             if requested[0] != place:
                 requested[0] = place
@@ -514,7 +514,7 @@ class Controller:
 
     def vacate(self, name: str, is_back: bool, then: Callable[[], object]) -> None:
         """Drain all VMs from a host, or return it to service if ``is_back``; call ``then()`` when done."""
-        host = self.roster.vacate(name, not is_back)
+        host = self.registry.vacate(name, not is_back)
         if is_back:
             self._place_pending()
             then()

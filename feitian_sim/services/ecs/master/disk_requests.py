@@ -84,10 +84,10 @@ class DiskRequests:
     def attachable(self, user: str, name: str) -> Disk:
         """Return the user's disk; raise :class:`EcsError` if it is missing, attached or being snapshotted."""
         disk = self.free(user, name)
-        self._check_is_whole(disk)
+        self._check_no_snapshot(disk)
         return disk
 
-    def _check_is_whole(self, disk: Disk) -> None:
+    def _check_no_snapshot(self, disk: Disk) -> None:
         """Raise :class:`EcsError` if a snapshot of the disk is in progress: only its host may use it then."""
         if len(disk.files) > 1:
             raise EcsError(errors.DISK_STATUS, f"a snapshot of {disk.id} is just being made")
@@ -120,7 +120,7 @@ class DiskRequests:
         instance = self._controller.instances.get(requested.instance if attaches else disk.instance)
         if instance is None or instance.user != requested.user:
             raise EcsError(errors.NO_INSTANCE, f"{disk.id} is attached to none, or {requested.instance} is not there")
-        self._check_is_whole(disk)
+        self._check_no_snapshot(disk)
         if disk.id in self._leaving:
             raise EcsError(errors.DISK_STATUS, f"{disk.id} is just being detached")
         if attaches:

@@ -189,7 +189,7 @@ class InstanceRequests:
     def _migrate(self, call: IncomingCall) -> None:
         requested: m.MigrateInstance = call.message
         instance = self._instance(requested.user, requested.instance)
-        if requested.host and requested.host not in self._controller.roster.hosts:
+        if requested.host and requested.host not in self._controller.registry.hosts:
             raise EcsError(errors.NO_HOST, f"there is no host {requested.host}")
 
         def over(error: str) -> None:

@@ -50,7 +50,7 @@ class MasterContext:
     pangu: Callable[[ServerProcess, str], PanguClient]
     stream: Callable[[str], Stream]
     #: Called when a term has started or ended.
-    on_turn: Callable[[], object]
+    on_term_change: Callable[[], object]
     #: Called after each change of the hosts or of what is free on them.
     on_hosts_change: Callable[[], object]
 
@@ -78,8 +78,8 @@ class EcsMaster(ElectedServer[Term]):
         self.serve(m.VacateHost, _vacate, OPERATE)
         self.serve(m.HelloHost, _hello, BE_HOST)
         self.serve(m.BeatHost, self._beat, BE_HOST)
-        self.serve(m.InstanceBooted, lambda term, call: term.controller.booted_there(call), BE_HOST)
-        self.serve(m.InstanceEnded, lambda term, call: term.controller.ended_there(call), BE_HOST)
+        self.serve(m.InstanceBooted, lambda term, call: term.controller.on_instance_booted(call), BE_HOST)
+        self.serve(m.InstanceEnded, lambda term, call: term.controller.on_instance_ended(call), BE_HOST)
         self.serve(m.SwitchHost, lambda term, call: term.controller.switch(call), BE_HOST)
 
     def _instances_waiting(self) -> float:
@@ -104,7 +104,7 @@ class EcsMaster(ElectedServer[Term]):
         self.term = Term(epoch, controller, requests)
         controller.start()
         self.announce()
-        parts.on_turn()
+        parts.on_term_change()
 
     def _emit_recorded(self, records: Sequence[Change]) -> None:
         """Emit an ``InstanceRecorded`` fact for each durable VM record, for the invariant checkers."""
@@ -116,20 +116,20 @@ class EcsMaster(ElectedServer[Term]):
     def ended(self, term: Term) -> None:
         """Stop sending commands to hosts, because this leadership term has ended."""
         term.controller.end()
-        self._parts.on_turn()
+        self._parts.on_term_change()
 
     def _beat(self, term: Term, call: IncomingCall) -> None:
         beat: m.BeatHost = call.message
-        host = term.controller.roster.hosts.get(beat.machine)
+        host = term.controller.registry.hosts.get(beat.machine)
         if host is None or host.session != beat.session or not host.is_alive:
             call.reply(m.Heard(0, beat.sent_ns))
         else:
-            term.controller.roster.record_contact(beat.machine, self._sim.now)
+            term.controller.registry.record_contact(beat.machine, self._sim.now)
             call.reply(m.Heard(term.epoch, beat.sent_ns))
 
 
 def _hello(term: Term, call: IncomingCall) -> None:
-    host = term.controller.roster.hello(call.message, term.controller.now_ns)
+    host = term.controller.registry.hello(call.message, term.controller.now_ns)
     # Reply before the first command of this session.
     call.reply(m.Welcome(term.epoch, host.session, call.message.sent_ns))
     term.controller.compare(host, call.message)

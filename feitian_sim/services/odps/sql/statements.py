@@ -144,7 +144,7 @@ def tokens_of(text: str) -> list[Token]:
         return MaxCompute().tokenize(text)
     except TokenError as error:
         if found := re.search(r"Missing (.+) from \d+:(\d+)", str(error.__cause__)):
-            message = f"what begins here has no end: {found[1]} is missing"
+            message = f"what starts here has no end: {found[1]} is missing"
             # The tokenizer counts from the start of the text, not of the line.
             before = text[: int(found[2])]
             raise SqlError(message, before.count("\n") + 1, len(before) - before.rfind("\n"), PARSE) from None

@@ -11,7 +11,7 @@ from feitian_sim.services.ots import errors
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Row
-from feitian_sim.services.ots.wiring import OtsCell, insist
+from feitian_sim.services.ots.wiring import OtsCell, retry_on_timeout
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
 
@@ -38,7 +38,9 @@ class OtsTenant(Tenant):
 
     def make(self) -> Generator[Any, Any, str]:
         """See :class:`Tenant`."""
-        yield from insist(partial(self._client.create_table, self._table, {"group": "string", "row": "integer"}))
+        yield from retry_on_timeout(
+            partial(self._client.create_table, self._table, {"group": "string", "row": "integer"})
+        )
         yield from self._client.put(self._table, _THERE, _RIGHT)
         return str([(_THERE, _RIGHT)])
 

@@ -16,7 +16,7 @@ from feitian_sim.services.ots.loads.config import TableHistoryLoad
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
-from feitian_sim.services.ots.wiring import OtsCell, insist
+from feitian_sim.services.ots.wiring import OtsCell, retry_on_timeout
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.readiness import awaiting
@@ -56,7 +56,7 @@ class TableHistory(HistoryOfSteps):
     def _start(self) -> Steps:
         """Create the table, then start the clients."""
         create = partial(self._clients[0].create_table, self._table, {"group": "string", "row": "string"})
-        yield from self._prepared(insist(create))
+        yield from self._prepared(retry_on_timeout(create))
         self._recorder.start()
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:

@@ -24,7 +24,7 @@ from feitian_sim.services.ots.partition.compaction_policies import Compaction, C
 from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, records_of
 from feitian_sim.services.ots.partition.entries import Entry, merged, settled
 from feitian_sim.services.ots.partition.memtable import Memtable
-from feitian_sim.services.ots.partition.sorted_file import FileMeta, Rows, built
+from feitian_sim.services.ots.partition.sorted_file import FileMeta, Rows, build_file
 from feitian_sim.services.ots.partition.state import PartitionState
 from feitian_sim.services.ots.partition.tree import Tree
 from feitian_sim.services.ots.storage_config import StorageConfig
@@ -78,13 +78,13 @@ class Compactions:
 
     def written(self) -> None:
         """After a write: start a minor compaction if one is due."""
-        is_due = self._tree.memtable.written_bytes >= self._config.memtable or self._hides_most
+        is_due = self._tree.memtable.written_bytes >= self._config.memtable or self._is_mostly_deleted
         if is_due and not self._is_flushing:
             self._is_flushing = True
             self._context.owner.process(self._flush())
 
     @property
-    def _hides_most(self) -> bool:
+    def _is_mostly_deleted(self) -> bool:
         """Whether the deletions in the memtable may cover half of the rows in the files.
 
         Without a flush, the space of those rows would never be reclaimed in a partition that gets no more writes, for
@@ -250,7 +250,7 @@ class Compactions:
     # Both
 
     def _write(self, rows: Rows, level: int, run: int, pangu: PanguClient) -> Generator[Any, Any, FileMeta]:
-        made = built(rows, self._config.block, self._config.bloom_bits)
+        made = build_file(rows, self._config.block, self._config.bloom_bits)
         name = self._new_name()
         yield from pangu.write_records(self._context.folder + name, made.records)
         self._blocks.keep_index(name, made.index)

@@ -1,8 +1,8 @@
 """Service program that loads an OTS partition from the files in its folder.
 
-A partition is recovered from its log and its committed files. After a split or merge it takes zero-copy snapshots of its
-parents' files, and sees only its own key range in them. Until the new state is committed, every load attempt starts from
-scratch, so a crash at any time is safe.
+A partition is recovered from its log and its committed files. A partition split or merge is executed here too: the new
+partition takes zero-copy snapshots of its parents' files, and sees only its own key range in them. Until the new state is
+committed, every load attempt starts from scratch, so a crash at any time is safe.
 """
 
 from __future__ import annotations

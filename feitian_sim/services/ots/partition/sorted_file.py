@@ -168,7 +168,7 @@ class WrittenIndex:
 
 
 @record
-class Built:
+class BuiltFile:
     """Sorted file that is to be written: its records, and the values for its :class:`FileMeta`."""
 
     records: Sequence[tuple[int, bytes]]
@@ -180,7 +180,7 @@ class Built:
     deletions: int
 
 
-def built(rows: Rows, block_bytes: int, bits_per_key: int) -> Built:
+def build_file(rows: Rows, block_bytes: int, bits_per_key: int) -> BuiltFile:
     """Build a sorted file from ``rows``, which must be non-empty and in key order."""
     records: list[tuple[int, bytes]] = []
     firsts: list[bytes] = []
@@ -201,4 +201,4 @@ def built(rows: Rows, block_bytes: int, bits_per_key: int) -> Built:
     index = WrittenIndex(firsts, places, BloomFilter.of([key_hash(key) for key, _ in rows], bits_per_key))
     records.append(index.encoded())
     deletions = sum([entry.kind == DELETION for _, entry in rows])
-    return Built(records, index, places[-1], rows[0][0], rows[-1][0] + b"\0", len(rows), deletions)
+    return BuiltFile(records, index, places[-1], rows[0][0], rows[-1][0] + b"\0", len(rows), deletions)

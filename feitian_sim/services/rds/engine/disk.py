@@ -51,7 +51,7 @@ class Disk:
 
     def _do(self, steps: Steps) -> Steps:
         if self._is_closed:
-            raise DiskClosed("the server has begun anew")
+            raise DiskClosed("the server has restarted")
         self._in_flight += 1
         try:
             return (yield from steps)

@@ -88,7 +88,7 @@ class RowLocks:
 
     def victim(self, holder: Holder) -> Holder | None:
         """The deadlock victim if this transaction is in a cycle: fewest rows written, then the youngest."""
-        circle = self._circle(holder)
+        circle = self._cycle(holder)
         return min(circle, key=lambda candidate: (candidate.weight, -candidate.number)) if circle else None
 
     def blockers(self, request: Request) -> Iterator[Holder]:
@@ -104,7 +104,7 @@ class RowLocks:
             if before.exclusive or request.exclusive:
                 yield before.holder
 
-    def _circle(self, start: Holder) -> list[Holder]:
+    def _cycle(self, start: Holder) -> list[Holder]:
         """The transactions of a wait-for cycle through ``start``; empty if there is none."""
         seen: dict[int, None] = {}
         path: list[tuple[Holder, Iterator[Holder]]] = [(start, self._waits_for(start))]

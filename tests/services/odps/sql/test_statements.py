@@ -123,7 +123,7 @@ def test_only_partitions_that_can_match_are_read(condition: str, hours: list[int
 WRONG = {
     "select i fro orders": "line 1, column 14: 'orders' is not expected here",
     "select id from orders where": "line 1, column 23: something is missing after 'where'",
-    "select 'a": "line 1, column 8: what begins here has no end",
+    "select 'a": "line 1, column 8: what starts here has no end",
     "select id from order": "line 1, column 16: no table order; did you mean orders?",
     "select id,\n  dat from orders": "line 2, column 3: no column dat in orders; did you mean day?",
     "select o.dai from orders o": "line 1, column 10: no column dai in o; did you mean day?",
