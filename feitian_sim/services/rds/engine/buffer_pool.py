@@ -139,11 +139,6 @@ class BufferPool:
         yield from list(self._writing.values())
         yield from self._file.flush()
 
-    @property
-    def dirty(self) -> int:
-        """Number of dirty pages."""
-        return sum([1 for page in self._pages.values() if page.dirty_since])
-
     # Copies of pages, for other members and for backups
 
     def images(self, first: int, count: int) -> Generator[Any, Any, tuple[bytes, ...]]:
