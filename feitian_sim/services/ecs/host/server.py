@@ -8,6 +8,7 @@ expires without a reply from the master, it stops them itself (self-fencing), si
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -210,7 +211,7 @@ class EcsHost:
 
     def _end_all(self, reason: str) -> None:
         for guest in list(self.guests.values()):
-            self._over(guest, reason)
+            self._terminate(guest, reason)
 
     # Instances
 
@@ -259,7 +260,7 @@ class EcsHost:
             code = error.code if isinstance(error, PanguRejected) else ""
             self._sim.trace(facts.DiskFailed, guest.id, guest.boot, self.machine.name, code, guest.failure)
             if not guest.is_moving:
-                self._over(guest, guest.failure)
+                self._terminate(guest, guest.failure)
 
     def _enter(self, guest: Guest) -> None:
         self.guests[guest.id] = guest
@@ -296,7 +297,7 @@ class EcsHost:
                 guest.compute(image.boot_cpu, computed.succeed)
                 yield computed
         except SimulatedError as error:
-            self._over(guest, str(error))
+            self._terminate(guest, str(error))
             return
         guest.is_up = True
         self._sim.emit(facts.InstanceRunning(guest.id, guest.boot, self.machine.name, start_ns))
@@ -307,25 +308,27 @@ class EcsHost:
         return self.process.owner.process(steps)
 
     def _report_up(self, guest: Guest) -> None:
-        def record_contact(reply: m.Wanted) -> None:
+        def stop_if_unwanted(reply: m.Wanted) -> None:
             if not reply.is_wanted and not guest.is_moving:
-                self._over(guest, "stopped")
+                self._terminate(guest, "stopped")
 
-        self._notify_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot), guest, record_contact)
+        self._notify_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot), stop_if_unwanted)
 
-    def _notify_master(self, message: object, guest: Guest, received: Callable[[Any], object] = lambda _: None) -> None:
+    def _notify_master(
+        self, message: object, on_reply: Callable[[Any], object] = lambda _: None, retry_ns: int = _RETRY_NS
+    ) -> None:
         registration = self._registration
         assert registration is not None, "a host with instances is registered"
         call = partial(registration.finder.call, message, _CALL_NS)
-        send_until_answered(self.process.owner, call, _RETRY_NS, received)
+        send_until_answered(self.process.owner, call, retry_ns, on_reply)
 
-    def _over(self, guest: Guest, reason: str) -> None:
+    def _terminate(self, guest: Guest, reason: str) -> None:
         """Stop an instance without a command from the master, and notify the master."""
         if self.guests.get(guest.id) is guest:
             self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, reason))
             guest.owner.kill()
             guest.io.kill()
-            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, reason), guest)
+            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, reason))
 
     def _died(self) -> None:
         for guest in list(self.guests.values()):
@@ -347,12 +350,10 @@ class EcsHost:
             self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, reason))
             guest.is_moving = True
             guest.owner.kill()
-            try:
+            # After an error, the next host to open the disks fences this one.
+            with suppress(SimulatedError):
                 for disk in tuple(guest.disks.values()):
                     yield from disk.close()
-            except SimulatedError:
-                # The next host to open them fences this one.
-                pass
             guest.io.kill()
         call.reply(m.Done())
 
@@ -412,9 +413,9 @@ class EcsHost:
             # Its operations belong to the target from now on. The command is answered first.
             self.process.later(0, io.kill)
         elif host == source:
-            yield from self._advance(guest)
+            yield from self._resume(guest)
         else:
-            self._over(guest, "stopped")
+            self._terminate(guest, "stopped")
         notify(error)
         return m.Refused(INSTANCE_STATUS, error) if error else m.Done()
 
@@ -435,13 +436,10 @@ class EcsHost:
 
     def _query_master(self, message: object) -> Any:
         answered: Any = self._sim.event()
-        registration = self._registration
-        assert registration is not None, "a host with instances is registered"
-        call = partial(registration.finder.call, message, _CALL_NS)
-        send_until_answered(self.process.owner, call, _RETRY_NS // 10, answered.succeed)
+        self._notify_master(message, answered.succeed, _RETRY_NS // 10)
         return answered
 
-    def _advance(self, guest: Guest) -> Steps:
+    def _resume(self, guest: Guest) -> Steps:
         """Open the disks of a paused instance and resume it here."""
         try:
             for disk in tuple(guest.disks.values()):
@@ -453,7 +451,7 @@ class EcsHost:
             return
         guest.is_moving = False
         if guest.failure:
-            self._over(guest, guest.failure)
+            self._terminate(guest, guest.failure)
             return
         if guest.cores.cores is None:
             self._cores.join(guest.cores)
@@ -484,16 +482,16 @@ class EcsHost:
         guest.owner.kill()
         # If the host has not registered since it started, the master detects that by timeout.
         if self._registration is not None:
-            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, "host-closed"), guest)
+            self._notify_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, "host-closed"))
 
     def _arrive(self, guest: Guest) -> Steps:
         """Resume an instance that migrated here, unless the master no longer wants it."""
         wanted = yield self._query_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot))
         if wanted.is_wanted:
             self._emit_started(guest)
-            yield from self._advance(guest)
+            yield from self._resume(guest)
         else:
-            self._over(guest, "stopped")
+            self._terminate(guest, "stopped")
 
     # Disks
 
@@ -503,7 +501,7 @@ class EcsHost:
         if guest is None or guest.boot != order.boot or not guest.is_up or guest.is_moving:
             call.fail(f"{order.instance} does not run here, or is being moved")
         elif guest.plugging or order.number < guest.plugged:
-            call.fail("another order about a disk has come, or is being carried out")
+            call.fail("another disk command is newer or in progress")
         else:
             guest.plugged = order.number
             guest.plugging += 1
@@ -524,14 +522,14 @@ class EcsHost:
             guest.plugging -= 1
         return m.Done()
 
-    def _found(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
+    def _attached_disk(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
         """Return the local VM that has this disk attached, together with the open disk; None if no VM has it."""
         disks = ((guest, disk) for guest in self.guests.values() for disk in guest.disks.values())
         return next((pair for pair in disks if pair[1].record.id == record.id), None)
 
     def _copy(self, call: IncomingCall) -> None:
         order: m.CopyDisk = call.message
-        found = self._found(order.disk)
+        found = self._attached_disk(order.disk)
         if found is not None:
             self._for_guest(found[0], call, self._copy_disk(found[1], order))
         else:

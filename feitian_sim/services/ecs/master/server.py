@@ -50,18 +50,18 @@ class MasterContext:
     pangu: Callable[[ServerProcess, str], PanguClient]
     stream: Callable[[str], Stream]
     #: Called when a term has started or ended.
-    on_turn: Callable[[], object]
+    on_term_change: Callable[[], object]
     #: Called after each change of the hosts or of what is free on them.
     on_hosts_change: Callable[[], object]
 
 
+@dataclass(frozen=True, slots=True, eq=False)
 class Term:
     """The state of one leadership term of the master: its epoch, controller and request handler."""
 
-    def __init__(self, epoch: int, controller: Controller, requests: InstanceRequests) -> None:
-        self.epoch = epoch
-        self.controller = controller
-        self.requests = requests
+    epoch: int
+    controller: Controller
+    requests: InstanceRequests
 
 
 class EcsMaster(ElectedServer[Term]):
@@ -74,12 +74,12 @@ class EcsMaster(ElectedServer[Term]):
         self._parts = parts
         process.daemon.export("ecs.instances_waiting_count", self._instances_waiting)
         for message_class, need in NEEDS.items():
-            self.serve(message_class, _request, need)
+            self.serve(message_class, lambda term, call: term.requests.serve(call), need)
         self.serve(m.VacateHost, _vacate, OPERATE)
         self.serve(m.HelloHost, _hello, BE_HOST)
         self.serve(m.BeatHost, self._beat, BE_HOST)
-        self.serve(m.InstanceBooted, lambda term, call: term.controller.booted_there(call), BE_HOST)
-        self.serve(m.InstanceEnded, lambda term, call: term.controller.ended_there(call), BE_HOST)
+        self.serve(m.InstanceBooted, lambda term, call: term.controller.on_instance_booted(call), BE_HOST)
+        self.serve(m.InstanceEnded, lambda term, call: term.controller.on_instance_ended(call), BE_HOST)
         self.serve(m.SwitchHost, lambda term, call: term.controller.switch(call), BE_HOST)
 
     def _instances_waiting(self) -> float:
@@ -92,8 +92,8 @@ class EcsMaster(ElectedServer[Term]):
     def _start(self, epoch: int) -> Steps:
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"ecs.master.{epoch}")
-        log = RecordLog(sim, process.owner, pangu, FOLDER, epoch, KINDS, lambda: self._lost(epoch), self._emit_recorded)
-        if not (yield from log.open_as_leader(lambda: self.is_elected and self.epoch == epoch)):
+        log = RecordLog(self, pangu, FOLDER, epoch, KINDS, self._emit_recorded)
+        if not (yield from log.open_as_leader()):
             return
         stream = parts.stream(f"term {epoch}")
         registry = HostRegistry(parts.config.hosts, parts.policy, stream, parts.machines, sim.now, epoch)
@@ -104,7 +104,7 @@ class EcsMaster(ElectedServer[Term]):
         self.term = Term(epoch, controller, requests)
         controller.start()
         self.announce()
-        parts.on_turn()
+        parts.on_term_change()
 
     def _emit_recorded(self, records: Sequence[Change]) -> None:
         """Emit an ``InstanceRecorded`` fact for each durable VM record, for the invariant checkers."""
@@ -113,35 +113,26 @@ class EcsMaster(ElectedServer[Term]):
                 if isinstance(change, Instance):
                     self._sim.emit(InstanceRecorded(change.id, change.boot, change.host))
 
-    def _lost(self, epoch: int) -> None:
-        """Step down because the log is no longer writable: another master took it over, or Pangu is unresponsive."""
-        if self.term is not None and self.term.epoch == epoch:
-            self.step_down()
-
     def ended(self, term: Term) -> None:
         """Stop sending commands to hosts, because this leadership term has ended."""
         term.controller.end()
-        self._parts.on_turn()
+        self._parts.on_term_change()
 
     def _beat(self, term: Term, call: IncomingCall) -> None:
         beat: m.BeatHost = call.message
-        host = term.controller.roster.hosts.get(beat.machine)
+        host = term.controller.registry.hosts.get(beat.machine)
         if host is None or host.session != beat.session or not host.is_alive:
             call.reply(m.Heard(0, beat.sent_ns))
         else:
-            term.controller.roster.record_contact(beat.machine, self._sim.now)
+            term.controller.registry.record_contact(beat.machine, self._sim.now)
             call.reply(m.Heard(term.epoch, beat.sent_ns))
 
 
 def _hello(term: Term, call: IncomingCall) -> None:
-    host = term.controller.roster.hello(call.message, term.controller.now_ns)
+    host = term.controller.registry.hello(call.message, term.controller.now_ns)
     # Reply before the first command of this session.
     call.reply(m.Welcome(term.epoch, host.session, call.message.sent_ns))
     term.controller.compare(host, call.message)
-
-
-def _request(term: Term, call: IncomingCall) -> None:
-    term.requests.serve(call)
 
 
 def _vacate(term: Term, call: IncomingCall) -> None:
