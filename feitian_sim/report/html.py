@@ -15,7 +15,6 @@ from typing import Any
 
 from feitian_sim.experiments.answer import text as answer_text
 from feitian_sim.experiments.answer.asked import part_of
-from feitian_sim.experiments.answer.phases import phases
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
 from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.report.figure_builder import Drawing
@@ -47,7 +46,6 @@ def page(data: RunData, shown: Gallery) -> str:
         evidence=data,
         quantities=_quantity_rows(data.quantities),
         opening=_opening(data),
-        phases=_phase_rows(data),
         rollouts=_rollout_rows(data),
         figures=[shown_figure(drawing) for drawing in by_relevance(shown.drawings, data)],
         omitted=shown.omitted,
@@ -115,16 +113,6 @@ def _quantity_rows(quantities: Iterable[Quantity]) -> list[dict[str, Any]]:
                     "span": 0 if number else len(members),
                 }
             )
-    return rows
-
-
-def _phase_rows(data: RunData) -> list[dict[str, str]]:
-    rows, fault_s = [], 0.0
-    for phase in phases(data.runs[0], data.duration_s) if data.runs else ():
-        if phase.name == "fault":
-            fault_s = phase.time_s
-        since = "" if phase.name == "fault" else format_seconds(phase.time_s - fault_s)
-        rows.append({"name": phase.name, "time": format_seconds(phase.time_s), "after": since, "meaning": phase.meaning})
     return rows
 
 

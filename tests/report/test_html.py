@@ -113,9 +113,8 @@ def test_how_to_repeat_it(text: str) -> None:
     assert "simpy 4.1" in text
 
 
-def test_conditions_and_phases_are_reported(text: str) -> None:
+def test_conditions_are_reported(text: str) -> None:
     assert "the first 1 min of each run are left out" in text
-    assert "no chunk misses a replica any more" in text
 
 
 def test_figures_that_are_missing_are_named_with_the_reason(quiet_run: Path) -> None:

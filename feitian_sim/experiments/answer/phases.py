@@ -30,7 +30,6 @@ class Phase:
 
     name: str
     time_s: float
-    meaning: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,19 +83,12 @@ def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
         "repairing": _first(run, ("pangu.repair",), "started_s", known_s, over_s),
         "restored": restored_s,
     }
-    reported = [Phase(name, time_s, _MEANINGS[name]) for name, time_s in times.items() if time_s is not None]
+    reported = [Phase(name, time_s) for name, time_s in times.items() if time_s is not None]
     return sorted(reported, key=lambda phase: phase.time_s)
 
 
 #: Those of Fuxi count only where Pangu noticed nothing: the repairs are Pangu's.
 _DETECTIONS = (("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found"), ("fuxi.machine_lost",))
-_MEANINGS = {
-    "fault": "a fault starts",
-    "detected": "a master first knows: a replica is missing, a checksum is wrong, or a silent server counts as dead",
-    "master back": "the restarted master serves again",
-    "repairing": "the first clone after that starts",
-    "restored": "no chunk misses a replica any more",
-}
 
 
 def _restored_s(run: Tables, fault_s: float, until_s: float) -> float | None:
