@@ -81,11 +81,6 @@ class Outcome:
         """Chunks of data that were lost."""
         return sum(chunks for _, chunks, _ in self.losses)
 
-    @property
-    def lost_bytes(self) -> int:
-        """Bytes of the chunks of data that were lost."""
-        return sum(size_bytes for _, _, size_bytes in self.losses)
-
 
 class BatchedRuns:
     """Runs a scenario repeatedly in Pangu's batched model, reusing the data layout of run ``run``.

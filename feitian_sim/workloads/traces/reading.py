@@ -30,42 +30,38 @@ Row = TypeVar("Row", TraceJob, InstanceRequest)
 
 @dataclass(frozen=True, slots=True)
 class TraceFormat:
-    """A trace format: its reader, what its durations refer to, and whether it has arrival times."""
+    """A trace format: its reader, what its durations refer to, and a description."""
 
     read: Reader
     duration_of: Literal["task", "instance", "bytes"]
-    has_arrivals: bool
     what_it_is: str
 
 
 FORMATS: Mapping[str, TraceFormat] = MappingProxyType(
     {
         "alibaba-2018": TraceFormat(
-            read_2018, "task", True, "batch_task.csv of cluster-trace-v2018, published at github.com/alibaba/clusterdata"
+            read_2018, "task", "batch_task.csv of cluster-trace-v2018, published at github.com/alibaba/clusterdata"
         ),
         "alibaba-hour": TraceFormat(
-            read_hour, "task", True, "jobs of cluster-trace-v2018 with arrivals, published at github.com/hsnlab/SLAMBUC"
+            read_hour, "task", "jobs of cluster-trace-v2018 with arrivals, published at github.com/hsnlab/SLAMBUC"
         ),
         "alibaba-2017": TraceFormat(
-            read_2017, "task", True, "batch_task.csv of cluster-trace-v2017, published at github.com/alibaba/clusterdata"
+            read_2017, "task", "batch_task.csv of cluster-trace-v2017, published at github.com/alibaba/clusterdata"
         ),
         "alibaba-gpu": TraceFormat(
             read_openb,
             "instance",
-            True,
             "openb_pod_list_default.csv of cluster-trace-gpu-v2023, published at github.com/alibaba/clusterdata",
         ),
         "wfformat": TraceFormat(
-            read_wfformat, "instance", False, "workflows in WfFormat, published at github.com/wfcommons/WfInstances"
+            read_wfformat, "instance", "workflows in WfFormat, published at github.com/wfcommons/WfInstances"
         ),
         "swim": TraceFormat(
-            read_swim, "bytes", True, "MapReduce jobs of Facebook, published at github.com/SWIMProjectUCB/SWIM"
+            read_swim, "bytes", "MapReduce jobs of Facebook, published at github.com/SWIMProjectUCB/SWIM"
         ),
-        "tpch": TraceFormat(
-            read_tpch, "instance", False, "TPC-H stage graphs, published at github.com/hongzimao/decima-sim"
-        ),
+        "tpch": TraceFormat(read_tpch, "instance", "TPC-H stage graphs, published at github.com/hongzimao/decima-sim"),
         "swf": TraceFormat(
-            read_swf, "instance", True, "a log in Standard Workload Format, published by the Parallel Workloads Archive"
+            read_swf, "instance", "a log in Standard Workload Format, published by the Parallel Workloads Archive"
         ),
     }
 )
