@@ -28,7 +28,7 @@ from feitian_sim.kernel.tables import read_columns
 from feitian_sim.report.axis_units import Scale, run_time, scale_of
 from feitian_sim.report.figure_builder import PLAIN, RING, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures import detection, service_operations
-from feitian_sim.report.figures.latency import Took, latency_panel, percentile_curves, percentile_windows, took_by
+from feitian_sim.report.figures.latency import Latencies, latencies, latency_panel, percentile_curves, percentile_windows
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
@@ -459,14 +459,14 @@ def _has_line(curves: Mapping[int, Series]) -> bool:
     return any(np.count_nonzero(np.isfinite(series.y)) > 1 for series in curves.values())
 
 
-def _online(data: RunData) -> dict[str, Took]:
+def _online(data: RunData) -> dict[str, Latencies]:
     """Return a latency extractor for each user-facing operation, keyed by its label in the figure."""
     for fact in _TENANTS:
         if any(run.count(fact) for run in data.runs):
             subject = fact.partition(".")[0].upper()
             ops = service_operations.kinds_by_frequency(data, fact)[:_KINDS]
-            return {f"{subject} {op}": service_operations.took_by(fact, op) for op in ops}
-    return {op: took_by(op) for op in _ONLINE}
+            return {f"{subject} {op}": latencies(fact, op=op, error="") for op in ops}
+    return {op: latencies("pangu.operation", op=op, ok=True) for op in _ONLINE}
 
 
 def detection_of_variants(compared: Compared) -> Drawing | Omitted:

@@ -16,8 +16,8 @@ import numpy.typing as npt
 
 from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.kernel.tables import Column
-from feitian_sim.report.series import Floats
-from feitian_sim.report.stored_run import NotRecorded, StoredRun, natural_order
+from feitian_sim.report.series import Floats, natural_order
+from feitian_sim.report.stored_run import NotRecorded, StoredRun
 
 Ints = npt.NDArray[np.int64]
 #: The setting that samples single machines.

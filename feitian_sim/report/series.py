@@ -6,6 +6,7 @@ at completions. Several runs are combined into a median, with a band from the mi
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
@@ -123,6 +124,12 @@ def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     return Series(x, middle, low, high)
 
 
+def held_over_runs(samples: Sequence[tuple[Floats, Floats]], also_at_s: Sequence[float] = ()) -> Series:
+    """Combine each run's (times, values) into one series. A value holds until the next sample of its run."""
+    at_s = np.unique(np.concatenate([also_at_s, *(times_s for times_s, _ in samples)]))
+    return over_runs(at_s, [held(times_s, values, at_s) for times_s, values in samples])
+
+
 def thinned(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, Floats]:
     """Downsample a curve to at most ``points`` points, keeping both ends.
 
@@ -134,3 +141,8 @@ def thinned(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, Floats]:
     denser = len(x) - np.geomspace(len(x), 1, points // 2)
     kept = np.unique(np.round(np.concatenate([evenly, denser])).astype(np.int64))
     return x[kept], y[kept]
+
+
+def natural_order(name: str) -> tuple[str | int, ...]:
+    """Sort key by which ``r2`` comes before ``r10``."""
+    return tuple(int(part) if place % 2 else part for place, part in enumerate(re.split(r"(\d+)", name)))

@@ -20,6 +20,7 @@ from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column, read_columns
+from feitian_sim.report.series import natural_order
 
 _AGAIN = "run the scenario again"
 #: Separators between the names in the target of a fault or in the subject of an alarm.
@@ -154,11 +155,6 @@ def failed(columns: Mapping[str, Column]) -> Column:
     if "error" in columns:
         found |= columns["error"] != ""
     return found
-
-
-def natural_order(name: str) -> tuple[str | int, ...]:
-    """Sort key by which ``r2`` comes before ``r10``."""
-    return tuple(int(part) if place % 2 else part for place, part in enumerate(re.split(r"(\d+)", name)))
 
 
 def _read(path: Path) -> dict[str, Column]:

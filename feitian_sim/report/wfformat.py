@@ -19,8 +19,9 @@ import numpy as np
 from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.figures.jobs import STARTED, ShownTask, attempts_of, most_eventful_job, natural, tasks_of
+from feitian_sim.report.figures.jobs import STARTED, ShownTask, attempts_of, most_eventful_job, tasks_of
 from feitian_sim.report.run_data import RunData
+from feitian_sim.report.series import natural_order
 
 VERSION = "1.5"
 _MAX_EDGES = 1_000_000
@@ -40,7 +41,7 @@ def export_job(folder: Path, job: str | None = None) -> tuple[str, dict[str, Any
     chosen = job or most_eventful_job(run)
     names = columns["job"].astype(str)
     if chosen is None or chosen not in names:
-        known = ", ".join(sorted(np.unique(names).tolist(), key=natural)[:10])
+        known = ", ".join(sorted(np.unique(names).tolist(), key=natural_order)[:10])
         raise ScenarioError(f"{folder} has no job {chosen!r} (jobs: {known}, ...)")
     return chosen, _document(chosen, run, data)
 
@@ -141,7 +142,9 @@ def _machines(members: Mapping[str, list[dict[str, Any]]], data: RunData) -> lis
     used = {name for ones in members.values() for entry in ones for name in entry.get("machines", ())}
     cores = data.scenario.get("cluster", {}).get("machine", {}).get("cores")
     cpu = {"cpu": {"coreCount": cores}} if isinstance(cores, int) else {}
-    return [{"nodeName": name, "system": "linux", **cpu} for name in sorted(used, key=natural)] or [{"nodeName": "fuxi"}]
+    return [{"nodeName": name, "system": "linux", **cpu} for name in sorted(used, key=natural_order)] or [
+        {"nodeName": "fuxi"}
+    ]
 
 
 def _id(name: str) -> str:

@@ -12,16 +12,11 @@ from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.latency import (
-    add_fault_free_period,
-    percentile_curves,
-    percentile_panel,
-    percentile_windows,
-)
+from feitian_sim.report.figures.latency import Percentiles, latencies, percentile_windows
 from feitian_sim.report.figures.service_operations import rates_panel
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, held, over_runs
+from feitian_sim.report.series import Floats, held_over_runs
 from feitian_sim.report.style import (
     BLACK,
     BLUE,
@@ -55,31 +50,20 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if not any(run.count(_PAGE) for run in data.runs):
         return Omitted("no user has requested a page: there is no ace.page")
     windows = percentile_windows(data, min(run.count(_PAGE) for run in data.runs))
-    curves = percentile_curves(data.runs, _pages, windows)
-    builder = FigureBuilder([1.3, *[1.5] * bool(curves), 1.3], width_in)
+    percentiles = Percentiles(data, latencies(_PAGE, error=""), windows)
+    builder = FigureBuilder([1.3, *[1.5] * bool(percentiles.curves), 1.3], width_in)
     with paper_style():
         rates_panel(builder, data, _PAGE, maximum=5)
-        if curves:
-            panel = percentile_panel(builder, data, "page", curves)
-            if with_baseline and data.baseline is not None:
-                add_fault_free_period(panel, percentile_curves((data.baseline,), _pages, windows))
+        if percentiles.curves:
+            percentiles.draw(builder, "page", with_baseline)
         _instances_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("pages", "Pages of web applications", _caption(data, float(windows[1])))
 
 
-def _pages(run: Tables) -> tuple[Floats, Floats]:
-    """Return the completion times and latencies of successful page requests."""
-    found = rows(run.columns(_PAGE), error="")
-    if not found:
-        return np.zeros(0), np.zeros(0)
-    return found["time_s"], found["time_s"] - found["start_s"]
-
-
 def _instances_panel(builder: FigureBuilder, data: RunData) -> None:
     """Draw healthy instances by version and other instances by state, omitting states that never occurred."""
     runs = [run for run in data.runs if run.count(_SAMPLED)]
-    shown_s = np.unique(np.concatenate([run.column(_SAMPLED, "time_s") for run in runs])) if runs else np.zeros(1)
     panel = builder.panel("instances", time_scale(data), Scale(1.0, ""), "instances")
     lines = [
         (f"{application} {version}", "healthy", {"application": application, "version": version}, SeriesStyle(colour))
@@ -90,7 +74,7 @@ def _instances_panel(builder: FigureBuilder, data: RunData) -> None:
         *lines,
         *[(state, state, {}, series_style) for state, series_style in _STATES.items()],
     ):
-        series = over_runs(shown_s, [_held(run, chosen, state, shown_s) for run in runs])
+        series = held_over_runs([_instances(run, chosen, state) for run in runs])
         if series.largest:
             panel.line(name, series, series_style, steps=True)
             largest = max(largest, series.largest)
@@ -106,14 +90,12 @@ def _versions(runs: list[Tables]) -> dict[tuple[str, str], None]:
     return found
 
 
-def _held(run: Tables, chosen: Mapping[str, str], state: str, shown_s: Floats) -> Floats:
-    """Return the number of instances in ``state`` at each time in ``shown_s``. Missing rows count as 0."""
+def _instances(run: Tables, chosen: Mapping[str, str], state: str) -> tuple[Floats, Floats]:
+    """Return the sample times, and the number of instances in ``state`` at each. Missing rows count as 0."""
     found = rows(run.columns(_SAMPLED), **chosen)
     sampled_s = np.unique(run.column(_SAMPLED, "time_s"))
     places = np.searchsorted(sampled_s, found["time_s"])
-    return held(
-        sampled_s, np.bincount(places, weights=found[state], minlength=len(sampled_s)).astype(np.float64), shown_s
-    )
+    return sampled_s, np.bincount(places, weights=found[state], minlength=len(sampled_s)).astype(np.float64)
 
 
 def _caption(data: RunData, window_s: float) -> str:

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.operations import longest_open_s, slowest, step_series
+from feitian_sim.report.figures.latency import slowest_curve
+from feitian_sim.report.figures.operations import event_rate, longest_open_s
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts, edges, over_runs
+from feitian_sim.report.series import Floats, edges
 from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -34,7 +37,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     with paper_style():
         panel = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "succeeded")
         for name, series_style in _STYLES.items():
-            series = step_series(windows, [_rate(run, name, windows) for run in data.runs])
+            series = event_rate([_succeeded(name, run)[0] for run in data.runs], windows)
             if _open_s(data, name) or any(len(_requested(run, name).get("time_s", ())) for run in data.runs):
                 panel.line(name, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
@@ -44,7 +47,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _latencies(builder: FigureBuilder, data: RunData, windows: Floats) -> None:
-    shown = {name: _slowest(data, name, windows) for name in _STYLES}
+    shown = {name: slowest_curve(data.runs, partial(_succeeded, name), windows) for name in _STYLES}
     shown = {name: series for name, series in shown.items() if np.isfinite(series.y).any()}
     # Operations that started shortly before the end are no sign of a problem.
     still = {name: open_s for name in _STYLES if (open_s := _open_s(data, name)) > windows[1]}
@@ -85,21 +88,10 @@ def _requested(run: Tables, name: str) -> dict[str, Column]:
     return {column: values[chosen] for column, values in columns.items()}
 
 
-def selected(run: Tables, name: str) -> dict[str, Column]:
-    """The successful reads or writes."""
-    columns = _requested(run, name)
-    return {column: values[columns["error"].astype(str) == ""] for column, values in columns.items()}
-
-
-def _rate(run: Tables, name: str, windows: Floats) -> Floats:
-    times = selected(run, name).get("time_s", np.zeros(0))
-    rates: Floats = counts(times, windows) / np.diff(windows)
-    return rates
-
-
-def _slowest(data: RunData, name: str, windows: Floats) -> Series:
-    per_run = [slowest(selected(run, name), windows) for run in data.runs]
-    return over_runs((windows[:-1] + windows[1:]) / 2, per_run)
+def _succeeded(name: str, run: Tables) -> tuple[Floats, Floats]:
+    """Return the end times and durations of the successful reads or writes."""
+    ended = rows(_requested(run, name), error="")
+    return (ended["time_s"], ended["time_s"] - ended["start_s"]) if ended else (np.zeros(0), np.zeros(0))
 
 
 def _caption(data: RunData, window_s: float) -> str:

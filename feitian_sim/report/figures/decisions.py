@@ -11,7 +11,7 @@ from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omi
 from feitian_sim.report.figures.operations import step_series
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, edges, over_runs, window_of
+from feitian_sim.report.series import Floats, edges, over_runs, window_of
 from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -45,7 +45,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel.axes.set_ylim(0, 1.1 * longest.largest / scale.factor)
         rates = step_series(windows, [count / np.diff(windows) for count, _, _ in sums])
         below = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "decisions")
-        below.line("decisions", Series(rates.x, rates.y, rates.low, rates.high), _RATE, steps=True)
+        below.line("decisions", rates, _RATE, steps=True)
         below.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     return builder.finish("decisions", "Scheduling decisions", _caption(float(windows[1])) + format_runs(data))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import replace
 
@@ -13,7 +12,7 @@ from feitian_sim.kernel.metric import Column
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series
+from feitian_sim.report.series import Floats, Series, natural_order
 from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, SOLID, VERMILLION, SeriesStyle, paper_style
 
 _PERCENT = Scale(0.01, "%")
@@ -28,7 +27,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     columns = data.runs[0].columns("hardware.disk_use") if data.runs else {}
     if not columns:
         return Omitted("disk use was not sampled: there is no hardware.disk_use")
-    names = sorted({str(name) for name in columns["machine"]}, key=_natural)
+    names = sorted({str(name) for name in columns["machine"]}, key=natural_order)
     times_s = np.unique(columns["time_s"])
     shares = [_shares(columns, names, float(time_s)) for time_s in (times_s[0], times_s[-1])]
     if not any((share > 0).any() for share in shares):
@@ -95,11 +94,6 @@ def _evenness(share: Floats) -> str:
 def _rack_starts(names: list[str]) -> list[int]:
     racks = [name.rpartition("/")[0] for name in names]
     return [index for index, rack in enumerate(racks) if index == 0 or rack != racks[index - 1]]
-
-
-def _natural(name: str) -> tuple[tuple[int, int, str], ...]:
-    parts = re.findall(r"\d+|\D+", name)
-    return tuple((1, int(part), "") if part.isdigit() else (0, 0, part) for part in parts)
 
 
 def _caption(data: RunData) -> str:

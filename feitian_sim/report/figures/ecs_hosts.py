@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping
 from types import MappingProxyType
 
 import numpy as np
@@ -13,7 +13,7 @@ from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.operations import step_series, window_edges
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts, held, over_runs, peaks
+from feitian_sim.report.series import Floats, counts, held_over_runs, peaks
 from feitian_sim.report.style import (
     BASELINE_GREY,
     BLUE,
@@ -54,8 +54,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("there were no hosts of instances: there is no ecs.sampled")
     windows = window_edges(data)
     few = {
-        "instances\ndown": _each(data, windows, _down),
-        "requests\nrefused": _each(data, windows, _rejected),
+        "instances\ndown": step_series(windows, [_down(run, windows) for run in data.runs]),
+        "requests\nrejected": step_series(windows, [_rejected(run, windows) for run in data.runs]),
     }
     few = {label: series for label, series in few.items() if series.largest}
     builder = FigureBuilder([1.1, 1.0, 1.5, *[0.75] * len(few)], width_in)
@@ -76,22 +76,16 @@ def _sampled(
 ) -> None:
     """Draw a panel of sampled columns over time, omitting ratios that are always 0."""
     runs = [run for run in data.runs if run.count(_SAMPLED)]
-    shown_s = np.unique(np.concatenate([run.column(_SAMPLED, "time_s") for run in runs]))
     panel = builder.panel(label.replace("\n", " "), time_scale(data), scale, label)
     largest = 0.0
     for name, (part, whole, series_style) in lines.items():
         values = [run.column(_SAMPLED, part) / (run.column(_SAMPLED, whole) if whole else 1) for run in runs]
         sampled_s = [run.column(_SAMPLED, "time_s") for run in runs]
-        series = over_runs(shown_s, [held(*samples, shown_s) for samples in zip(sampled_s, values, strict=True)])
+        series = held_over_runs(list(zip(sampled_s, values, strict=True)))
         if series.largest or not whole:
             panel.line(name, series, series_style, steps=True)
             largest = max(largest, series.largest)
     panel.axes.set_ylim(0, 1.1 * max(largest, scale.factor) / scale.factor)
-
-
-def _each(data: RunData, windows: Floats, count: Callable[[Tables, Floats], Floats]) -> Series:
-    found: Sequence[Floats] = [count(run, windows) for run in data.runs]
-    return step_series(windows, list(found))
 
 
 def _down(run: Tables, windows: Floats) -> Floats:

@@ -10,9 +10,9 @@ from matplotlib.ticker import FixedLocator, NullFormatter
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.jobs import all_attempts_of, most_eventful_job, natural
+from feitian_sim.report.figures.jobs import all_attempts_of, most_eventful_job
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series
+from feitian_sim.report.series import Floats, Series, natural_order
 from feitian_sim.report.style import BASELINE_GREY, BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_span
 
@@ -54,7 +54,7 @@ def some_machines(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, 
     if step == 1:
         return attempts, 1
     machines = attempts["machine"].astype(str)
-    kept = sorted(np.unique(machines).tolist(), key=natural)[::step]
+    kept = sorted(np.unique(machines).tolist(), key=natural_order)[::step]
     chosen = np.isin(machines, kept)
     return {name: column[chosen] for name, column in attempts.items()}, step
 
@@ -65,7 +65,7 @@ def lanes(machines: list[str], started_s: Floats, ended_s: Floats) -> tuple[Floa
     Attempts that overlap in time on a machine get different rows, using as few rows as possible.
     """
     order = sorted(
-        range(len(machines)), key=lambda index: (natural(machines[index]), started_s[index], ended_s[index], index)
+        range(len(machines)), key=lambda index: (natural_order(machines[index]), started_s[index], ended_s[index], index)
     )
     rows = np.zeros(len(machines))
     starts: list[tuple[str, int, int]] = []

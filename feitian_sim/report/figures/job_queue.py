@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import numpy as np
-
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, short_count
+from feitian_sim.report.figures.operations import sampled
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Series, held, over_runs
 from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -27,18 +25,11 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         for what in ("jobs", "instances"):
             panel = builder.panel(what, time_scale(data), Scale(1.0, ""), what)
             for state, series_style in _STYLES.items():
-                panel.line(state, _series(data, f"{what}_{state}"), series_style, steps=True)
+                panel.line(state, sampled(data, _QUEUE, f"{what}_{state}"), series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
             panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
     draw_timeline(builder, data)
     return builder.finish("job-queue", "Jobs and instances", _CAPTION + format_runs(data))
-
-
-def _series(data: RunData, column: str) -> Series:
-    times_s = np.unique(np.concatenate([run.column(_QUEUE, "time_s") for run in data.runs]))
-    return over_runs(
-        times_s, [held(run.column(_QUEUE, "time_s"), run.column(_QUEUE, column), times_s) for run in data.runs]
-    )
 
 
 _CAPTION = (

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -117,12 +116,6 @@ def critical_path(after: Mapping[str, Sequence[str]], took_s: Mapping[str, float
     while (earlier := before[path[-1]]) is not None:
         path.append(earlier)
     return length_s, path[::-1]
-
-
-def natural(name: str) -> tuple[tuple[int, int, str], ...]:
-    """Sort key that puts r2 before r10."""
-    parts = re.findall(r"\d+|\D+", name)
-    return tuple((1, int(part), "") if part.isdigit() else (0, 0, part) for part in parts)
 
 
 def _of_job(run: Tables, kind: str, job: str) -> dict[str, Column]:

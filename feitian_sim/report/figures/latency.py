@@ -7,14 +7,14 @@ from collections.abc import Callable, Mapping
 import numpy as np
 from matplotlib.ticker import LogLocator, NullFormatter
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.operations import longest_open_s, operation_names, selected
+from feitian_sim.report.figures.operations import longest_open_s, operation_names
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, edges, over_runs, window_percentiles
+from feitian_sim.report.series import Floats, Series, edges, over_runs, window_largest, window_percentiles
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, baseline, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -24,64 +24,60 @@ _PERCENTILES = {
     95: SeriesStyle("#009E73", DASHED, 1.0, "."),
     99: SeriesStyle(VERMILLION, DOTTED, 1.3, "."),
 }
+_OPERATION = "pangu.operation"
 _PANELS = 3
 #: Returns for a run the times at which operations ended, and their durations, in seconds.
-Took = Callable[[Tables], tuple[Floats, Floats]]
+Latencies = Callable[[Tables], tuple[Floats, Floats]]
+#: Curves with their styles, by label.
+_Curves = Mapping[str, tuple[Series, SeriesStyle]]
 #: Limits of the number of windows. Within them, windows are wide enough for a p99, which needs a hundred operations.
 _MAX_WINDOWS, _FEWEST_WINDOWS = 60, 12
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The 50th, 95th and 99th percentile of the duration of successful operations, by operation."""
-    windows = _windows(data)
-    shown = {name: percentile_curves(data.runs, took_by(name), windows) for name in operation_names(data)}
-    shown = {name: curves for name, curves in shown.items() if curves}
+    operations = operation_names(data)
+    busiest = max((min(run.count(_OPERATION, op=name, ok=True) for run in data.runs) for name in operations), default=0)
+    windows = percentile_windows(data, busiest)
+    shown = {name: Percentiles(data, latencies(_OPERATION, op=name, ok=True), windows) for name in operations}
+    shown = {name: percentiles for name, percentiles in shown.items() if percentiles.curves}
     if not shown:
         return Omitted("too few successful operations for a percentile")
     names = list(shown)[:_PANELS]
     builder = FigureBuilder([2.3] if len(names) == 1 else [1.45] * len(names), width_in)
     with paper_style():
         for name in names:
-            open_s = longest_open_s(data.runs, "pangu.operation", name)
-            # Operations that started shortly before the end are no sign of a problem.
-            panel = percentile_panel(builder, data, name, shown[name], open_s if open_s > windows[1] else 0.0)
-            if with_baseline and data.baseline is not None:
-                add_fault_free_period(panel, percentile_curves((data.baseline,), took_by(name), windows))
+            shown[name].draw(builder, name, with_baseline, longest_open_s(data.runs, _OPERATION, name))
     draw_timeline(builder, data)
     return builder.finish("latency", "Operation latency", _caption(data, float(windows[1]), names))
 
 
-def add_fault_free_period(panel: Panel, curves: dict[int, Series]) -> None:
-    """Add the median of the fault-free baseline, if it has enough operations."""
-    if 50 in curves:
-        panel.line("p50, no fault", curves[50], baseline(_PERCENTILES[50]), front=2)
+class Percentiles:
+    """Latency percentiles of one kind of operation over time. ``curves`` is empty if there are too few operations."""
+
+    def __init__(self, data: RunData, latencies_of: Latencies, windows: Floats) -> None:
+        self._data, self._latencies_of, self._windows = data, latencies_of, windows
+        self.curves = percentile_curves(data.runs, latencies_of, windows)
+
+    def draw(
+        self, builder: FigureBuilder, name: str, with_baseline: bool, open_s: float = 0.0, beside: _Curves | None = None
+    ) -> None:
+        """Draw a panel of the percentiles, the curves ``beside`` them, and the median of the fault-free baseline."""
+        curves = {f"p{percent}": (series, _PERCENTILES[percent]) for percent, series in self.curves.items()}
+        # Operations that started shortly before the end are no sign of a problem.
+        open_s = open_s if open_s > self._windows[1] else 0.0
+        panel = latency_panel(builder, self._data, name, {**curves, **(beside or {})}, open_s)
+        if with_baseline and self._data.baseline is not None:
+            fault_free = percentile_curves((self._data.baseline,), self._latencies_of, self._windows)
+            if 50 in fault_free:
+                panel.line("p50, no fault", fault_free[50], baseline(_PERCENTILES[50]), front=2)
 
 
-def percentile_panel(
-    builder: FigureBuilder,
-    data: RunData,
-    name: str,
-    curves: dict[int, Series],
-    open_s: float = 0.0,
-    beside: Mapping[str, tuple[Series, SeriesStyle]] | None = None,
-) -> Panel:
-    """Draw a panel of percentiles over time, on a log scale if values differ by orders of magnitude.
+def latency_panel(builder: FigureBuilder, data: RunData, name: str, curves: _Curves, open_s: float = 0.0) -> Panel:
+    """Draw a panel of latency curves over time, on a log scale if values differ by orders of magnitude.
 
     ``open_s`` is the age of the oldest unfinished operation, which is marked at the end of the run; 0 means no mark.
-    ``beside`` holds additional curves, keyed by label.
     """
-    styles = {f"p{percent}": (series, _PERCENTILES[percent]) for percent, series in curves.items()}
-    return latency_panel(builder, data, name, {**styles, **(beside or {})}, open_s)
-
-
-def latency_panel(
-    builder: FigureBuilder,
-    data: RunData,
-    name: str,
-    curves: Mapping[str, tuple[Series, SeriesStyle]],
-    open_s: float = 0.0,
-) -> Panel:
-    """Draw a panel of latency curves over time, keyed by label. See :func:`percentile_panel`."""
     shown = [series for series, _ in curves.values()]
     min_s = min(float(np.nanmin(series.y)) for series in shown)
     largest_s = max(open_s, *(series.largest for series in shown))
@@ -103,43 +99,45 @@ def latency_panel(
     return panel
 
 
-def percentile_curves(runs: tuple[Tables, ...], took: Took, windows: Floats) -> dict[int, Series]:
+def percentile_curves(runs: tuple[Tables, ...], latencies_of: Latencies, windows: Floats) -> dict[int, Series]:
     """The curve of each percentile; percentiles for which no window has enough operations are left out."""
     middles = (windows[:-1] + windows[1:]) / 2
     curves = {}
     for percent in _PERCENTILES:
-        per_run = [window_percentiles(*took(run), windows, percent) for run in runs]
+        per_run = [window_percentiles(*latencies_of(run), windows, percent) for run in runs]
         series = over_runs(middles, per_run)
         if np.isfinite(series.y).any():
             curves[percent] = series
     return curves
 
 
-def took_by(name: str) -> Took:
-    """Return a function that extracts the end times and durations of a run's successful ``name`` operations."""
+def slowest_curve(runs: tuple[Tables, ...], latencies_of: Latencies, windows: Floats) -> Series:
+    """The maximum latency of the operations that ended in each window; NaN where none ended."""
+    return over_runs((windows[:-1] + windows[1:]) / 2, [window_largest(*latencies_of(run), windows) for run in runs])
 
-    def took(run: Tables) -> tuple[Floats, Floats]:
-        columns = selected(run, name, ok=True)
-        if not columns:
+
+def latencies(
+    fact: str, start: str = "start_s", mask: Callable[[dict[str, Column]], Column] | None = None, **values: object
+) -> Latencies:
+    """Return a function that extracts the end times and durations of the operations that ``fact`` reports.
+
+    ``start`` is the column of start times. ``values`` filters rows by column, and ``mask(columns)`` filters them further.
+    """
+
+    def extract(run: Tables) -> tuple[Floats, Floats]:
+        ended = rows(run.columns(fact), **values)
+        if not ended:
             return np.zeros(0), np.zeros(0)
-        return columns["time_s"], columns["time_s"] - columns["start_s"]
+        chosen = slice(None) if mask is None else mask(ended)
+        return ended["time_s"][chosen], (ended["time_s"] - ended[start])[chosen]
 
-    return took
-
-
-def _windows(data: RunData) -> Floats:
-    busiest = max((_operations(data, name) for name in operation_names(data)), default=0)
-    return percentile_windows(data, busiest)
+    return extract
 
 
 def percentile_windows(data: RunData, busiest: int) -> Floats:
     """Return time window edges wide enough for percentiles, given a total of ``busiest`` operations."""
     count = min(max(busiest // 150, _FEWEST_WINDOWS), _MAX_WINDOWS)
     return edges(data.duration_s, round_window_s(data.duration_s, count))
-
-
-def _operations(data: RunData, name: str) -> int:
-    return min(len(selected(run, name, ok=True).get("time_s", ())) for run in data.runs)
 
 
 def _caption(data: RunData, window_s: float, names: list[str]) -> str:

@@ -1,16 +1,24 @@
-"""Data of clients' file operations for figures: operations by kind, and their rates."""
+"""Series that several figures share: rates of operations, and sampled values."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import round_window_s
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts, edges, over_runs, spread_rate, window_largest
+from feitian_sim.report.series import (
+    Floats,
+    Series,
+    counts,
+    edges,
+    held_over_runs,
+    over_runs,
+    spread_rate,
+)
 
 #: About as many windows as a 3.5 in figure can show.
 WINDOWS = 120
@@ -24,17 +32,6 @@ def operation_names(data: RunData) -> tuple[str, ...]:
         for name in np.unique(columns["op"].astype(str)).tolist() if columns else ():
             moved[name] = moved.get(name, 0.0) + float(columns["size_bytes"][columns["op"] == name].sum())
     return tuple(sorted(moved, key=lambda name: (-moved[name], name)))
-
-
-def selected(run: Tables, name: str | None, *, ok: bool) -> dict[str, Column]:
-    """The successful or failed operations of one kind (of all kinds for None)."""
-    columns = run.columns("pangu.operation")
-    if not columns:
-        return {}
-    chosen = columns["ok"].astype(bool) == ok
-    if name is not None:
-        chosen &= columns["op"] == name
-    return {column: values[chosen] for column, values in columns.items()}
 
 
 def longest_open_s(runs: tuple[Tables, ...], ends_as: str, *what: str) -> float:
@@ -52,23 +49,15 @@ def window_edges(data: RunData) -> Floats:
     return edges(data.duration_s, round_window_s(data.duration_s, WINDOWS))
 
 
-def throughput(runs: tuple[Tables, ...], name: str | None, windows: Floats) -> Series:
+def throughput(runs: tuple[Tables, ...], name: str, windows: Floats) -> Series:
     """Bytes per second of successful operations in each window."""
-    rates = [_rate(selected(run, name, ok=True), windows) for run in runs]
-    return step_series(windows, rates)
+    return byte_rate([rows(run.columns("pangu.operation"), op=name, ok=True) for run in runs], "start_s", windows)
 
 
 def failures(runs: tuple[Tables, ...], windows: Floats) -> Series:
     """Failed operations per window."""
-    failed = [counts(selected(run, None, ok=False).get("time_s", np.zeros(0)), windows) for run in runs]
-    return step_series(windows, failed)
-
-
-def slowest(columns: Mapping[str, Column], windows: Floats) -> Floats:
-    """Largest latency of the operations that ended in each window; NaN where none ended."""
-    if not columns:
-        return np.full(len(windows) - 1, np.nan)
-    return window_largest(columns["time_s"], columns["time_s"] - columns["start_s"], windows)
+    failed_s = [rows(run.columns("pangu.operation"), ok=False).get("time_s", np.zeros(0)) for run in runs]
+    return step_series(windows, [counts(times_s, windows) for times_s in failed_s])
 
 
 def step_series(windows: Floats, runs: list[Floats]) -> Series:
@@ -76,8 +65,18 @@ def step_series(windows: Floats, runs: list[Floats]) -> Series:
     return over_runs(windows, [np.append(values, values[-1]) for values in runs])
 
 
-def _rate(columns: dict[str, Column], windows: Floats) -> Floats:
-    if not columns:
-        return np.zeros(len(windows) - 1)
-    sizes = columns["size_bytes"].astype(np.float64)
-    return spread_rate(columns["start_s"], columns["time_s"], sizes, windows)
+def event_rate(runs: list[Floats], windows: Floats) -> Series:
+    """Events per second in each window, given the event times of each run."""
+    return step_series(windows, [counts(times_s, windows) / np.diff(windows) for times_s in runs])
+
+
+def byte_rate(runs: Sequence[Mapping[str, Column]], start: str, windows: Floats) -> Series:
+    """Bytes per second in each window, given the transfers of each run. ``start`` is the column of their start times."""
+    idle = np.zeros(len(windows) - 1)
+    rates = [spread_rate(run[start], run["time_s"], run["size_bytes"], windows) if run else idle for run in runs]
+    return step_series(windows, rates)
+
+
+def sampled(data: RunData, fact: str, column: str) -> Series:
+    """A sampled column over time."""
+    return held_over_runs([(run.column(fact, "time_s"), run.column(fact, column)) for run in data.runs])

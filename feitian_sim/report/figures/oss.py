@@ -7,18 +7,12 @@ import numpy as np
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import amount
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.latency import (
-    Took,
-    add_fault_free_period,
-    percentile_curves,
-    percentile_panel,
-    percentile_windows,
-)
-from feitian_sim.report.figures.operations import longest_open_s
-from feitian_sim.report.figures.service_operations import rates_panel, took_by
+from feitian_sim.report.figures.latency import Latencies, Percentiles, latencies, percentile_windows
+from feitian_sim.report.figures.operations import longest_open_s, sampled
+from feitian_sim.report.figures.service_operations import rates_panel
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Series, held, over_runs
+from feitian_sim.report.series import Series
 from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -39,17 +33,15 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if not any(run.count(_OPERATION) for run in data.runs):
         return Omitted("there were no operations on objects: there is no oss.operation")
     windows = percentile_windows(data, min(run.count(_OPERATION, op="get") for run in data.runs))
-    curves = {name: percentile_curves(data.runs, _took(*kind), windows) for name, kind in _SHOWN.items()}
-    shown = [name for name, found in curves.items() if any(_is_curve(series) for series in found.values())][:_PANELS]
+    percentiles = {name: Percentiles(data, _latencies(*kind), windows) for name, kind in _SHOWN.items()}
+    shown = [name for name in _SHOWN if any(_is_curve(series) for series in percentiles[name].curves.values())][:_PANELS]
     builder = FigureBuilder([1.2, *[1.35] * len(shown), 1.1], width_in)
     with paper_style():
         rates_panel(builder, data, _OPERATION)
         for name in shown:
             op, is_large = _SHOWN[name]
             open_s = 0.0 if is_large else longest_open_s(data.runs, _OPERATION, op)
-            panel = percentile_panel(builder, data, name, curves[name], open_s if open_s > windows[1] else 0.0)
-            if with_baseline and data.baseline is not None:
-                add_fault_free_period(panel, percentile_curves((data.baseline,), _took(op, is_large), windows))
+            percentiles[name].draw(builder, name, with_baseline, open_s)
         _space(builder, data)
     draw_timeline(builder, data)
     return builder.finish("objects", "Operations on objects", _caption(data, float(windows[1])))
@@ -61,13 +53,7 @@ def _is_curve(series: Series) -> bool:
 
 
 def _space(builder: FigureBuilder, data: RunData) -> None:
-    shown_s = np.unique(np.concatenate([run.column(_SPACE, "time_s") for run in data.runs]))
-    curves = {
-        label: over_runs(
-            shown_s, [held(run.column(_SPACE, "time_s"), run.column(_SPACE, name), shown_s) for run in data.runs]
-        )
-        for label, (name, _) in _BYTES.items()
-    }
+    curves = {label: sampled(data, _SPACE, column) for label, (column, _) in _BYTES.items()}
     scale = amount(max(series.largest for series in curves.values()))
     panel = builder.panel("space", time_scale(data), scale, "bytes")
     for label, series in curves.items():
@@ -75,8 +61,8 @@ def _space(builder: FigureBuilder, data: RunData) -> None:
     panel.axes.set_ylim(bottom=0)
 
 
-def _took(op: str, is_large: bool) -> Took:
-    return took_by(_OPERATION, op, lambda ended: (ended["size_bytes"] > _LARGE_BYTES) == is_large)
+def _latencies(op: str, is_large: bool) -> Latencies:
+    return latencies(_OPERATION, mask=lambda ended: (ended["size_bytes"] > _LARGE_BYTES) == is_large, op=op, error="")
 
 
 def _caption(data: RunData, window_s: float) -> str:

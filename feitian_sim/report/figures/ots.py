@@ -4,15 +4,10 @@ from __future__ import annotations
 
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.latency import (
-    add_fault_free_period,
-    percentile_curves,
-    percentile_panel,
-    percentile_windows,
-)
+from feitian_sim.report.figures.latency import Percentiles, latencies, percentile_windows
 from feitian_sim.report.figures.operations import longest_open_s
 from feitian_sim.report.figures.service import partitions_panel
-from feitian_sim.report.figures.service_operations import kinds_by_frequency, rates_panel, took_by
+from feitian_sim.report.figures.service_operations import kinds_by_frequency, rates_panel
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import paper_style
@@ -29,16 +24,13 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("there were no operations on tables: there is no ots.operation")
     ops = kinds_by_frequency(data, _OPERATION)
     windows = percentile_windows(data, min(run.count(_OPERATION, op=ops[0]) for run in data.runs))
-    shown = {op: percentile_curves(data.runs, took_by(_OPERATION, op), windows) for op in ops[:_PANELS]}
-    shown = {op: curves for op, curves in shown.items() if curves}
+    shown = {op: Percentiles(data, latencies(_OPERATION, op=op, error=""), windows) for op in ops[:_PANELS]}
+    shown = {op: percentiles for op, percentiles in shown.items() if percentiles.curves}
     builder = FigureBuilder([1.2, *[1.35] * len(shown), 1.1], width_in)
     with paper_style():
         rates_panel(builder, data, _OPERATION)
-        for op, curves in shown.items():
-            open_s = longest_open_s(data.runs, _OPERATION, op)
-            panel = percentile_panel(builder, data, op, curves, open_s if open_s > windows[1] else 0.0)
-            if with_baseline and data.baseline is not None:
-                add_fault_free_period(panel, percentile_curves((data.baseline,), took_by(_OPERATION, op), windows))
+        for op, percentiles in shown.items():
+            percentiles.draw(builder, op, with_baseline, longest_open_s(data.runs, _OPERATION, op))
         partitions_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("tables", "Operations on tables", _caption(data, float(windows[1])))

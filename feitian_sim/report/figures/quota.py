@@ -5,11 +5,12 @@ from __future__ import annotations
 import numpy as np
 from matplotlib.lines import Line2D
 
+from feitian_sim.kernel.metric import rows
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, held, over_runs
+from feitian_sim.report.series import Series, held_over_runs
 from feitian_sim.report.style import CYCLE, MARK_GREY, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -55,16 +56,8 @@ def _groups(data: RunData) -> list[str]:
 
 
 def _series(data: RunData, group: str, column: str) -> Series:
-    sampled = [_sampled(run.columns(_QUOTA), group, column) for run in data.runs]
-    times_s = np.unique(np.concatenate([times for times, _ in sampled]))
-    return over_runs(times_s, [held(times, values, times_s) for times, values in sampled])
-
-
-def _sampled(columns: object, group: str, column: str) -> tuple[Floats, Floats]:
-    if not isinstance(columns, dict) or not columns:
-        return np.zeros(0), np.zeros(0)
-    chosen = columns["group"].astype(str) == group
-    return columns["time_s"][chosen].astype(np.float64), columns[column][chosen].astype(np.float64)
+    samples = [rows(run.columns(_QUOTA), group=group) for run in data.runs]
+    return held_over_runs([(run.get("time_s", np.zeros(0)), run.get(column, np.zeros(0))) for run in samples])
 
 
 _CAPTION = (

@@ -4,20 +4,15 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.metric import rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import latency
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.latency import (
-    add_fault_free_period,
-    percentile_curves,
-    percentile_panel,
-    percentile_windows,
-)
+from feitian_sim.report.figures.latency import Percentiles, latencies, percentile_windows
 from feitian_sim.report.figures.service_operations import rates_panel
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, over_runs, window_largest
+from feitian_sim.report.series import over_runs, window_largest
 from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -29,27 +24,17 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if not any(run.count(_COMMIT) for run in data.runs):
         return Omitted("no database has committed anything: there is no rds.commit_answered")
     windows = percentile_windows(data, min(run.count(_COMMIT) for run in data.runs))
-    curves = percentile_curves(data.runs, _commits, windows)
+    percentiles = Percentiles(data, latencies(_COMMIT, start="written_s"), windows)
     has_replicas = any(run.count(_LAG, is_replica=True) for run in data.runs)
-    builder = FigureBuilder([1.3, *[1.5] * bool(curves), *[1.1] * has_replicas], width_in)
+    builder = FigureBuilder([1.3, *[1.5] * bool(percentiles.curves), *[1.1] * has_replicas], width_in)
     with paper_style():
         rates_panel(builder, data, _TRANSACTION, maximum=5)
-        if curves:
-            panel = percentile_panel(builder, data, "commit", curves)
-            if with_baseline and data.baseline is not None:
-                add_fault_free_period(panel, percentile_curves((data.baseline,), _commits, windows))
+        if percentiles.curves:
+            percentiles.draw(builder, "commit", with_baseline)
         if has_replicas:
             _lag_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("databases", "Transactions of databases", _caption(data, float(windows[1])))
-
-
-def _commits(run: Tables) -> tuple[Floats, Floats]:
-    """Return the completion times and latencies of commits."""
-    found = run.columns(_COMMIT)
-    if not found:
-        return np.zeros(0), np.zeros(0)
-    return found["time_s"], found["time_s"] - found["written_s"]
 
 
 def _lag_panel(builder: FigureBuilder, data: RunData) -> None:

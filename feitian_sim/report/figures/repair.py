@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.operations import step_series, window_edges
+from feitian_sim.report.figures.operations import byte_rate, sampled, step_series, window_edges
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, held, over_runs, peaks, spread_rate, window_of
+from feitian_sim.report.series import Floats, peaks, window_of
 from feitian_sim.report.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -31,7 +28,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     with paper_style():
         repair_panel(builder, data)
         panel = backlog_panel(builder, data)
-        running = _running(data)
+        running = sampled(data, "pangu.repair_queue", "running")
         if running.largest > 0:
             panel.line("clones running", running, _RUNNING, steps=True)
     draw_timeline(builder, data)
@@ -46,7 +43,7 @@ def repaired(data: RunData) -> bool:
 def repair_panel(builder: FigureBuilder, data: RunData) -> Panel:
     """The panel of repair throughput."""
     windows = window_edges(data)
-    series = step_series(windows, [_rate(run.columns("pangu.repair"), windows) for run in data.runs])
+    series = byte_rate([run.columns("pangu.repair") for run in data.runs], "started_s", windows)
     panel = builder.panel("repair", time_scale(data), rate(series.largest), "repair")
     panel.line("repair", series, _RATE, steps=True)
     panel.axes.set_ylim(bottom=0)
@@ -84,20 +81,3 @@ def _backlog(run: Tables, windows: Floats) -> Floats:
     waiting = run.column("pangu.repair_queue", "queued") + run.column("pangu.repair_queue", "running")
     np.maximum.at(highest, window_of(run.column("pangu.repair_queue", "time_s"), windows), waiting)
     return highest
-
-
-def _rate(columns: Mapping[str, Column], windows: Floats) -> Floats:
-    if not columns:
-        return np.zeros(len(windows) - 1)
-    sizes = columns["size_bytes"].astype(np.float64)
-    return spread_rate(columns["started_s"], columns["time_s"], sizes, windows)
-
-
-def _running(data: RunData) -> Series:
-    sampled = [(_column(run, "time_s"), _column(run, "running")) for run in data.runs]
-    times_s = sampled[0][0]
-    return over_runs(times_s, [held(run_times_s, running, times_s) for run_times_s, running in sampled])
-
-
-def _column(run: Tables, name: str) -> Floats:
-    return run.column("pangu.repair_queue", name).astype(np.float64)

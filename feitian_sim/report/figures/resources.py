@@ -9,7 +9,7 @@ from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, held, over_runs
+from feitian_sim.report.series import Floats, Series, held_over_runs
 from feitian_sim.report.style import (
     BLACK,
     BLUE,
@@ -49,7 +49,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel = builder.panel(name, time_scale(data), _PERCENT, name)
             largest = 0.0
             for column, (label, series_style) in _LEVELS.items():
-                series = _series(data, name, column)
+                series = held_over_runs([share(run, name, column) for run in data.runs])
                 largest = max(largest, series.largest)
                 panel.line(label, series, series_style)
                 if series.largest > _MAXIMUM:
@@ -97,12 +97,6 @@ def share(run: Tables, resource: str, column: str) -> tuple[Floats, Floats]:
     chosen = columns["resource"].astype(str) == resource
     capacity = np.maximum(columns["capacity"][chosen].astype(np.float64), 1.0)
     return columns["time_s"][chosen].astype(np.float64), columns[column][chosen] / capacity
-
-
-def _series(data: RunData, resource: str, column: str) -> Series:
-    sampled = [share(run, resource, column) for run in data.runs]
-    times_s = np.unique(np.concatenate([times for times, _ in sampled]))
-    return over_runs(times_s, [held(times, values, times_s) for times, values in sampled])
 
 
 def _caption(data: RunData, cut: bool) -> str:

@@ -4,20 +4,15 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.latency import (
-    add_fault_free_period,
-    percentile_curves,
-    percentile_panel,
-    percentile_windows,
-)
-from feitian_sim.report.figures.operations import step_series, window_edges
+from feitian_sim.report.figures.latency import Percentiles, latencies, percentile_windows
+from feitian_sim.report.figures.operations import event_rate, window_edges
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts, held, over_runs
+from feitian_sim.report.series import Floats, held_over_runs
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, GREEN, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -35,15 +30,13 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """Requests per second, latency percentiles, and partitions, over time."""
     if not any(run.count(_REQUEST) for run in data.runs):
         return Omitted("there were no requests to services: there is no fuxi.service_request")
-    windows = percentile_windows(data, min(len(_took(run)[0]) for run in data.runs))
+    windows = percentile_windows(data, min(run.count(_REQUEST, ok=True) for run in data.runs))
     builder = FigureBuilder([1.2, 1.5, 1.2], width_in)
     with paper_style():
         _rates(builder, data)
-        curves = percentile_curves(data.runs, _took, windows)
-        if curves:
-            panel = percentile_panel(builder, data, "request", curves)
-            if with_baseline and data.baseline is not None:
-                add_fault_free_period(panel, percentile_curves((data.baseline,), _took, windows))
+        percentiles = Percentiles(data, latencies(_REQUEST, ok=True), windows)
+        if percentiles.curves:
+            percentiles.draw(builder, "request", with_baseline)
         partitions_panel(builder, data)
     draw_timeline(builder, data)
     return builder.finish("service", "Requests to services", _caption(data, float(windows[1])))
@@ -53,37 +46,20 @@ def _rates(builder: FigureBuilder, data: RunData) -> None:
     windows = window_edges(data)
     panel = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "requests")
     for name, ok, series_style in (("answered", True, _ANSWERED), ("failed", False, _FAILED)):
-        rates = [counts(_ended_s(run, ok), windows) / np.diff(windows) for run in data.runs]
-        if any(rate.any() for rate in rates):
-            panel.line(name, step_series(windows, rates), series_style, steps=True)
+        ended_s = [rows(run.columns(_REQUEST), ok=ok).get("time_s", np.zeros(0)) for run in data.runs]
+        if any(len(times_s) for times_s in ended_s):
+            panel.line(name, event_rate(ended_s, windows), series_style, steps=True)
     panel.axes.set_ylim(bottom=0)
-
-
-def _ended_s(run: Tables, ok: bool) -> Floats:
-    ended_s: Floats = run.column(_REQUEST, "time_s")[run.column(_REQUEST, "ok").astype(bool) == ok]
-    return ended_s
-
-
-def _took(run: Tables) -> tuple[Floats, Floats]:
-    ok = run.column(_REQUEST, "ok").astype(bool)
-    ended_s = run.column(_REQUEST, "time_s")[ok]
-    return ended_s, ended_s - run.column(_REQUEST, "start_s")[ok]
 
 
 def partitions_panel(builder: FigureBuilder, data: RunData) -> None:
     """Draw a panel with the number of served partitions and the cumulative numbers of splits and moves."""
     panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
     for name, (steps, series_style) in _PARTITIONS.items():
-        series = _counted(data, steps)
+        series = held_over_runs([_levels(run, steps) for run in data.runs], (0.0, data.duration_s))
         if series.largest:
             panel.line(name, series, series_style, steps=True)
     panel.axes.set_ylim(bottom=0)
-
-
-def _counted(data: RunData, steps: dict[str, int]) -> Series:
-    per_run = [_levels(run, steps) for run in data.runs]
-    shown_s = np.unique(np.concatenate([[0.0, data.duration_s], *(times_s for times_s, _ in per_run)]))
-    return over_runs(shown_s, [held(times_s, levels, shown_s) for times_s, levels in per_run])
 
 
 def _levels(run: Tables, steps: dict[str, int]) -> tuple[Floats, Floats]:

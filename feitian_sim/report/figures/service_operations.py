@@ -1,21 +1,18 @@
-"""Helpers for figures about a service's client operations: their kinds, latencies and rates over time.
+"""Helpers for figures about a service's client operations: their kinds and rates over time.
 
 The parameter ``fact`` names the kind of fact that reports an operation. It must have the columns ``op`` and ``error``.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 import numpy as np
 
-from feitian_sim.kernel.metric import Column, Tables, rows
+from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import FigureBuilder
-from feitian_sim.report.figures.latency import Took
-from feitian_sim.report.figures.operations import step_series, window_edges
+from feitian_sim.report.figures.operations import event_rate, window_edges
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts
+from feitian_sim.report.series import Floats
 from feitian_sim.report.style import CYCLE, SeriesStyle
 from feitian_sim.report.timeline import time_scale
 
@@ -31,38 +28,19 @@ def kinds_by_frequency(data: RunData, fact: str) -> list[str]:
     return [str(found[place]) for place in np.argsort(-times, kind="stable") if times[place] >= _MINIMUM * len(names)]
 
 
-def took_by(fact: str, op: str, chosen: Callable[[dict[str, Column]], Column] | None = None) -> Took:
-    """Return a function that extracts the end times and durations of a run's successful ``op`` operations.
-
-    ``chosen(columns)`` optionally returns a mask that selects a subset of the operations.
-    """
-
-    def took(run: Tables) -> tuple[Floats, Floats]:
-        ended = rows(run.columns(fact), op=op, error="")
-        if not ended:
-            return np.zeros(0), np.zeros(0)
-        ended_s, took_s = ended["time_s"], ended["time_s"] - ended["start_s"]
-        return (ended_s, took_s) if chosen is None else (ended_s[chosen(ended)], took_s[chosen(ended)])
-
-    return took
-
-
 def rates_panel(builder: FigureBuilder, data: RunData, fact: str, maximum: int = _MAXIMUM) -> None:
     """Successful operations per second for the ``maximum`` most frequent kinds, and failed operations per second."""
     windows = window_edges(data)
     panel = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "operations")
-
-    def rate(ended: list[Floats]) -> Series:
-        return step_series(windows, [counts(ended_s, windows) / np.diff(windows) for ended_s in ended])
-
     highest = 0.0
     for op, series_style in zip(kinds_by_frequency(data, fact)[:maximum], CYCLE, strict=False):
-        series = rate([rows(run.columns(fact), op=op, error="").get("time_s", np.zeros(0)) for run in data.runs])
+        ended_s = [rows(run.columns(fact), op=op, error="").get("time_s", np.zeros(0)) for run in data.runs]
+        series = event_rate(ended_s, windows)
         highest = max(highest, float(np.max(series.y[series.x >= data.warmup_s], initial=0.0)))
         panel.line(op, series, series_style, steps=True)
     failed = [_failed_s(run, fact) for run in data.runs]
     if any(len(failed_s) for failed_s in failed):
-        panel.line("with an error", rate(failed), _FAILED, steps=True)
+        panel.line("with an error", event_rate(failed, windows), _FAILED, steps=True)
     # During the warm-up a load may write what it needs as fast as it can.
     panel.axes.set_ylim(0, 1.1 * highest or None)
 

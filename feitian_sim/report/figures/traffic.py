@@ -10,9 +10,10 @@ from feitian_sim.kernel.metric import Column, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import rate, round_window_s
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.operations import step_series
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, edges, over_runs
+from feitian_sim.report.series import Floats, Series, edges
 from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -51,7 +52,7 @@ def _classes(data: RunData) -> list[str]:
 def growth(data: RunData, windows: Floats, kind: str, column: str, **values: object) -> Series:
     """Return the rate per second of a sampled counter in each window. ``values`` filters samples by column."""
     rates = [_rate(rows(run.columns(kind), **values), column, windows) for run in data.runs]
-    return over_runs(windows, [np.append(values, values[-1]) for values in rates])
+    return step_series(windows, rates)
 
 
 def _rate(samples: Mapping[str, Column], column: str, windows: Floats) -> Floats:
