@@ -26,13 +26,13 @@ class NetworkReset(Fault):
     def absorbs(self, context: FaultContext, target: str) -> str:
         """Return a reason to skip the fault if no connection is open over the link, otherwise ""."""
         over = self._crosses(context, target)
-        keepers = context.datacenter.network.connection_owners
-        return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open over the link"
+        owners = context.datacenter.network.connection_owners
+        return "" if any(owner.has_connections(over) for owner in owners) else "no connection is open over the link"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Reset the link's connections; both ends notice. Calls in flight are lost but may have been executed."""
-        for keeper in context.datacenter.network.connection_owners:
-            keeper.break_connections(self._crosses(context, target))
+        for owner in context.datacenter.network.connection_owners:
+            owner.break_connections(self._crosses(context, target))
 
     def _crosses(self, context: FaultContext, link: str) -> Callable[[Station, Station], bool]:
         network = context.datacenter.network
@@ -64,13 +64,13 @@ class NetworkHalfOpen(Fault):
         def over(station: Station, other: Station) -> bool:
             return (station is machine and self._is_peer(other)) or (other is machine and self._is_peer(station))
 
-        keepers = context.datacenter.network.connection_owners
-        return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open to forget"
+        owners = context.datacenter.network.connection_owners
+        return "" if any(owner.has_connections(over) for owner in owners) else "no connection is open to forget"
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> None:
         """Silently drop the machine's connections. The peers notice when they next send or probe."""
-        for keeper in context.datacenter.network.connection_owners:
-            keeper.forget_connections(context.datacenter.machine(target), self._is_peer)
+        for owner in context.datacenter.network.connection_owners:
+            owner.forget_connections(context.datacenter.machine(target), self._is_peer)
 
     def _is_peer(self, machine: Station) -> bool:
         return any(fnmatchcase(machine.name, name) for name in self.peer or ("*",))

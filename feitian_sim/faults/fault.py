@@ -93,7 +93,7 @@ class Fault(StrictModel):
     To add a kind, subclass this with ``kind``, ``unit`` and ``inject``, and list it in :data:`.config.FaultConfig`.
     """
 
-    #: The kind of part that an injection hits; ``begin`` is given the name of one.
+    #: The kind of part that an injection hits; ``inject`` is given the name of one.
     unit: ClassVar[Unit]
     #: Whether the master of the file system counts the replicas on a target as lost and has them copied again. The
     #: estimate of a run's cost reads it.
@@ -147,7 +147,7 @@ class Fault(StrictModel):
         if self.age and self.distribution is None:
             raise ValueError(f"age goes with distribution, not with {trigger}")
         if self.age and self.distribution is not None and self.distribution.share_below(self.age) > _HARDLY_SURVIVED:
-            raise ValueError("nothing lives to this age by this distribution: give a lower age")
+            raise ValueError("no part survives to this age under this distribution: give a lower age")
         if self.every is not None and self.every <= self.jitter:
             raise ValueError("every must be longer than jitter, or injections would overtake each other")
         if self.rate is not None and self.rate <= 0:

@@ -137,7 +137,7 @@ class FaultSampler:
         role = self.of(groups if groups and self.chance(0.7) else self.targets.restartable)
         return {"role": role, "machine": self.of(self.targets.roles[role])}
 
-    def cards(self) -> Line:
+    def nics(self) -> Line:
         """Pick a random target for a NIC fault: one machine, or all members of a leader-election group."""
         if self.targets.groups and self.chance(0.4):
             return {"role": self.of(self.targets.groups), "mode": "all"}

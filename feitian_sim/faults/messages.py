@@ -49,7 +49,7 @@ class MessageFault(Fault):
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Inject into messages over the link until the fault ends."""
-        assert context.injector is not None, f"{context.injecting} strikes messages in a run in which none is numbered"
+        assert context.injector is not None, f"{context.injecting} affects messages in a run in which none is numbered"
         injection = Injection(context.injecting, target, streams, self.effect_on)
         return context.injector.inject(injection, context.datacenter.network.links_of(target))
 

@@ -98,7 +98,7 @@ def _cut(draw: FaultSampler) -> Line:
 
 def _loss(draw: FaultSampler) -> Line:
     loss = round(draw.between(0.01, 0.6), 3)
-    return {"kind": "network-loss", **draw.when(2000, 50), "loss": loss, "named": True, "target": draw.cards()}
+    return {"kind": "network-loss", **draw.when(2000, 50), "loss": loss, "named": True, "target": draw.nics()}
 
 
 def _delay(draw: FaultSampler) -> Line:
@@ -119,35 +119,35 @@ def _jitter(draw: FaultSampler) -> Line:
         **draw.when(2000, 100),
         "delay": "10us",
         "delay_jitter": maximum,
-        "target": draw.cards(),
+        "target": draw.nics(),
     }
     if draw.chance(0.5):
         line["share"] = round(draw.between(0.05, 1.0), 3)
     return line
 
 
-def _copies(draw: FaultSampler) -> Line:
+def _duplicate(draw: FaultSampler) -> Line:
     after = f"{int(draw.between(0.1, 300) * 1000)}us"
     share = round(draw.between(0.02, 0.5), 3)
-    return {"kind": "network-duplicate", **draw.when(2000, 100), "share": share, "after": after, "target": draw.cards()}
+    return {"kind": "network-duplicate", **draw.when(2000, 100), "share": share, "after": after, "target": draw.nics()}
 
 
-def _overtaking(draw: FaultSampler) -> Line:
+def _reorder(draw: FaultSampler) -> Line:
     gap = f"{int(draw.between(0.5, 200) * 1000)}us"
     share = round(draw.between(0.02, 0.5), 3)
-    return {"kind": "network-reorder", **draw.when(2000, 100), "share": share, "gap": gap, "target": draw.cards()}
+    return {"kind": "network-reorder", **draw.when(2000, 100), "share": share, "gap": gap, "target": draw.nics()}
 
 
-def _flips(draw: FaultSampler) -> Line:
+def _corrupt(draw: FaultSampler) -> Line:
     share = round(draw.between(0.01, 0.3), 3)
-    return {"kind": "network-corrupt", **draw.when(2000, 50), "share": share, "target": draw.cards()}
+    return {"kind": "network-corrupt", **draw.when(2000, 50), "share": share, "target": draw.nics()}
 
 
 def _clog(draw: FaultSampler) -> Line:
     if draw.targets.groups and draw.chance(0.3):
         target = {"role": draw.of(draw.targets.groups), "mode": "all"}
         return {"kind": "network-swizzle", **draw.when(1000, 50), "target": target}
-    return {"kind": "network-clog", **draw.when(800, 20), "target": draw.cards()}
+    return {"kind": "network-clog", **draw.when(800, 20), "target": draw.nics()}
 
 
 def _flap(draw: FaultSampler) -> Line:
@@ -247,7 +247,7 @@ def _full(draw: FaultSampler) -> Line:
 
 def _narrow(draw: FaultSampler) -> Line:
     factor = round(draw.between(0.0001, 0.3), 5)
-    return {"kind": "network-bandwidth", **draw.when(2000, 50), "factor": factor, "target": draw.cards()}
+    return {"kind": "network-bandwidth", **draw.when(2000, 50), "factor": factor, "target": draw.nics()}
 
 
 def _one_message(draw: FaultSampler) -> Line:
@@ -270,7 +270,7 @@ def _switch(draw: FaultSampler) -> Line:
     return {"kind": "switch-loss", **draw.when(1500, 20), "target": {"switch": draw.of(draw.targets.switches)}}
 
 
-def _dark_rack(draw: FaultSampler) -> Line:
+def _rack_power_loss(draw: FaultSampler) -> Line:
     return {"kind": "rack-power-loss", **draw.when(1500), "target": {"rack": rack_of(draw.machine())}}
 
 
@@ -306,9 +306,9 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "delay": _delay,
         "link": _link,
         "jitter": _jitter,
-        "copies": _copies,
-        "overtaking": _overtaking,
-        "flips": _flips,
+        "copies": _duplicate,
+        "overtaking": _reorder,
+        "flips": _corrupt,
         "clog": _clog,
         "flap": _flap,
         "reset": _reset,
@@ -325,7 +325,7 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "narrow": _narrow,
         "one-message": _one_message,
         "switch": _switch,
-        "dark-rack": _dark_rack,
+        "dark-rack": _rack_power_loss,
         "no-launch": _no_launch,
         "leak": _leak,
         "runaway": _runaway,
@@ -439,9 +439,9 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
     """Generate random faults for a check's first phase; ``stream(purpose)`` returns a seeded random stream."""
     chosen = PROFILES[profile]
     lines: list[Line] = []
-    mood = stream("mood")
-    haste = (1.0, 1.0, 0.3, 0.1)[mood.integer(4)]
-    if profile == "swarm" and mood.uniform() < _CRASHING:
+    pacing = stream("mood")
+    haste = (1.0, 1.0, 0.3, 0.1)[pacing.integer(4)]
+    if profile == "swarm" and pacing.uniform() < _CRASHING:
         chosen = PROFILES["crash-heavy"]
     for family in FAMILIES:
         likely = chosen.on.get(family, 0.0)
@@ -455,7 +455,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
     return lines
 
 
-def _broken_for_good(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
+def _permanent_fault(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
     """Generate a random permanent fault that leaves the machine down, cut off, or only briefly reachable."""
     at = f"{after_ns // _US}us"
     draw, target = stream.uniform(), {"machine": machine}
@@ -525,6 +525,6 @@ def draw_core(
                 outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:
-        lines.append(_broken_for_good(stream, machine, after_ns, timeout_ns))
+        lines.append(_permanent_fault(stream, machine, after_ns, timeout_ns))
     core = tuple(name for name in (*targets.servers, *clients) if name not in outside)
     return lines, core

@@ -141,13 +141,13 @@ def _nothing_to_inject(
     reasons = [f"{count} {reason}" for reason, count in sorted(dropped.items(), key=lambda entry: (-entry[1], entry[0]))]
     more = f", and {len(reasons) - _SHOWN} more reasons" if len(reasons) > _SHOWN else ""
     cause = f"{', '.join(reasons[:_SHOWN])}{more}"
-    text = f"none of its {sum(dropped.values())} rows strikes in this run ({cause or 'there are no rows'})"
+    text = f"none of its {sum(dropped.values())} rows is injected in this run ({cause or 'there are no rows'})"
     if not good:
         return f"{text}: rows with a time are needed"
     by_time = sorted(good, key=lambda row: (row.time_ns, row.line))
     lasts = "" if end_ns is None else f", the run lasts {format_duration(end_ns)}"
     starts = config.start or "the midnight before the first"
-    text += f": they are from {by_time[0].time} to {by_time[-1].time}{lasts} and begins at {starts}"
+    text += f": they are from {by_time[0].time} to {by_time[-1].time}{lasts} and starts at {starts}"
     if not affected:
         return f"{text}: keep more rows with trace.where, or take a larger cluster or fit: fold"
     # The next one after the start, if there is one.

@@ -43,7 +43,7 @@ def page(data: RunData, shown: Gallery) -> str:
     """The content of report.html."""
     return filled(
         "report.html.j2",
-        evidence=data,
+        data=data,
         quantities=_quantity_rows(data.quantities),
         opening=_opening(data),
         rollouts=_rollout_rows(data),

@@ -270,7 +270,7 @@ def _times_s(fault: Fault, horizon_ns: int) -> tuple[float, ...]:
     times = range(fault.start + fault.every, last_ns + 1, fault.every)
     if len(times) > _MAX_TIMES:
         raise ScenarioError(
-            f"a fault strikes every {fault.every / SECOND:g}s, {len(times):,} times within the horizon: end it with "
+            f"a fault is injected every {fault.every / SECOND:g}s, {len(times):,} times within the horizon: end it with "
             "until, or give it the rate that it has over years"
         )
     return tuple(time / SECOND for time in times)

@@ -37,6 +37,6 @@ class Chooser:
         return min(bisect_right(sums, uniform * sums[count - 1], 0, count), count - 1)
 
     def _grow(self, exponent: float, count: int) -> None:
-        # Running sums of a longer list begin with those of the shorter: growing changes no earlier choice.
+        # Running sums of a longer list start with those of the shorter: growing changes no earlier choice.
         size = max(_FIRST, 2 * len(self._sums), count)
         self._sums = np.cumsum(steady.powers(np.arange(1, size + 1, dtype=np.float64), -exponent))

@@ -102,7 +102,7 @@ def test_a_lost_machine_is_replaced_after_its_time_and_can_be_lost_again():
     [
         ({"at": "1s", "together": True}, "together goes with rate"),
         ({"rate": "1/day", "age": "1year"}, "age goes with distribution"),
-        ({"distribution": "1year", "age": "2year"}, "nothing lives to this age"),
+        ({"distribution": "1year", "age": "2year"}, "no part survives to this age"),
         ({"rate": "1/day", "by": "power-domain"}, "needs together: true"),
         ({"distribution": {**BATHTUB, "ages": ["1year"]}}, "1 ages need 2 rates"),
         ({"distribution": {"kind": "histogram", "edges": ["2s", "1s"], "weights": [1]}}, "edges must ascend"),

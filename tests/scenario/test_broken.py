@@ -127,7 +127,7 @@ CASES = [
     # Syntax.
     ("racks: 4\n", "racks: 4\n▸\tcores: 3\n", "not YAML"),
     ("{rack: r3}", "{rack: r3", "not YAML"),
-    ("seed: 1", "▸--- \nseed: 1", "a second document begins here"),
+    ("seed: 1", "▸--- \nseed: 1", "a second document starts here"),
     ("seed: 1", "seed: ▸*one", "no anchor (&name) of this name"),
     ("seed: 1", "seed: ▸!!python/name:os.system x", "the tag"),
 ]

@@ -117,7 +117,7 @@ def test_a_byte_order_mark_is_no_harm(tmp_path: Path) -> None:
         ("# nothing\n", "s.yaml:1:1: the file is empty"),
         ("- a\n- b\n", "s.yaml:1:1: a scenario is a mapping of keys to values; found a list"),
         ("just text\n", "s.yaml:1:1: a scenario is a mapping of keys to values; found 'just text'"),
-        ("a: 1\n---\nb: 2\n", "s.yaml:2:1: a second document begins here"),
+        ("a: 1\n---\nb: 2\n", "s.yaml:2:1: a second document starts here"),
         ("a: [1, 2\nb: 3\n", "s.yaml:2:2: not YAML: while parsing a flow sequence"),
         ("a: *none\n", "s.yaml:1:4: found undefined alias 'none'"),
         ("a:\n\tb: 1\n", "s.yaml:2:1: not YAML: while scanning for the next token"),

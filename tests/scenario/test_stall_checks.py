@@ -92,7 +92,7 @@ def test_a_load_that_is_over_before_its_files_are_written_is_warned_of() -> None
     loads = f"pangu: {{replicas: 1}}\nload:\n{writes}  - {{kind: read, over: w, clients: 1}}\n"
     assert warned(loads) == []
     (found,) = warned(loads.replace("over: w", "over: w, stop: 4m"))
-    assert "nothing to read: w begins to write at 5m, and this load ends at 4m" in found
+    assert "nothing to read: w starts to write at 5m, and this load ends at 4m" in found
 
 
 def test_too_few_machines_until_others_are_added_are_warned_of() -> None:

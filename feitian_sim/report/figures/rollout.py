@@ -17,10 +17,10 @@ from feitian_sim.report.axis_units import Scale, round_window_s
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures import coordination
 from feitian_sim.report.figures.latency import latency_panel
-from feitian_sim.report.figures.operations import slowest, step_series
+from feitian_sim.report.figures.operations import step_series
 from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts, edges, held, over_runs
+from feitian_sim.report.series import Floats, Series, counts, edges, held, over_runs, window_largest
 from feitian_sim.report.style import BLACK, BLUE, CYCLE, GREEN, MARK_GREY, ORANGE, PURPLE, SKY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_instants, draw_timeline, time_scale
 
@@ -162,7 +162,8 @@ def _ended(run: Tables, name: str, *, good: bool) -> dict[str, Column]:
 
 
 def _waits(data: RunData, name: str, windows: Floats) -> Series:
-    per_run = [slowest(_ended(run, name, good=True), windows) for run in data.runs]
+    ended = [_ended(run, name, good=True) or dict.fromkeys(("time_s", "start_s"), np.zeros(0)) for run in data.runs]
+    per_run = [window_largest(run["time_s"], run["time_s"] - run["start_s"], windows) for run in ended]
     return over_runs((windows[:-1] + windows[1:]) / 2, per_run)
 
 

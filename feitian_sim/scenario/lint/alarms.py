@@ -24,7 +24,7 @@ _RULES: KeyPath = ("shennong", "rules")
 #: Metrics that are never above 1.
 _SHARES = tuple(name for name in METRICS if name.endswith("_ratio") and name != "machine.slowdown_ratio")
 #: The keys of rules that name a metric.
-_FIGURES = ("metric", "over", "load")
+_METRIC_KEYS = ("metric", "over", "load")
 
 
 def _rules(draft: PartialScenario) -> Sequence[RuleOptions]:
@@ -32,11 +32,11 @@ def _rules(draft: PartialScenario) -> Sequence[RuleOptions]:
     return config.rules if config is not None and draft.is_valid(("shennong",)) else ()
 
 
-def rules_have_figures(draft: PartialScenario) -> Iterator[Problem]:
+def rules_have_metrics(draft: PartialScenario) -> Iterator[Problem]:
     """Check that an alarm rule's metrics are reported, and that those it combines describe the same entity."""
     parts = draft.scenario.configured()
     for place, rule in enumerate(_rules(draft)):
-        named = [(key, getattr(rule, key)) for key in _FIGURES if hasattr(rule, key)]
+        named = [(key, getattr(rule, key)) for key in _METRIC_KEYS if hasattr(rule, key)]
         for key, metric in named:
             if metric not in METRICS and not _is_given(metric, parts):
                 known = [*METRICS, *(name for name in GAUGES if _is_given(name, parts))]
@@ -53,7 +53,7 @@ def rules_have_figures(draft: PartialScenario) -> Iterator[Problem]:
 def _is_given(metric: str, parts: Container[str]) -> bool:
     """Whether a subsystem in ``parts`` exports ``metric``. A user's own subsystem may export any name."""
     of, _, name = metric.partition(".")
-    return of in parts and bool(name) and (metric in GAUGES or of not in [one.name for one in SUBSYSTEMS])
+    return of in parts and bool(name) and (metric in GAUGES or of not in [system.name for system in SUBSYSTEMS])
 
 
 def rules_have_samples(draft: PartialScenario) -> Iterator[Problem]:
@@ -75,7 +75,7 @@ def rules_have_samples(draft: PartialScenario) -> Iterator[Problem]:
             yield draft.problem(path, f"a period of {format_duration(period)} is {message}")
 
 
-def rules_silence_others(draft: PartialScenario) -> Iterator[Problem]:
+def inhibitions_are_valid(draft: PartialScenario) -> Iterator[Problem]:
     """Check that rule names are unique, inhibited rules exist, and inhibitions form no cycle."""
     rules = _rules(draft)
     names = [rule.name for rule in rules]
@@ -115,7 +115,7 @@ def rules_have_subjects(draft: PartialScenario) -> Iterator[Problem]:
             yield draft.problem((*_RULES, place, "where"), message)
 
 
-def rules_mean_faults(draft: PartialScenario) -> Iterator[Problem]:
+def rules_detect_known_faults(draft: PartialScenario) -> Iterator[Problem]:
     """Check that each entry of a rule's ``detects`` is a known kind of fault or a bad release."""
     kinds = [*(str(branch.tag) for branch in branches(FaultConfig)), BAD_RELEASE]
     for place, rule in enumerate(_rules(draft)):
@@ -150,11 +150,11 @@ def rules_can_fire(draft: PartialScenario) -> Iterator[Problem]:
 
 
 ALARM_CHECKS = (
-    rules_have_figures,
+    rules_have_metrics,
     rules_have_samples,
-    rules_silence_others,
+    inhibitions_are_valid,
     rules_have_subjects,
-    rules_mean_faults,
+    rules_detect_known_faults,
     rule_set_has_rules,
     rules_can_fire,
 )

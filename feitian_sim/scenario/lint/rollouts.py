@@ -58,7 +58,7 @@ def releases_are_possible(draft: PartialScenario) -> Iterator[Problem]:
                     yield Problem(problem.position, problem.message, f"{dotted(changed)}.{problem.key}")
 
 
-def care_names_roles(draft: PartialScenario) -> Iterator[Problem]:
+def strategy_names_roles(draft: PartialScenario) -> Iterator[Problem]:
     """Check that ``max_unavailable`` names only roles that Dayu installs."""
     config = draft.scenario.dayu
     if config is None or not config.strategy.max_unavailable or not _is_sound(draft):
@@ -181,4 +181,4 @@ def _place(draft: PartialScenario, order: int, rejected: PlanRejected) -> KeyPat
     return path if path in draft.source.values else ordered
 
 
-DAYU_CHECKS = (releases_are_possible, care_names_roles, rollouts_are_possible)
+DAYU_CHECKS = (releases_are_possible, strategy_names_roles, rollouts_are_possible)

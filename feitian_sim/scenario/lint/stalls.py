@@ -31,7 +31,7 @@ def _workers(draft: PartialScenario, job: Any) -> list[Vector]:
     if shape := amounts_of_shape(job):
         amounts = [shape]
     fuxi = _fuxi(draft)
-    assert fuxi is not None, "jobs are looked at where there is Fuxi"
+    assert fuxi is not None, "jobs are checked only in scenarios with Fuxi"
     known = fuxi.resources.dimensions.names
     return [fuxi.resources.dimensions.vector(demand) for demand in amounts if all(name in known for name in demand)]
 
@@ -230,7 +230,7 @@ def readers_have_files(draft: PartialScenario) -> Iterator[Problem]:
         if writer is not None and writer is not load and load.start < ends <= writer.start:
             starts, over = format_duration(writer.start), format_duration(ends)
             message = (
-                f"there will be nothing to read: {load.over} begins to write at {starts}, and this load ends at {over}"
+                f"there will be nothing to read: {load.over} starts to write at {starts}, and this load ends at {over}"
             )
             yield draft.problem((*path, "over"), message)
 

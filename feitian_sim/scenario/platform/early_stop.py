@@ -18,7 +18,7 @@ from feitian_sim.scenario.model import Scenario
 from feitian_sim.workloads.context import Finite, RunningLoad
 
 
-class Evidence:
+class EarlyStop:
     """Decides when a run may end early, by polling whether it has recovered and its workloads have ended."""
 
     def __init__(self, checker: Checker, loads: Sequence[RunningLoad], config: EndEarlyConfig, healed_ns: int) -> None:
@@ -32,12 +32,14 @@ class Evidence:
         checks = max(0, (now_ns - self._first_ns) // self._every_ns + 1)
         return self._first_ns + checks * self._every_ns
 
-    def is_enough(self, now_ns: int) -> bool:
+    def may_stop(self, now_ns: int) -> bool:
         """Whether the run may end now."""
         return all(load.finished for load in self._loads) and self._checker.settled(now_ns)
 
 
-def evidence(sim: Simulation, scenario: Scenario, checker: Checker, loads: Sequence[RunningLoad]) -> Evidence | None:
+def early_stop_for(
+    sim: Simulation, scenario: Scenario, checker: Checker, loads: Sequence[RunningLoad]
+) -> EarlyStop | None:
     """Return the early-stop condition for this run, or None if the run must continue to its end.
 
     A randomly drawn share of seeds always runs to the end.
@@ -49,7 +51,7 @@ def evidence(sim: Simulation, scenario: Scenario, checker: Checker, loads: Seque
         return None
     bound_ns = check.liveness.after + check.converge
     started = [load for load, line in zip(loads, scenario.load, strict=True) if _start_ns(line) < bound_ns]
-    return Evidence(checker, started, check.end_early, check.liveness.after)
+    return EarlyStop(checker, started, check.end_early, check.liveness.after)
 
 
 def _start_ns(line: object) -> int:

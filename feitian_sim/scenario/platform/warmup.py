@@ -32,7 +32,7 @@ def sample_times_ns(scenario: Scenario) -> list[int]:
     return sorted({*range(0, scenario.duration, scenario.sampling_ns), *possible_ns})
 
 
-def found_warmup_s(tables: Tables, min_s: float) -> float:
+def detect_warmup_s(tables: Tables, min_s: float) -> float:
     """Return the MSER-5 warm-up of a run in seconds, at least ``min_s``; ``min_s`` if nothing completed."""
     times = np.concatenate([tables.column(kind, "time_s") for kind in _COMPLETED])
     if not len(times):

@@ -54,11 +54,11 @@ from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform import loads as workloads
-from feitian_sim.scenario.platform.early_stop import evidence
+from feitian_sim.scenario.platform.early_stop import early_stop_for
 from feitian_sim.scenario.platform.inspection import Inspections
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.preload import preload_options
-from feitian_sim.scenario.platform.warmup import found_warmup_s, sample_times_ns
+from feitian_sim.scenario.platform.warmup import detect_warmup_s, sample_times_ns
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import bare_machines, machines_added_later, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -224,7 +224,9 @@ class Platform:
             margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
         )
         #: Decides when a checked run may end early; None if it runs to its end.
-        self._evidence = evidence(self.sim, scenario, self.checker, self.loads) if self.checker is not None else None
+        self._early_stop = (
+            early_stop_for(self.sim, scenario, self.checker, self.loads) if self.checker is not None else None
+        )
         if operator is not None:
             operations.schedule(self.sim, self.datacenter, operator, planned)
 
@@ -278,7 +280,7 @@ class Platform:
         assert self.facts is not None, "a platform without tables can only be simulated"
         tables = Tables(self.facts.columns, duration_s=self.sim.now / SECOND, warmup_s=scenario.warmup / SECOND)
         if scenario.warmup_rule == "mser-5":
-            tables.warmup_s = found_warmup_s(tables, scenario.warmup / SECOND)
+            tables.warmup_s = detect_warmup_s(tables, scenario.warmup / SECOND)
         for subsystem in scenario.subsystems:
             if subsystem.stalled is not None:
                 for found in resolved(subsystem.stalled)(tables):
@@ -341,9 +343,9 @@ class Platform:
 
     def _runs_on_to(self, time_ns: int) -> bool:
         """Run until ``time_ns``. Return False if the run ended earlier."""
-        while self._evidence is not None and (check_ns := self._evidence.next_check_ns(self.sim.now)) < time_ns:
+        while self._early_stop is not None and (check_ns := self._early_stop.next_check_ns(self.sim.now)) < time_ns:
             self._run_until(check_ns)
-            if self._evidence.is_enough(check_ns):
+            if self._early_stop.may_stop(check_ns):
                 return False
         self._run_until(time_ns)
         if self.sim.event_count >= self._huge_pages_at:
@@ -389,7 +391,7 @@ class BatchedPlatform(Platform):
             raise ScenarioError("check: the batched model has no messages to check; set pangu.model: explicit")
         self._loaded = loaded
         self.sim = _simulation(loaded.scenario, run, event_hash, recorder, causes)
-        self.checker, self._evidence, self.loads = None, None, []
+        self.checker, self._early_stop, self.loads = None, None, []
         self.facts = FactTables(self.sim.facts)
         if subscribe is not None:
             subscribe(self.sim.facts)

@@ -114,7 +114,7 @@ def _compose(text: str, name: str) -> Node | None:
 def _yaml_message(error: MarkedYAMLError) -> str:
     problem = str(error.problem or "").strip()
     if "another document" in problem:
-        return "a second document begins here: a scenario file holds one (remove the line ---)"
+        return "a second document starts here: a scenario file holds one (remove the line ---)"
     if "maximum depth" in problem:
         return f"nested deeper than {MAX_DEPTH} levels"
     if "undefined alias" in problem:

@@ -251,7 +251,7 @@ class RpcProcesses:
         target = targets[self._turns[number] % len(targets)]
         self._turns[number] += 1
         config = self.config
-        assert self._driver is not None, "it is the pace that begins a call"
+        assert self._driver is not None, "only the load driver starts calls"
         started_ns = self.sim.now
         if not self._caller_places[number].up:
             # The caller's machine is down.
@@ -304,7 +304,7 @@ class RpcProcesses:
     def emit_server(self, server: RpcServer, owner: Owner) -> None:
         """Report to checkers that a server is registering, and arrange to report its death."""
         if self.sim.facts.wants(ServerBegan):
-            assert self.config.discovery is not None, "a server registers only where it is looked for"
+            assert self.config.discovery is not None, "a server registers only with service discovery"
             discovery = self.config.discovery
             self.sim.emit(ServerBegan(discovery.service, server.address, discovery.balance))
             owner.on_death(lambda: self.emit_over(server, serves=False))
@@ -317,7 +317,7 @@ class RpcProcesses:
 
     def registered(self, owner: Owner, server: RpcServer, again: Callable[[], object]) -> Registration:
         """Open a session for a server process and register it; ``again()`` is called when the session is over."""
-        assert self.config.discovery is not None, "a server registers only where it is looked for"
+        assert self.config.discovery is not None, "a server registers only with service discovery"
         client = self._nuwa.client(owner, server.machine, f"{self.name}/{server.name}")
         registration = Registration(client, self.config.discovery.service, server.name, server.address)
         client.on_over.append(again)

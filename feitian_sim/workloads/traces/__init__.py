@@ -23,7 +23,7 @@ Requests for instances (virtual machines, containers, pods) have a common form a
 ============== =================================================================================================
 format         what it is
 ============== =================================================================================================
-azure-vm       Azure public dataset V1: virtual machines with the batch in which they were asked for
+azure-vm       Azure public dataset V1: virtual machines with the batch in which they were requested
 alibaba-gpu    cluster-trace-gpu-v2023: pods with whole GPUs or a share of one
 alibaba-dlrm   cluster-trace-gpu-v2025: inference services, with anti-affinity
 opendc         OpenDC's workload traces: virtual machines with their demand over time

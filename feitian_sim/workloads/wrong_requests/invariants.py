@@ -38,7 +38,7 @@ class InvalidRequestsAreRejected(Invariant):
         self.evaluated += 1
         expected = fact.expected.split()
         if fact.code not in expected:
-            got = f"refused with {fact.code} ({fact.text})" if fact.code else "carried out"
+            got = f"rejected with {fact.code} ({fact.text})" if fact.code else "executed"
             self.violate(now_ns, f"the request to {fact.request} was {got}; {' or '.join(expected)} is right")
 
 
