@@ -8,8 +8,8 @@ from __future__ import annotations
 from feitian_sim.faults.fault_sampler import FaultSampler, Line
 
 
-def chairs(draw: FaultSampler) -> Line:
-    """Leader churn: cut off, clog or pause each successive leader for longer than the election timeout.
+def leader_churn(draw: FaultSampler) -> Line:
+    """Cut off, clog or pause each successive leader for longer than the election timeout.
 
     This produces two members that both believe they are the leader, each with writes that the other does not have.
     """
@@ -54,7 +54,7 @@ def bridge(draw: FaultSampler) -> Line:
     }
 
 
-def alone(draw: FaultSampler) -> Line:
+def isolate_leader(draw: FaultSampler) -> Line:
     """Cut the leader off from its peers, but not from its clients, for about one lease duration."""
     role = draw.of(draw.targets.groups)
     return {
@@ -66,7 +66,7 @@ def alone(draw: FaultSampler) -> Line:
     }
 
 
-def forgetful(draw: FaultSampler) -> Line:
+def restart_loop(draw: FaultSampler) -> Line:
     """Kill and quickly restart an election group member many times, to test that it tolerates losing state."""
     role = draw.of(draw.targets.groups)
     every_ms = draw.between(0.1, 0.5) * draw.targets.timeout_ms

@@ -10,7 +10,7 @@ TUBOS = "fuxi.tubo"
 _WATCHED = ("fuxi.worker", "fuxi.jobmaster")
 
 
-def absence(draw: FaultSampler) -> list[Line]:
+def long_outage(draw: FaultSampler) -> list[Line]:
     """Stop a chunk server for most of the fault phase, so that it returns with already re-replicated chunks."""
     machine, when = draw.of(draw.targets.roles[CHUNK_SERVERS]), draw.much_of_the_phase()
     process = {"role": CHUNK_SERVERS, "machine": machine}

@@ -16,8 +16,8 @@ from types import MappingProxyType
 
 from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
-from feitian_sim.faults.leader_conflicts import alone, bridge, chairs, crash_when_requested, forgetful
-from feitian_sim.faults.rare_races import CHUNK_SERVERS, TUBOS, absence, unwatched
+from feitian_sim.faults.leader_conflicts import bridge, crash_when_requested, isolate_leader, leader_churn, restart_loop
+from feitian_sim.faults.rare_races import CHUNK_SERVERS, TUBOS, long_outage, unwatched
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.random_streams import stream_key
 
@@ -231,7 +231,7 @@ def _disk_of_chunks(draw: FaultSampler) -> Line:
     return {"machine": draw.of(draw.targets.roles[CHUNK_SERVERS]), "mode": "one"}
 
 
-def _astray(draw: FaultSampler) -> Line:
+def _lost_or_misdirected_write(draw: FaultSampler) -> Line:
     line: Line = {"kind": "disk-misdirect"} if draw.chance(0.6) else {"kind": "disk-lost-write", "of": "chunk"}
     return {**line, "at": draw.when(10)["at"], "target": _disk_of_chunks(draw)}
 
@@ -319,7 +319,7 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "brownout": _brownout,
         "rolling": _rolling,
         "rot": _rot,
-        "astray": _astray,
+        "lost-or-misdirected-write": _lost_or_misdirected_write,
         "stale": _stale,
         "full": _full,
         "narrow": _narrow,
@@ -329,25 +329,39 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "no-launch": _no_launch,
         "leak": _leak,
         "runaway": _runaway,
-        "absence": absence,
+        "long-outage": long_outage,
         "unwatched": unwatched,
-        "chairs": chairs,
+        "leader-churn": leader_churn,
         "crash-when-asked": crash_when_requested,
-        "alone": alone,
+        "isolate-leader": isolate_leader,
         "bridge": bridge,
-        "forgetful": forgetful,
+        "restart-loop": restart_loop,
+    }
+)
+#: Stream names of renamed families. They keep their former names, because recorded seeds depend on them.
+_STREAMS = MappingProxyType(
+    {
+        "leader-churn": "chairs",
+        "isolate-leader": "alone",
+        "restart-loop": "forgetful",
+        "lost-or-misdirected-write": "astray",
+        "long-outage": "absence",
     }
 )
 #: Families that aim at groups that elect leaders. The swarm leaves them out: it hits such groups often by chance.
-_AIMED = ("chairs", "crash-when-asked", "alone", "bridge", "forgetful")
+_AIMED = ("leader-churn", "crash-when-asked", "isolate-leader", "bridge", "restart-loop")
 #: Families that need disks.
-_ON_DISKS = ("slow-disk", "torn", "io", "rot", "astray", "stale", "full")
+_ON_DISKS = ("slow-disk", "torn", "io", "rot", "lost-or-misdirected-write", "stale", "full")
 #: Families that need a role.
 _ON_ROLE = MappingProxyType(
-    dict.fromkeys(("rot", "astray", "stale", "absence"), CHUNK_SERVERS) | dict.fromkeys(("no-launch", "unwatched"), TUBOS)
+    dict.fromkeys(("rot", "lost-or-misdirected-write", "stale", "long-outage"), CHUNK_SERVERS)
+    | dict.fromkeys(("no-launch", "unwatched"), TUBOS)
 )
 #: Families that are on less often: their effects are close to those of other families.
-_RARE = ("astray", "stale", "full", "narrow", "one-message", "switch", "dark-rack", "no-launch", "leak", "runaway")
+_RARE = (
+    "lost-or-misdirected-write", "stale", "full", "narrow", "one-message", "switch", "dark-rack", "no-launch", "leak",
+    "runaway",
+)  # fmt: skip
 _PROCESSES = ("kill", "crash", "pause", "crash-at", "torn")
 _NETWORK = (
     "partition", "loss", "delay", "link", "jitter", "copies", "overtaking", "flips", "clog", "flap", "reset",
@@ -379,17 +393,19 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
         "swarm": Profile({family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED}, 3),
         "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05}, 8),
         "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch"), 0.15), 4),
-        "disks": Profile(dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("astray", "stale", "full"), 0.3), 4),
+        "disks": Profile(
+            dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("lost-or-misdirected-write", "stale", "full"), 0.3), 4
+        ),
         "gray": Profile(dict.fromkeys(_GRAY, 0.7) | dict.fromkeys(("narrow", "no-launch", "leak", "runaway"), 0.25), 4),
         "clocks": Profile({"clock": 1.0, "partition": 0.6, "kill": 0.3, "pause": 0.3, "delay": 0.3}, 4),
         "operator": Profile({"kill": 1.0, "rolling": 0.9, "storm": 0.3}, 6),
         "leader-conflicts": Profile(
-            {"chairs": 1.0, "crash-when-asked": 0.7, "slow-disk": 0.3, "pause": 0.3, "reset": 0.5, "kill": 0.5},
+            {"leader-churn": 1.0, "crash-when-asked": 0.7, "slow-disk": 0.3, "pause": 0.3, "reset": 0.5, "kill": 0.5},
             4,
             stream="duels",
         ),
-        "races": Profile({"absence": 1.0, "unwatched": 1.0, "kill": 0.5, "overtaking": 0.5, "pause": 0.3}, 4),
-        "amnesia": Profile({"alone": 1.0, "bridge": 1.0, "forgetful": 1.0}, 3),
+        "races": Profile({"long-outage": 1.0, "unwatched": 1.0, "kill": 0.5, "overtaking": 0.5, "pause": 0.3}, 4),
+        "amnesia": Profile({"isolate-leader": 1.0, "bridge": 1.0, "restart-loop": 1.0}, 3),
         "none": Profile({}, 0),
     }
 )
@@ -420,7 +436,8 @@ def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[s
         line["kind"]
         for family in FAMILIES
         if family in families and _can_inject(family, targets)
-        for draw in [FaultSampler(Stream(stream_key(0, 0, "kinds", family, "")), targets, until_ns)] * _SAMPLES
+        for key in [stream_key(0, 0, "kinds", _STREAMS.get(family, family), "")]
+        for draw in [FaultSampler(Stream(key), targets, until_ns)] * _SAMPLES
         for line in _inject(family, draw)
     }
 
@@ -447,7 +464,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
         likely = chosen.on.get(family, 0.0)
         if not likely or not _can_inject(family, targets):
             continue
-        draw = FaultSampler(stream(family), targets, until_ns, haste)
+        draw = FaultSampler(stream(_STREAMS.get(family, family)), targets, until_ns, haste)
         if not draw.chance(likely):
             continue
         for _ in range(1 + draw.stream.integer(chosen.injections)):
