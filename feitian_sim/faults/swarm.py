@@ -16,8 +16,8 @@ from types import MappingProxyType
 
 from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
-from feitian_sim.faults.leader_conflicts import alone, bridge, chairs, crash_when_requested, forgetful
-from feitian_sim.faults.rare_races import CHUNK_SERVERS, TUBOS, absence, unwatched
+from feitian_sim.faults.leader_conflicts import bridge, crash_when_requested, isolate_leader, leader_churn, restart_loop
+from feitian_sim.faults.rare_races import CHUNK_SERVERS, TUBOS, long_outage, unwatched
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.random_streams import stream_key
 
@@ -98,7 +98,7 @@ def _cut(draw: FaultSampler) -> Line:
 
 def _loss(draw: FaultSampler) -> Line:
     loss = round(draw.between(0.01, 0.6), 3)
-    return {"kind": "network-loss", **draw.when(2000, 50), "loss": loss, "named": True, "target": draw.cards()}
+    return {"kind": "network-loss", **draw.when(2000, 50), "loss": loss, "named": True, "target": draw.nics()}
 
 
 def _delay(draw: FaultSampler) -> Line:
@@ -119,35 +119,35 @@ def _jitter(draw: FaultSampler) -> Line:
         **draw.when(2000, 100),
         "delay": "10us",
         "delay_jitter": maximum,
-        "target": draw.cards(),
+        "target": draw.nics(),
     }
     if draw.chance(0.5):
         line["share"] = round(draw.between(0.05, 1.0), 3)
     return line
 
 
-def _copies(draw: FaultSampler) -> Line:
+def _duplicate(draw: FaultSampler) -> Line:
     after = f"{int(draw.between(0.1, 300) * 1000)}us"
     share = round(draw.between(0.02, 0.5), 3)
-    return {"kind": "network-duplicate", **draw.when(2000, 100), "share": share, "after": after, "target": draw.cards()}
+    return {"kind": "network-duplicate", **draw.when(2000, 100), "share": share, "after": after, "target": draw.nics()}
 
 
-def _overtaking(draw: FaultSampler) -> Line:
+def _reorder(draw: FaultSampler) -> Line:
     gap = f"{int(draw.between(0.5, 200) * 1000)}us"
     share = round(draw.between(0.02, 0.5), 3)
-    return {"kind": "network-reorder", **draw.when(2000, 100), "share": share, "gap": gap, "target": draw.cards()}
+    return {"kind": "network-reorder", **draw.when(2000, 100), "share": share, "gap": gap, "target": draw.nics()}
 
 
-def _flips(draw: FaultSampler) -> Line:
+def _corrupt(draw: FaultSampler) -> Line:
     share = round(draw.between(0.01, 0.3), 3)
-    return {"kind": "network-corrupt", **draw.when(2000, 50), "share": share, "target": draw.cards()}
+    return {"kind": "network-corrupt", **draw.when(2000, 50), "share": share, "target": draw.nics()}
 
 
 def _clog(draw: FaultSampler) -> Line:
     if draw.targets.groups and draw.chance(0.3):
         target = {"role": draw.of(draw.targets.groups), "mode": "all"}
         return {"kind": "network-swizzle", **draw.when(1000, 50), "target": target}
-    return {"kind": "network-clog", **draw.when(800, 20), "target": draw.cards()}
+    return {"kind": "network-clog", **draw.when(800, 20), "target": draw.nics()}
 
 
 def _flap(draw: FaultSampler) -> Line:
@@ -231,7 +231,7 @@ def _disk_of_chunks(draw: FaultSampler) -> Line:
     return {"machine": draw.of(draw.targets.roles[CHUNK_SERVERS]), "mode": "one"}
 
 
-def _astray(draw: FaultSampler) -> Line:
+def _lost_or_misdirected_write(draw: FaultSampler) -> Line:
     line: Line = {"kind": "disk-misdirect"} if draw.chance(0.6) else {"kind": "disk-lost-write", "of": "chunk"}
     return {**line, "at": draw.when(10)["at"], "target": _disk_of_chunks(draw)}
 
@@ -247,7 +247,7 @@ def _full(draw: FaultSampler) -> Line:
 
 def _narrow(draw: FaultSampler) -> Line:
     factor = round(draw.between(0.0001, 0.3), 5)
-    return {"kind": "network-bandwidth", **draw.when(2000, 50), "factor": factor, "target": draw.cards()}
+    return {"kind": "network-bandwidth", **draw.when(2000, 50), "factor": factor, "target": draw.nics()}
 
 
 def _one_message(draw: FaultSampler) -> Line:
@@ -270,7 +270,7 @@ def _switch(draw: FaultSampler) -> Line:
     return {"kind": "switch-loss", **draw.when(1500, 20), "target": {"switch": draw.of(draw.targets.switches)}}
 
 
-def _dark_rack(draw: FaultSampler) -> Line:
+def _rack_power_loss(draw: FaultSampler) -> Line:
     return {"kind": "rack-power-loss", **draw.when(1500), "target": {"rack": rack_of(draw.machine())}}
 
 
@@ -306,9 +306,9 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "delay": _delay,
         "link": _link,
         "jitter": _jitter,
-        "copies": _copies,
-        "overtaking": _overtaking,
-        "flips": _flips,
+        "copies": _duplicate,
+        "overtaking": _reorder,
+        "flips": _corrupt,
         "clog": _clog,
         "flap": _flap,
         "reset": _reset,
@@ -319,35 +319,49 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "brownout": _brownout,
         "rolling": _rolling,
         "rot": _rot,
-        "astray": _astray,
+        "lost-or-misdirected-write": _lost_or_misdirected_write,
         "stale": _stale,
         "full": _full,
         "narrow": _narrow,
         "one-message": _one_message,
         "switch": _switch,
-        "dark-rack": _dark_rack,
+        "dark-rack": _rack_power_loss,
         "no-launch": _no_launch,
         "leak": _leak,
         "runaway": _runaway,
-        "absence": absence,
+        "long-outage": long_outage,
         "unwatched": unwatched,
-        "chairs": chairs,
+        "leader-churn": leader_churn,
         "crash-when-asked": crash_when_requested,
-        "alone": alone,
+        "isolate-leader": isolate_leader,
         "bridge": bridge,
-        "forgetful": forgetful,
+        "restart-loop": restart_loop,
+    }
+)
+#: Stream names of renamed families. They keep their former names, because recorded seeds depend on them.
+_STREAMS = MappingProxyType(
+    {
+        "leader-churn": "chairs",
+        "isolate-leader": "alone",
+        "restart-loop": "forgetful",
+        "lost-or-misdirected-write": "astray",
+        "long-outage": "absence",
     }
 )
 #: Families that aim at groups that elect leaders. The swarm leaves them out: it hits such groups often by chance.
-_AIMED = ("chairs", "crash-when-asked", "alone", "bridge", "forgetful")
+_AIMED = ("leader-churn", "crash-when-asked", "isolate-leader", "bridge", "restart-loop")
 #: Families that need disks.
-_ON_DISKS = ("slow-disk", "torn", "io", "rot", "astray", "stale", "full")
+_ON_DISKS = ("slow-disk", "torn", "io", "rot", "lost-or-misdirected-write", "stale", "full")
 #: Families that need a role.
 _ON_ROLE = MappingProxyType(
-    dict.fromkeys(("rot", "astray", "stale", "absence"), CHUNK_SERVERS) | dict.fromkeys(("no-launch", "unwatched"), TUBOS)
+    dict.fromkeys(("rot", "lost-or-misdirected-write", "stale", "long-outage"), CHUNK_SERVERS)
+    | dict.fromkeys(("no-launch", "unwatched"), TUBOS)
 )
 #: Families that are on less often: their effects are close to those of other families.
-_RARE = ("astray", "stale", "full", "narrow", "one-message", "switch", "dark-rack", "no-launch", "leak", "runaway")
+_RARE = (
+    "lost-or-misdirected-write", "stale", "full", "narrow", "one-message", "switch", "dark-rack", "no-launch", "leak",
+    "runaway",
+)  # fmt: skip
 _PROCESSES = ("kill", "crash", "pause", "crash-at", "torn")
 _NETWORK = (
     "partition", "loss", "delay", "link", "jitter", "copies", "overtaking", "flips", "clog", "flap", "reset",
@@ -379,17 +393,19 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
         "swarm": Profile({family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED}, 3),
         "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05}, 8),
         "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch"), 0.15), 4),
-        "disks": Profile(dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("astray", "stale", "full"), 0.3), 4),
+        "disks": Profile(
+            dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("lost-or-misdirected-write", "stale", "full"), 0.3), 4
+        ),
         "gray": Profile(dict.fromkeys(_GRAY, 0.7) | dict.fromkeys(("narrow", "no-launch", "leak", "runaway"), 0.25), 4),
         "clocks": Profile({"clock": 1.0, "partition": 0.6, "kill": 0.3, "pause": 0.3, "delay": 0.3}, 4),
         "operator": Profile({"kill": 1.0, "rolling": 0.9, "storm": 0.3}, 6),
         "leader-conflicts": Profile(
-            {"chairs": 1.0, "crash-when-asked": 0.7, "slow-disk": 0.3, "pause": 0.3, "reset": 0.5, "kill": 0.5},
+            {"leader-churn": 1.0, "crash-when-asked": 0.7, "slow-disk": 0.3, "pause": 0.3, "reset": 0.5, "kill": 0.5},
             4,
             stream="duels",
         ),
-        "races": Profile({"absence": 1.0, "unwatched": 1.0, "kill": 0.5, "overtaking": 0.5, "pause": 0.3}, 4),
-        "amnesia": Profile({"alone": 1.0, "bridge": 1.0, "forgetful": 1.0}, 3),
+        "races": Profile({"long-outage": 1.0, "unwatched": 1.0, "kill": 0.5, "overtaking": 0.5, "pause": 0.3}, 4),
+        "amnesia": Profile({"isolate-leader": 1.0, "bridge": 1.0, "restart-loop": 1.0}, 3),
         "none": Profile({}, 0),
     }
 )
@@ -420,7 +436,8 @@ def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[s
         line["kind"]
         for family in FAMILIES
         if family in families and _can_inject(family, targets)
-        for draw in [FaultSampler(Stream(stream_key(0, 0, "kinds", family, "")), targets, until_ns)] * _SAMPLES
+        for key in [stream_key(0, 0, "kinds", _STREAMS.get(family, family), "")]
+        for draw in [FaultSampler(Stream(key), targets, until_ns)] * _SAMPLES
         for line in _inject(family, draw)
     }
 
@@ -439,15 +456,15 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
     """Generate random faults for a check's first phase; ``stream(purpose)`` returns a seeded random stream."""
     chosen = PROFILES[profile]
     lines: list[Line] = []
-    mood = stream("mood")
-    haste = (1.0, 1.0, 0.3, 0.1)[mood.integer(4)]
-    if profile == "swarm" and mood.uniform() < _CRASHING:
+    pacing = stream("mood")
+    haste = (1.0, 1.0, 0.3, 0.1)[pacing.integer(4)]
+    if profile == "swarm" and pacing.uniform() < _CRASHING:
         chosen = PROFILES["crash-heavy"]
     for family in FAMILIES:
         likely = chosen.on.get(family, 0.0)
         if not likely or not _can_inject(family, targets):
             continue
-        draw = FaultSampler(stream(family), targets, until_ns, haste)
+        draw = FaultSampler(stream(_STREAMS.get(family, family)), targets, until_ns, haste)
         if not draw.chance(likely):
             continue
         for _ in range(1 + draw.stream.integer(chosen.injections)):
@@ -455,7 +472,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
     return lines
 
 
-def _broken_for_good(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
+def _permanent_fault(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
     """Generate a random permanent fault that leaves the machine down, cut off, or only briefly reachable."""
     at = f"{after_ns // _US}us"
     draw, target = stream.uniform(), {"machine": machine}
@@ -525,6 +542,6 @@ def draw_core(
                 outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:
-        lines.append(_broken_for_good(stream, machine, after_ns, timeout_ns))
+        lines.append(_permanent_fault(stream, machine, after_ns, timeout_ns))
     core = tuple(name for name in (*targets.servers, *clients) if name not in outside)
     return lines, core
