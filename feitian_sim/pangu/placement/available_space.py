@@ -12,18 +12,14 @@ from pydantic import Field
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
-    Ints,
-    Mask,
-    PlacementPolicy,
+    DistinctRacksPlacement,
     Servers,
-    all_differ,
-    distinct,
     free_servers,
     on_other_domains,
 )
 
 
-class AvailableSpacePlacement(PlacementPolicy):
+class AvailableSpacePlacement(DistinctRacksPlacement):
     """Places replicas on distinct racks, picking the emptier of two servers with probability 0.6.
 
     Follows AvailableSpaceRackFaultTolerantBlockPlacementPolicy (HDFS-8131, HDFS-15288). If the utilizations of the two
@@ -78,11 +74,3 @@ class AvailableSpacePlacement(PlacementPolicy):
         from feitian_sim.pangu.placement.in_turn import place_in_turn
 
         return place_in_turn(self, view, replicas, stream, sizes, 2, self.preference, self.tolerance)
-
-    def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Return whether all ``servers`` are on different racks."""
-        return distinct(view, servers, view.rack)
-
-    def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """For each row of servers, return whether they are all on different racks."""
-        return all_differ(view.rack[rows])

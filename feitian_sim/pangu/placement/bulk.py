@@ -101,6 +101,14 @@ def draw_fitting(free: Ints, chosen: Ints, stream: Stream, fits: Fits) -> Ints:
     return draw_again_until(lambda rows: free[_below(stream, len(rows), len(free))], chosen, fits)
 
 
+def draw_within(free: Ints, group: npt.NDArray[np.integer], near: Ints, chosen: Ints, stream: Stream, fits: Fits) -> Ints:
+    """Like :func:`draw_fitting`, but only among the servers in the same ``group`` as the row's server in ``near``."""
+    by_group = free[np.argsort(group[free], kind="stable")]
+    first, after = (np.searchsorted(group[by_group], group[near], side=side) for side in ("left", "right"))
+    counts = after - first
+    return draw_again_until(lambda rows: by_group[first[rows] + _below(stream, len(rows), counts[rows])], chosen, fits)
+
+
 def draw_apart(view: ClusterView, free: Ints, chosen: Ints, stream: Stream, draws: int) -> Ints:
     """For each chunk (row of ``chosen``), sample servers from ``free`` on racks that it does not use yet.
 
@@ -164,7 +172,7 @@ def _differs(values: npt.NDArray[np.integer], columns: Iterable[npt.NDArray[np.i
     return differs
 
 
-def _below(stream: Stream, count: int, limit: int) -> Ints:
+def _below(stream: Stream, count: int, limit: int | Ints) -> Ints:
     return (stream.uniforms(count) * limit).astype(np.int64)
 
 

@@ -10,7 +10,7 @@ import numpy.typing as npt
 from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import apart, draw_again_until, draw_fitting, not_taken, place_in_blocks
+from feitian_sim.pangu.placement.bulk import apart, draw_fitting, draw_within, not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
     Ints,
@@ -126,16 +126,7 @@ class CellPlacement(PlacementPolicy):
         if not chosen.shape[1]:
             whole = self._in_whole_cells(view, free)
             return draw_fitting(whole, chosen, stream, not_taken) if len(whole) else np.full(len(chosen), -1)
-        cells = self.cells
-        by_cell = free[np.argsort(cells[free], kind="stable")]
-        first, after = (np.searchsorted(cells[by_cell], cells[chosen[:, 0]], side=side) for side in ("left", "right"))
-
-        def propose(rows: Ints) -> Ints:
-            drawn = first[rows] + (stream.uniforms(len(rows)) * (after - first)[rows]).astype(np.int64)
-            near: Ints = by_cell[drawn]
-            return near
-
-        return draw_again_until(propose, chosen, apart(view.rack))
+        return draw_within(free, self.cells, chosen[:, 0], chosen, stream, apart(view.rack))
 
     def _in_whole_cells(self, view: ClusterView, free: Ints) -> Ints:
         """Return the servers in ``free`` whose server group (cell) has room on enough racks for all replicas."""

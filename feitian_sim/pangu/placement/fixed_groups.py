@@ -12,19 +12,15 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.bulk import fill_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
+    DistinctRacksPlacement,
     Ints,
-    Mask,
     PlacementImpossible,
-    PlacementPolicy,
     Servers,
-    all_differ,
-    distinct,
     free_servers,
-    on_other_domains,
 )
 
 
-class FixedGroupsPlacement(PlacementPolicy):
+class FixedGroupsPlacement(DistinctRacksPlacement):
     """Places all replicas of a chunk on one uniformly random copyset; a subclass's ``prepare`` builds them.
 
     If no copyset has room on all its servers, or a repair finds none that contains the surviving replicas, servers are
@@ -62,20 +58,6 @@ class FixedGroupsPlacement(PlacementPolicy):
             view, replicas, stream, writer=writer, exclude=exclude, existing=existing, size_bytes=size_bytes
         )
 
-    def next_server(
-        self,
-        view: ClusterView,
-        chosen: Sequence[int],
-        stream: Stream,
-        writer: int | None,
-        exclude: Sequence[int],
-        size_bytes: int,
-        relaxed: bool,
-    ) -> int:
-        """Choose a random free server on a rack that the chunk does not use yet, as ``rack-spread`` does."""
-        free = free_servers(view, chosen, exclude, size_bytes)
-        return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
-
     def in_order(self, members: Ints) -> Ints:
         """Return a copyset's servers in replica order: the first is the chunk's primary."""
         return members
@@ -86,22 +68,13 @@ class FixedGroupsPlacement(PlacementPolicy):
         """Choose a copyset for each chunk, uniformly at random among those with room for it."""
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
-            usable = np.zeros(view.count, dtype=np.bool_)
-            usable[filling.candidates((), size_bytes)] = True
+            usable = filling.usable((), size_bytes)
             sets = self.copysets[usable[self.copysets].all(axis=1)]
             if not len(sets):
                 raise PlacementImpossible("no copyset has room on all its servers")
             return sets[(stream.uniforms(rows) * len(sets)).astype(np.int64)]
 
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
-
-    def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Return whether all ``servers`` are on different racks."""
-        return distinct(view, servers, view.rack)
-
-    def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """For each row of servers, return whether they are all on different racks."""
-        return all_differ(view.rack[rows])
 
     @property
     def copysets(self) -> Ints:

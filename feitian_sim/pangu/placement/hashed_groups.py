@@ -19,12 +19,10 @@ from feitian_sim.pangu.placement.cluster_map import ClusterMap, GroupTable, Mask
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.mixing import mixed, row_hashes, straws
 from feitian_sim.pangu.placement.policy import (
+    DistinctRacksPlacement,
     Ints,
     PlacementImpossible,
-    PlacementPolicy,
     Servers,
-    all_differ,
-    distinct,
     free_servers,
     on_other_domains,
 )
@@ -35,7 +33,7 @@ _GROUPS_PER_SERVER = 100
 _PAIRS_AT_ONCE = 1 << 21
 
 
-class HashedGroupsPlacement(PlacementPolicy):
+class HashedGroupsPlacement(DistinctRacksPlacement):
     """Assigns each chunk to a uniformly random placement group, whose servers are computed by hashing.
 
     A subclass implements :meth:`choose` to select a group's servers among the usable ones. The result must not change
@@ -116,7 +114,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         cluster = self._map_of(view)
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
-            table = self._table(cluster, _mask(filling, filling.candidates((), size_bytes))).rows
+            table = self._table(cluster, filling.usable((), size_bytes)).rows
             table = table[(table >= 0).all(axis=1)]
             if not len(table) or replicas > table.shape[1]:
                 raise PlacementImpossible("no group has room on servers of enough racks")
@@ -141,14 +139,6 @@ class HashedGroupsPlacement(PlacementPolicy):
         ranks: Servers = table.ranks[:, : rows.shape[1]].astype(np.int32)[groups]
         ranks[end == start] = -1
         return ranks
-
-    def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Return whether all ``servers`` are on different racks."""
-        return distinct(view, servers, view.rack)
-
-    def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """For each row of servers, return whether they are all on different racks."""
-        return all_differ(view.rack[rows])
 
     @property
     def copysets(self) -> Ints:

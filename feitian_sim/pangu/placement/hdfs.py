@@ -9,7 +9,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.placement.bulk import apart, draw_again_until, draw_fitting, not_taken, place_in_blocks
+from feitian_sim.pangu.placement.bulk import apart, draw_fitting, draw_within, not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
     Ints,
@@ -77,14 +77,4 @@ class HdfsPlacement(PlacementPolicy):
             return draw_fitting(free, chosen, stream, apart(view.rack))
         if chosen.shape[1] != 2:
             return draw_fitting(free, chosen, stream, not_taken)
-        by_rack = free[np.argsort(view.rack[free], kind="stable")]
-        racks = view.rack[by_rack]
-        second = view.rack[chosen[:, 1]]
-        first, after = np.searchsorted(racks, second, side="left"), np.searchsorted(racks, second, side="right")
-
-        def propose(rows: Ints) -> Ints:
-            drawn = first[rows] + (stream.uniforms(len(rows)) * (after - first)[rows]).astype(np.int64)
-            near: Ints = by_rack[drawn]
-            return near
-
-        return draw_again_until(propose, chosen, not_taken)
+        return draw_within(free, view.rack, chosen[:, 1], chosen, stream, not_taken)

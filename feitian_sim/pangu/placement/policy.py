@@ -130,6 +130,32 @@ class PlacementPolicy(StrictModel):
         return np.full(len(holders), -1)
 
 
+class DistinctRacksPlacement(PlacementPolicy):
+    """The base class of policies that put each replica of a chunk on a different rack."""
+
+    def next_server(
+        self,
+        view: ClusterView,
+        chosen: Sequence[int],
+        stream: Stream,
+        writer: int | None,
+        exclude: Sequence[int],
+        size_bytes: int,
+        relaxed: bool,
+    ) -> int:
+        """Choose a random free server on a rack that the chunk does not use yet."""
+        free = free_servers(view, chosen, exclude, size_bytes)
+        return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
+
+    def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
+        """Return whether all ``servers`` are on different racks."""
+        return distinct(view, servers, view.rack)
+
+    def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
+        """For each row of servers, return whether they are all on different racks."""
+        return all_differ(view.rack[rows])
+
+
 def free_servers(view: ClusterView, chosen: Sequence[int], exclude: Sequence[int], size_bytes: int) -> Ints:
     """Return the servers with room for ``size_bytes`` that are in neither ``chosen`` nor ``exclude``.
 

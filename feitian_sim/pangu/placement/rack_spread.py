@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Literal
 
 import numpy as np
@@ -12,18 +11,13 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.bulk import apart, draw_fitting, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
+    DistinctRacksPlacement,
     Ints,
-    Mask,
-    PlacementPolicy,
     Servers,
-    all_differ,
-    distinct,
-    free_servers,
-    on_other_domains,
 )
 
 
-class RackSpreadPlacement(PlacementPolicy):
+class RackSpreadPlacement(DistinctRacksPlacement):
     """Places each replica on a random server of a different rack.
 
     Follows BlockPlacementPolicyRackFaultTolerant (HDFS-7891). A chunk survives the loss of fewer racks than it has
@@ -32,20 +26,6 @@ class RackSpreadPlacement(PlacementPolicy):
     """
 
     kind: Literal["rack-spread"] = "rack-spread"
-
-    def next_server(
-        self,
-        view: ClusterView,
-        chosen: Sequence[int],
-        stream: Stream,
-        writer: int | None,
-        exclude: Sequence[int],
-        size_bytes: int,
-        relaxed: bool,
-    ) -> int:
-        """Choose a random free server on a rack that the chunk does not use yet."""
-        free = free_servers(view, chosen, exclude, size_bytes)
-        return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
@@ -60,14 +40,6 @@ class RackSpreadPlacement(PlacementPolicy):
             sizes,
             lambda _, free, chosen, draws: draw_fitting(free, chosen, draws, other_rack),
         )
-
-    def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Return whether all ``servers`` are on different racks."""
-        return distinct(view, servers, view.rack)
-
-    def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """For each row of servers, return whether they are all on different racks."""
-        return all_differ(view.rack[rows])
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """Draw a repair target for each row of ``holders``: a random free server on another rack."""

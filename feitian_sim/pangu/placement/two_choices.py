@@ -12,18 +12,14 @@ from pydantic import Field
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
-    Ints,
-    Mask,
-    PlacementPolicy,
+    DistinctRacksPlacement,
     Servers,
-    all_differ,
-    distinct,
     free_servers,
     on_other_domains,
 )
 
 
-class TwoChoicesPlacement(PlacementPolicy):
+class TwoChoicesPlacement(DistinctRacksPlacement):
     """Places each replica on the less full of two random servers, on distinct racks.
 
     See Mitzenmacher, IEEE TPDS 2001. With d = ``choices`` and n servers, the fullest server exceeds the mean by about
@@ -70,11 +66,3 @@ class TwoChoicesPlacement(PlacementPolicy):
         from feitian_sim.pangu.placement.in_turn import place_in_turn
 
         return place_in_turn(self, view, replicas, stream, sizes, self.choices)
-
-    def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """Return whether all ``servers`` are on different racks."""
-        return distinct(view, servers, view.rack)
-
-    def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """For each row of servers, return whether they are all on different racks."""
-        return all_differ(view.rack[rows])
