@@ -9,39 +9,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Protocol
 
 from feitian_sim.hardware import Disk
 from feitian_sim.kernel import SimulatedError, Timer, noop
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunk_messages import Abort, Applied, Apply, Reserve, Reserved
-from feitian_sim.pangu.content import Extent
+from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.facts import ReplicaExtended
 from feitian_sim.pangu.permissions import WRITE_CHUNK
 
 
 class WriteImpossible(SimulatedError):
     """A replica cannot take part in a write; the message says why."""
-
-
-class Replicas(Protocol):
-    """Interface of the replicas to which writes are applied."""
-
-    def length_for_write(self, chunk: int, version: int) -> int | None:
-        """Length of the replica; 0 when there is none yet, None when it is of another version or damaged."""
-        ...
-
-    def disk_for_write(self, chunk: int, length_bytes: int) -> Disk:
-        """The disk of the replica, or one with room for a new one. Raises :class:`SimulatedError`."""
-        ...
-
-    def extend(self, chunk: int, version: int, disk: Disk, extents: tuple[Extent, ...]) -> int:
-        """Add synced extents, for which space was reserved (a new replica is created); returns the new length."""
-        ...
-
-    def crc(self, chunk: int) -> int:
-        """Return the replica's stored checksum."""
-        ...
 
 
 @dataclass(slots=True)
@@ -54,7 +33,7 @@ class _Room:
 class ReplicaWrites:
     """Handles the reserve, apply and abort steps of writes at one chunk-server process."""
 
-    def __init__(self, endpoint: Endpoint, replicas: Replicas, session_ns: int) -> None:
+    def __init__(self, endpoint: Endpoint, replicas: LocalReplicas, session_ns: int) -> None:
         self._endpoint = endpoint
         self._owner = endpoint.owner
         self._replicas = replicas

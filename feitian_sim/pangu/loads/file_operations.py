@@ -13,10 +13,10 @@ from __future__ import annotations
 from typing import Any, get_args
 
 from feitian_sim.kernel import SECOND, LoadComplete, SimulatedError, Simulation, Steps
+from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.loads.config import AppendLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.context import files, own_files
 from feitian_sim.pangu.loads.files import Files, OwnFiles
-from feitian_sim.pangu.loads.interface import FileClient
 from feitian_sim.pangu.loads.operations import FileLoadConfig, Op, Operations, Planned, part_of
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.arrival import Arrivals
@@ -102,7 +102,7 @@ class FileLoad:
         ratios = getattr(self.config, "ratios", None)
         return ratios is None or bool(ratios.append)
 
-    def _client(self, number: int) -> FileClient:
+    def _client(self, number: int) -> PanguClient:
         machine = self._machines[number % len(self._machines)]
         return self._cell.client(machine, f"{self.name}-{number}", self.name, self.config.traffic_class)
 
@@ -196,7 +196,7 @@ class FileLoad:
 
     # --- one operation ----------------------------------------------------------------------------
 
-    def _operation(self, client: FileClient, planned: Planned, name: str) -> Steps:
+    def _operation(self, client: PanguClient, planned: Planned, name: str) -> Steps:
         self.started += 1
         try:
             yield from self._execute(client, planned, name)
@@ -205,7 +205,7 @@ class FileLoad:
         else:
             self.succeeded += 1
 
-    def _execute(self, client: FileClient, planned: Planned, name: str) -> Steps:
+    def _execute(self, client: PanguClient, planned: Planned, name: str) -> Steps:
         if planned.op == "write":
             assert planned.size_bytes is not None, planned
             path = f"/{self.name}/{name}"

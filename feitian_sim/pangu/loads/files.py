@@ -7,7 +7,7 @@ from typing import Protocol
 import simpy
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.loads.interface import Cell
+from feitian_sim.pangu.wiring import PanguCell
 
 
 class Files(Protocol):
@@ -33,7 +33,7 @@ class Files(Protocol):
 class DatasetFiles:
     """The dataset: files that existed before the run."""
 
-    def __init__(self, sim: Simulation, cell: Cell) -> None:
+    def __init__(self, sim: Simulation, cell: PanguCell) -> None:
         self._sim = sim
         self._cell = cell
 
