@@ -14,11 +14,9 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import CallFailed, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.chunk_messages import CommitWrite, OpenWrite, WriteCommitted, WriteOpened, WriteRefused
-from feitian_sim.pangu.content import Extent
+from feitian_sim.pangu.content import Extent, total_bytes
 from feitian_sim.pangu.messages import Leased
 
-#: Extents for bytes at this offset: an append learns its offset when its write session opens.
-ExtentsAt = Callable[[int], tuple[Extent, ...]]
 Pushed = WriteCommitted | WriteRefused
 
 
@@ -41,8 +39,9 @@ class WritePath:
         self._deadline_ns = data_deadline_ns
         self._traffic_class = traffic_class
 
-    def push(self, target: Leased, length_bytes: int, extents_at: ExtentsAt) -> Generator[Any, Any, Pushed]:
-        """Append ``length_bytes`` to the chunk. Remote failures are returned, never raised."""
+    def push(self, target: Leased, extents: tuple[Extent, ...]) -> Generator[Any, Any, Pushed]:
+        """Append ``extents`` to the chunk. Remote failures are returned, never raised."""
+        length_bytes = total_bytes(extents)
         primary, *others = (self._address_of(server) for server in target.servers)
         try:
             opened = yield self._endpoint.query(
@@ -54,7 +53,6 @@ class WritePath:
             broken = yield self._flow(target, opened, length_bytes)
             if broken is not None:
                 return WriteRefused(f"the transfer failed: {broken}", failed=self._out_of_reach(target))
-            extents = extents_at(opened.offset_bytes)
             committed: Pushed = yield self._endpoint.query(
                 primary, CommitWrite(opened.session, extents), self._deadline_ns
             )

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from collections.abc import Generator, Sequence
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Simulation, Steps
@@ -28,11 +27,6 @@ from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, content_of
 
 Extents = tuple[Extent, ...]
-
-
-def _at_any_place(extents: Extents, _: int) -> Extents:
-    """Return ``extents`` unchanged, ignoring the offset argument."""
-    return extents
 
 
 class Writing:
@@ -150,7 +144,7 @@ class Writing:
         """Send the requests in sequence; returns the last outcome, or the first rejection."""
         outcome: Pushed = WriteCommitted(0)
         for extents in requests:
-            outcome = yield from self._path.push(target, total_bytes(extents), partial(_at_any_place, extents))
+            outcome = yield from self._path.push(target, extents)
             if not isinstance(outcome, WriteCommitted):
                 break
         return outcome
@@ -166,7 +160,7 @@ class Writing:
             since_ns = retry.now_ns
             target = yield from self._lease(path, full, retry)
             self._issue(target.chunk, extents)
-            outcome = yield from self._path.push(target, size_bytes, lambda _: extents)
+            outcome = yield from self._path.push(target, extents)
             if isinstance(outcome, WriteCommitted):
                 self._acknowledge(path, target.chunk, outcome.length_bytes - size_bytes, extents)
                 return
