@@ -16,6 +16,7 @@ Each operation ends with a ``pangu.operation`` fact, each interruption of one wi
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Sequence
+from functools import partial
 from typing import Any
 
 from feitian_sim.hardware import DataCenter, TrafficClass
@@ -152,15 +153,9 @@ class PanguClient:
         """Append one record to a file."""
         yield from self._operation("append", path, size_bytes, lambda p: self._writing.append(path, size_bytes, p))
 
-    def read_file(self, path: str, offset: int = 0, length: int | None = None, first: int = 0) -> Steps:
-        """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read.
-
-        ``first``: the index of the chunk to start with, modulo the chunk count; the read then wraps around.
-        """
-        moved = yield from self._operation(
-            "read", path, length or 0, lambda p: self._reading.read(path, offset, length, p, first)
-        )
-        return moved
+    def read_file(self, path: str, offset: int = 0, length: int | None = None) -> Steps:
+        """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read."""
+        return (yield from self._operation("read", path, length or 0, partial(self._reading.read, path, offset, length)))
 
     def read_records(self, path: str, offset: int = 0, length: int | None = None) -> Steps:
         """Read the records that start in a byte range, or in the whole file, and return their stored extents.

@@ -50,17 +50,11 @@ class Reading:
         # Locations that the master gave for each file, and when.
         self._located: dict[str, tuple[Located, int]] = {}
 
-    def read(
-        self, path: str, offset: int, length: int | None, retry: RetryPolicy, first: int = 0
-    ) -> Generator[Any, Any, int]:
-        """Read ``length`` bytes from ``offset``, or to the end, and return the number of bytes read.
-
-        The chunks are read sequentially, starting at index ``first`` (modulo the chunk count).
-        """
+    def read(self, path: str, offset: int, length: int | None, retry: RetryPolicy) -> Generator[Any, Any, int]:
+        """Read ``length`` bytes from ``offset``, or to the end, and return the number of bytes read."""
         parts = yield from self._find(path, offset, length, retry)
         moved_bytes = 0
-        first %= len(parts) or 1
-        for part in (*parts[first:], *parts[:first]):
+        for part in parts:
             got = yield from self._read_chunk(path, part, retry)
             moved_bytes += 0 if got is None else got.moved_bytes
         return moved_bytes

@@ -109,10 +109,6 @@ class Namespace:
         """Whether a file exists at this path."""
         return path in self._files or self._row(path) is not None
 
-    def is_directory(self, path: str) -> bool:
-        """Whether a directory exists at this path."""
-        return path in self._directories
-
     def chunks(self, path: str) -> list[int]:
         """Chunks of a file. Raises :class:`NamespaceError`."""
         row = self._row(path)
