@@ -3,8 +3,8 @@
 A file is a sequence of chunks of up to 64 MiB. A chunk has replicas, three by default, on different machines. Three
 kinds of processes take part:
 
-- A *client* is a library in the process that uses files (:class:`.client.client.PanguClient`). It asks the master where
-  chunks are, and moves their bytes to and from chunk servers without it.
+- A *client* is a library in the process that uses files (:class:`.client.client.PanguClient`). It gets chunk locations
+  from the master, and exchanges data directly with the chunk servers.
 - The *master* (:mod:`.master`) keeps the metadata: the tree of files, the chunks of each file, the version of each
   chunk. One master is active; the others stand by.
 - A *chunk server* on each machine (:mod:`.chunkserver`) keeps replicas on its disks.
@@ -21,13 +21,13 @@ opens a write session at the primary, pushes the bytes through all replicas as o
 
 *Log files.* A log file has one writer, which sends each small append to all replicas at once
 (:mod:`.client.log_writer`, :mod:`.chunkserver.log_appends`). Neither a primary nor the master is in the way. When a
-replica fails or is slow, the log goes on in a new chunk. Another client can take the log over: the master first seals it,
-so that the old writer can add nothing (:mod:`.master.log_requests`).
+replica fails or is slow, the log continues in a new chunk. Another client can take the log over: the master first seals
+it, so that the old writer can add nothing (:mod:`.master.log_requests`).
 
 *Random access files.* They consist of blocks that can be overwritten, each with a checksum of its own (:mod:`.blocks`).
 One client at a time has such a file. It sends its writes to all replicas, and remembers them until they are flushed
 (:mod:`.client.block_file`, :mod:`.client.block_chunk`, :mod:`.chunkserver.block_replicas`). When a replica fails, the
-chunk goes on without it, and a new replica takes writes while the older blocks are copied to it
+chunk continues without it, and a new replica takes writes while the older blocks are copied to it
 (:mod:`.master.block_requests`).
 
 *Reading.* The client reads the nearest replica of the right version (:mod:`.client.chunk_reader`). The bytes are

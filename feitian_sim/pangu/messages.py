@@ -549,7 +549,7 @@ class NewVersion:
     lease_until_ns: int
     #: Epoch of the master that commands: its fencing token.
     epoch: int = 0
-    #: Whether a client may write to this replica itself, under this version, as long as the server's process lives.
+    #: Whether a client may write to this replica itself, under this version, as long as the server's process runs.
     direct: bool = False
 
 

@@ -60,8 +60,8 @@ _DAMAGED_COUNTED = edit(
     _ENOUGH,
     "enough = context.missing(fresh) <= [len(self._damaged.get(one, ())) for one in fresh.tolist()]",
 )
-_ASIDE_REPORTED = edit(LocalReplicas.holdings, "if self._set_aside:", "if False:")
-_ASIDE_SERVED = edit(LocalReplicas.stored, "served = chunk not in self._set_aside", "served = True")
+_ASIDE_REPORTED = edit(LocalReplicas.holdings, "if self._quarantined:", "if False:")
+_ASIDE_SERVED = edit(LocalReplicas.stored, "served = chunk not in self._quarantined", "served = True")
 _VALUE_CUT = edit(
     NuwaServer._take_write,
     "    command = Command(",

@@ -35,7 +35,7 @@ def test_what_has_changed_leads_from_one_full_report_to_the_next():
             case 0:
                 replicas.drop(np.array([chunk]))
             case 1:
-                replicas.set_aside(chunk)
+                replicas.quarantine(chunk)
             case 2:
                 replicas.take_version(chunk, 2, 1)
             case _:

@@ -96,9 +96,9 @@ class GroupTable:
         records = self._records.view(np.uint8).copy().view(self._records.dtype)
         columns = _columns(records)
         others = {name: copy(array) for name, array in self.arrays._asdict().items() if name not in columns}
-        twin = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records)
-        twin._hit, twin._hit_count = list(self._hit), self._hit_count
-        return twin
+        duplicate = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records)
+        duplicate._hit, duplicate._hit_count = list(self._hit), self._hit_count
+        return duplicate
 
     def __len__(self) -> int:
         return len(self.arrays.disks)

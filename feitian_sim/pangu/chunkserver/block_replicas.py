@@ -206,7 +206,7 @@ class BlockReplicas:
         if found is None or found.version != request.version:
             here = "not open" if found is None else f"of version {found.version}"
             call.reply(BlocksRefused(f"the replica is {here}", closed=True))
-        elif self._replicas.is_set_aside(request.chunk):
+        elif self._replicas.is_quarantined(request.chunk):
             call.reply(BlocksRefused("the replica here is damaged", damaged=True))
         else:
             return found

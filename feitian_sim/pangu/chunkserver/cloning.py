@@ -29,7 +29,7 @@ _TIMEOUT = 10
 DEPOSED = "another master has been elected since"
 
 
-def room_for(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str) -> Disk | None:
+def reserve_space(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str) -> Disk | None:
     """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
 
     Replies with a failure and returns None if the requesting master is deposed, if no disk has room, or if the caller
@@ -50,7 +50,7 @@ def room_for(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected
 
 
 @dataclass(slots=True)
-class _Room:
+class _Reservation:
     call: IncomingCall
     disk: Disk
     size_bytes: int
@@ -84,7 +84,7 @@ class Cloning:
         self._address_of = address_of
         self._fence = fence
         # Space reserved for clones in progress; the death of the process frees it.
-        self._rooms: dict[int, _Room] = {}
+        self._rooms: dict[int, _Reservation] = {}
         self._owner.on_death(self._release_all)
         endpoint.serve(CloneChunk, self._serve, BE_SERVER)
 
@@ -94,10 +94,10 @@ class Cloning:
             self._blocks.copy(call)
             return
         rejected = "a clone of it is under way here" if order.chunk in self._rooms else ""
-        disk = room_for(call, self._fence, self._replicas, rejected)
+        disk = reserve_space(call, self._fence, self._replicas, rejected)
         if disk is None:
             return
-        self._rooms[order.chunk] = _Room(call, disk, order.length_bytes, self._endpoint.sim.now)
+        self._rooms[order.chunk] = _Reservation(call, disk, order.length_bytes, self._endpoint.sim.now)
         rate_bps = order.rate_bps or self._repair.rate
         request = PullChunk(order.chunk, order.version, 0, -1, disk.name, rate_bps, self._repair.weight, "background")
         at_rate_ns = order.length_bytes * 8 * 1_000_000_000 // rate_bps

@@ -12,7 +12,7 @@ from functools import partial
 from feitian_sim.hardware import Disk
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk, PullRefused
-from feitian_sim.pangu.chunkserver.cloning import room_for
+from feitian_sim.pangu.chunkserver.cloning import reserve_space
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.config import HotConfig
@@ -131,7 +131,7 @@ class HotCopies:
     def _serve(self, call: IncomingCall) -> None:
         order: CopyHot = call.message
         rejected = "there is one here, or one comes" if order.chunk in self._copies else ""
-        disk = room_for(call, self._fence, self._replicas, rejected)
+        disk = reserve_space(call, self._fence, self._replicas, rejected)
         if disk is None:
             return
         copy = self._copies[order.chunk] = _Copy(disk, order.length_bytes, self._endpoint.sim.now)

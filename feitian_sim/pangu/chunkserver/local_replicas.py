@@ -1,8 +1,8 @@
 """Manages the replicas on one machine's disks: their space, damage and loss.
 
 Replicas survive process restarts. The running chunk-server process accesses them through this object, and is notified
-when a disk fails. A replica that was found damaged is set aside (quarantined): it is no longer served or reported, and
-its space is freed when the master orders it dropped.
+when a disk fails. A replica that was found damaged is quarantined: it is no longer served or reported, and
+its space is freed when the master requests its removal.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class LocalReplicas:
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
         self.store = ReplicaStore()
-        self._set_aside: dict[int, None] = {}
+        self._quarantined: dict[int, None] = {}
         # Every replica that was ever damaged; the damage that no server has found yet is among them.
         self._damaged: dict[int, None] = {}
         #: Called after each change that the master may miss when a message is lost, so that a report must follow. Changes
@@ -75,8 +75,8 @@ class LocalReplicas:
     def holdings(self) -> tuple[Ints, Ints, Ints]:
         """Return the chunks, versions and lengths of all replicas that are not quarantined."""
         chunks, versions, lengths = self.store.holdings()
-        if self._set_aside:
-            good = ~np.isin(chunks, np.array(list(self._set_aside), dtype=np.int64), assume_unique=True)
+        if self._quarantined:
+            good = ~np.isin(chunks, np.array(list(self._quarantined), dtype=np.int64), assume_unique=True)
             return chunks[good], versions[good], lengths[good]
         return chunks, versions, lengths
 
@@ -87,7 +87,7 @@ class LocalReplicas:
         removed or quarantined.
         """
         chunks = sorted(dict.fromkeys(self.store.changes[changes:]))
-        found = {chunk: None if chunk in self._set_aside else self.store.get(chunk) for chunk in chunks}
+        found = {chunk: None if chunk in self._quarantined else self.store.get(chunk) for chunk in chunks}
         here = [(chunk, replica.version, replica.length_bytes) for chunk, replica in found.items() if replica is not None]
         columns = np.array(here, dtype=np.int64).reshape(-1, 3).T
         return (
@@ -103,7 +103,7 @@ class LocalReplicas:
         if replica is None or replica.blocks is not None:
             return None
         disk = self.machine.disks[replica.disk]
-        served = chunk not in self._set_aside
+        served = chunk not in self._quarantined
         sound, readable = replica.sound and served, replica.readable and served
         return Stored(disk, replica.version, replica.length_bytes, replica.extents, replica.crc, sound, readable)
 
@@ -118,23 +118,23 @@ class LocalReplicas:
         replica = self.store.get(chunk)
         if replica is None or replica.version < version:
             return False
-        return replica.sound and chunk not in self._set_aside
+        return replica.sound and chunk not in self._quarantined
 
-    def set_aside(self, chunk: int) -> bool:
+    def quarantine(self, chunk: int) -> bool:
         """Quarantine a damaged replica. Return False if it is already quarantined or does not exist."""
-        if chunk in self._set_aside or self.store.get(chunk) is None:
+        if chunk in self._quarantined or self.store.get(chunk) is None:
             return False
-        self._set_aside[chunk] = None
+        self._quarantined[chunk] = None
         self.store.note(chunk)
         return True
 
-    def is_set_aside(self, chunk: int) -> bool:
+    def is_quarantined(self, chunk: int) -> bool:
         """Whether the replica is here, and known to be damaged."""
-        return chunk in self._set_aside
+        return chunk in self._quarantined
 
-    def set_aside_chunks(self) -> tuple[int, ...]:
+    def quarantined_chunks(self) -> tuple[int, ...]:
         """Return the chunks whose local replicas are quarantined."""
-        return tuple(self._set_aside)
+        return tuple(self._quarantined)
 
     # Writing
 
@@ -143,7 +143,7 @@ class LocalReplicas:
         replica = self.store.get(chunk)
         if replica is None:
             return 0 if version == 1 else None
-        if replica.version != version or chunk in self._set_aside or not replica.sound:
+        if replica.version != version or chunk in self._quarantined or not replica.sound:
             return None
         return replica.length_bytes
 
@@ -206,7 +206,7 @@ class LocalReplicas:
 
         Fails for a replica older than ``floor``, because it is stale: it missed an earlier version change.
         """
-        if chunk in self._set_aside:
+        if chunk in self._quarantined:
             return None
         if version == 1 and self.store.get(chunk) is None:
             self.store.put(chunk, Replica(1, self.emptiest_disk(0).index, (), checksum(())))
@@ -219,7 +219,7 @@ class LocalReplicas:
         old = self.store.get(chunk)
         if old is not None:
             self.machine.disks[old.disk].release(old.length_bytes)
-        self._set_aside.pop(chunk, None)
+        self._quarantined.pop(chunk, None)
         self.store.put(chunk, Replica(version, disk.index, extents, crc))
         self.on_copy(chunk)
         self.on_change()
@@ -241,9 +241,9 @@ class LocalReplicas:
         self.on_drop(chunks)
         for disk, freed_bytes in self.store.drop_many(chunks).items():
             self.machine.disks[disk].release(freed_bytes)
-        if self._set_aside:
+        if self._quarantined:
             for chunk in chunks.tolist():
-                self._set_aside.pop(chunk, None)
+                self._quarantined.pop(chunk, None)
 
     def add_rows(self, chunks: Ints, versions: Ints, lengths: Ints, disks: Ints) -> None:
         """Bulk-add replicas of the preloaded dataset, and allocate their disk space."""
@@ -282,8 +282,8 @@ class LocalReplicas:
     def disk_lost(self, disk: Disk) -> int:
         """Remove the replicas of a permanently failed disk and return their number."""
         chunks = self.store.lose_disk(disk.index)
-        for chunk in chunks.tolist() if self._set_aside else ():
-            self._set_aside.pop(chunk, None)
+        for chunk in chunks.tolist() if self._quarantined else ():
+            self._quarantined.pop(chunk, None)
         self.on_loss(chunks)
         self.on_disk_lost(disk, chunks)
         return len(chunks)
@@ -295,7 +295,7 @@ class LocalReplicas:
 
     def damaged_chunks(self) -> list[int]:
         """Return the chunks whose local replicas have undetected damage."""
-        return [chunk for chunk in self._damaged if chunk not in self._set_aside and not self._sound(chunk)]
+        return [chunk for chunk in self._damaged if chunk not in self._quarantined and not self._sound(chunk)]
 
     def _sound(self, chunk: int) -> bool:
         replica = self.store.get(chunk)

@@ -5,7 +5,7 @@ is in memory only: after a restart the server rejects the client, and the log co
 can never write to a replica that is copied here later.
 
 Appends that wait for the disk share a sync (:mod:`.group_commit`). An append that arrives out of order waits for its
-predecessors, at most for ``patience_ns``.
+predecessors, at most for ``timeout_ns``.
 """
 
 from __future__ import annotations

@@ -39,7 +39,7 @@ class Stored:
     crc: int
     #: Whether the bytes can be read and agree with the checksum.
     sound: bool
-    #: Whether the bytes can be read at all; those of a replica that was set aside are not.
+    #: Whether the bytes can be read at all; those of a replica that was quarantined are not.
     readable: bool = True
     #: Offset in the chunk at which the extents start.
     offset_bytes: int = 0

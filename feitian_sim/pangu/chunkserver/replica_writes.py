@@ -24,7 +24,7 @@ class WriteImpossible(SimulatedError):
 
 
 @dataclass(slots=True)
-class _Room:
+class _Reservation:
     disk: Disk
     length_bytes: int
     timer: Timer
@@ -38,8 +38,8 @@ class ReplicaWrites:
         self._owner = endpoint.owner
         self._replicas = replicas
         self._session_ns = session_ns
-        self._rooms: dict[int, _Room] = {}  # by chunk
-        self._syncing: dict[int, tuple[_Room, Callable[[int | None], object]]] = {}
+        self._rooms: dict[int, _Reservation] = {}  # by chunk
+        self._syncing: dict[int, tuple[_Reservation, Callable[[int | None], object]]] = {}
         # Reserved space belongs to the process: its death frees it.
         self._owner.on_death(self._release_all)
         endpoint.serve(Reserve, self._serve_reserve, WRITE_CHUNK)
@@ -66,7 +66,7 @@ class ReplicaWrites:
         except SimulatedError as error:
             raise WriteImpossible(str(error)) from error
         timer = self._owner.timer(self._session_ns, self.abort, chunk)
-        self._rooms[chunk] = _Room(disk, length_bytes, timer)
+        self._rooms[chunk] = _Reservation(disk, length_bytes, timer)
         return disk
 
     def abort(self, chunk: int) -> None:
@@ -88,7 +88,7 @@ class ReplicaWrites:
         self._syncing[request.chunk] = (room, done)
         room.disk.sync(self._owner, self._synced, request, room)
 
-    def _synced(self, request: Apply, room: _Room) -> None:
+    def _synced(self, request: Apply, room: _Reservation) -> None:
         syncing = self._syncing.pop(request.chunk, None)
         if syncing is None:
             return

@@ -119,7 +119,7 @@ class ChunkServer:
         self._reported = 0
         self._fence = Fence()
         self._wire_services()
-        for chunk in self.replicas.set_aside_chunks():
+        for chunk in self.replicas.quarantined_chunks():
             self.process.later(self._config.report_every, self._report_damaged, chunk)
         deadline_ns = self._config.client.call_deadline
         directory = self._directory(self._machine)
@@ -194,7 +194,7 @@ class ChunkServer:
         held_version, until_ns = self._leases.get(chunk, (0, 0))
         return held_version == version and self._machine.clock.monotonic_ns < until_ns
 
-    def _end_on_own_clock(self, until_ns: int) -> int:
+    def _local_expiry_ns(self, until_ns: int) -> int:
         """Convert a lease's end time to this machine's clock, minus a margin in case that clock runs slow."""
         left_ns = until_ns - self._sim.now
         return self._machine.clock.monotonic_ns + left_ns - left_ns * self._config.log.drift_ppm // 1_000_000
@@ -234,7 +234,7 @@ class ChunkServer:
             call.reply(Failed("there is no good replica of the version before", code=NO_REPLICA))
             return
         if order.lease_until_ns:
-            self._leases[order.chunk] = (order.version, self._end_on_own_clock(order.lease_until_ns))
+            self._leases[order.chunk] = (order.version, self._local_expiry_ns(order.lease_until_ns))
             if self._sim.facts.wants(LeaseTaken):
                 self._sim.emit(LeaseTaken(self._machine.name, order.chunk, order.version, order.lease_until_ns))
         else:
@@ -267,17 +267,17 @@ class ChunkServer:
     # Damage and loss
 
     def _found_damaged(self, chunk: int) -> None:
-        if self.replicas.set_aside(chunk):
+        if self.replicas.quarantine(chunk):
             if self._sim.facts.wants(DamageNoticed):
                 self._sim.emit(DamageNoticed(self._machine.name, chunk))
             self._report_damaged(chunk)
 
     def _report_damaged(self, chunk: int) -> None:
         """Report a damaged replica repeatedly until it is dropped, since periodic reports omit quarantined replicas."""
-        if self.replicas.is_set_aside(chunk):
+        if self.replicas.is_quarantined(chunk):
             # A clone may replace it before the master has learned of the damage.
             self._notify_master(
-                BadReplica(chunk, self._machine.index, self._machine.name), partial(self.replicas.is_set_aside, chunk)
+                BadReplica(chunk, self._machine.index, self._machine.name), partial(self.replicas.is_quarantined, chunk)
             )
             self.process.later(self._config.report_every, self._report_damaged, chunk)
 
@@ -303,10 +303,10 @@ class ChunkServer:
         if len(chunks):
             self._notify_master(ReplicasGone(self._machine.index, f"{disk.name} has failed", chunks))
 
-    def _notify_master(self, message: object, is_true_still: Callable[[], bool] = lambda: True) -> None:
+    def _notify_master(self, message: object, is_still_true: Callable[[], bool] = lambda: True) -> None:
         """Send a message to the master, retrying until it answers, as long as the message is still true."""
         call = partial(self._registration.finder.call, message, self._config.client.call_deadline)
-        send_until_answered(self.process.owner, call, self._config.heartbeat.every, is_needed=is_true_still)
+        send_until_answered(self.process.owner, call, self._config.heartbeat.every, is_needed=is_still_true)
 
     # Registration, reports and heartbeats
 

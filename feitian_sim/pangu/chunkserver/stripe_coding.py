@@ -14,7 +14,7 @@ from functools import partial
 from feitian_sim.hardware import DataCenter, Disk, Machine
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunk_messages import PullChunk
-from feitian_sim.pangu.chunkserver.cloning import DEPOSED, room_for
+from feitian_sim.pangu.chunkserver.cloning import DEPOSED, reserve_space
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import checksum
@@ -31,7 +31,7 @@ _TIMEOUT = 10
 
 
 @dataclass(slots=True)
-class _Room:
+class _Reservation:
     """Disk space reserved for an erasure-coded fragment, with the size and rate limit of its transfers."""
 
     disk: Disk
@@ -59,7 +59,7 @@ class StripeCoding:
         self._code = config.scheme
         self._address_of = address_of
         self._fence = fence
-        self._rooms: dict[IncomingCall, _Room] = {}
+        self._rooms: dict[IncomingCall, _Reservation] = {}
         endpoint.owner.on_death(self._release_all)
         endpoint.serve(RebuildPiece, self._rebuild, BE_SERVER)
         endpoint.serve(EncodeStripe, self._encode, BE_SERVER)
@@ -161,9 +161,9 @@ class StripeCoding:
 
     def _reserve(self, call: IncomingCall, moved_bytes: int, max_bps: int) -> bool:
         """Reserve disk space for the fragment that a command will write; False if the command was rejected."""
-        disk = room_for(call, self._fence, self._replicas, "")
+        disk = reserve_space(call, self._fence, self._replicas, "")
         if disk is not None:
-            self._rooms[call] = _Room(disk, self._endpoint.sim.now, moved_bytes, max_bps)
+            self._rooms[call] = _Reservation(disk, self._endpoint.sim.now, moved_bytes, max_bps)
         return disk is not None
 
     def _write(

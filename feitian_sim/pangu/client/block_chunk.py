@@ -7,8 +7,8 @@ replica has it. The client buffers it until a flush has made it durable everywhe
 no write is lost while the client is alive, even if replicas lose data.
 
 A client that takes a file over does not know its predecessor's unflushed writes, and replicas may differ in exactly those
-blocks. The client asks all replicas for the write numbers of these blocks, writes the newest content to all replicas, and
-flushes it.
+blocks. The client queries all replicas for the write numbers of these blocks, writes the newest content to all replicas,
+and flushes it.
 """
 
 from __future__ import annotations
@@ -111,7 +111,7 @@ class BlockChunk:
         self._is_level = False
         # While one operation recovers the replicas: the event for which the others wait.
         self._changing: CallEvent | None = None
-        # Why a replica has failed last.
+        # Reason for the latest replica failure.
         self._reason = ""
         # The number of the last write, and up to which all are known to be durable on all replicas.
         self._number = self._settled = 0

@@ -166,7 +166,7 @@ class BlockFile:
             yield from self._renew(retry)
         elif age_ns >= lease_ns // 4 and not self._is_renewing:
             self._is_renewing = True
-            self._sim.process(self._renew_beside())
+            self._sim.process(self._renew_in_background())
 
     def _renew(self, retry: RetryPolicy) -> Steps:
         requested_ns = self._sim.now
@@ -174,7 +174,7 @@ class BlockFile:
         retry.reset_backoff()
         self._held_ns = max(self._held_ns, requested_ns)
 
-    def _renew_beside(self) -> Steps:
+    def _renew_in_background(self) -> Steps:
         """Renew the lease in the background. If that fails, the first operation that needs it gets the error."""
         try:
             with self._calls.retry_policy() as retry:

@@ -52,7 +52,7 @@ class WritePath:
                 return rejected
             broken = yield self._flow(target, opened, length_bytes)
             if broken is not None:
-                return WriteRefused(f"the transfer failed: {broken}", failed=self._out_of_reach(target))
+                return WriteRefused(f"the transfer failed: {broken}", failed=self._unreachable(target))
             committed: Pushed = yield self._endpoint.query(
                 primary, CommitWrite(opened.session, extents), self._deadline_ns
             )
@@ -82,7 +82,7 @@ class WritePath:
         """Return the indexes of the chunk's replica servers that have these addresses."""
         return tuple(server for server in target.servers if self._address_of(server) in addresses)
 
-    def _out_of_reach(self, target: Leased) -> tuple[str, ...]:
+    def _unreachable(self, target: Leased) -> tuple[str, ...]:
         """Return the addresses of unreachable replicas. A real client learns these from the pipeline's acks."""
         network, here = self._datacenter.network, self._endpoint.machine
         return tuple(

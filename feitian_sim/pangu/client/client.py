@@ -32,9 +32,9 @@ from feitian_sim.pangu.client.degraded_reads import CodedReads
 from feitian_sim.pangu.client.hedged_calls import HedgedCalls
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.master_calls import MasterCalls
-from feitian_sim.pangu.client.read_operations import Reading
+from feitian_sim.pangu.client.read_operations import ReadOperations
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryPolicy
-from feitian_sim.pangu.client.write_operations import Writing
+from feitian_sim.pangu.client.write_operations import WriteOperations
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent
 from feitian_sim.pangu.facts import SERVICES, ClientPaused, Operation, WrongBytes
@@ -91,7 +91,7 @@ class PanguClient:
         data_ns = config.client.data_deadline
         suspects = self._suspects = SuspectList(config.client.avoid)
         writer = self._writer = endpoint.machine.index if endpoint.machine.index < len(datacenter.machines) else -1
-        self._writing = Writing(
+        self._writing = WriteOperations(
             sim,
             name,
             writer,
@@ -128,7 +128,9 @@ class PanguClient:
             self._token,
         )
         coded = CodedReads(endpoint, name, config, read_path, address_of, traffic_class, suspects)
-        self._reading = Reading(sim, name, config, self._master, read_path, coded, acknowledged, self._report_wrong)
+        self._reading = ReadOperations(
+            sim, name, config, self._master, read_path, coded, acknowledged, self._report_wrong
+        )
 
     @property
     def chunk_size_bytes(self) -> int:
@@ -229,7 +231,7 @@ class PanguClient:
 
     def truncate(self, path: str, left_bytes: int) -> Steps:
         """Truncate a file to at most ``left_bytes``."""
-        yield from self._take_away("truncate", path, TruncateFile(path, left_bytes, self.name, self._token()))
+        yield from self._remove_data("truncate", path, TruncateFile(path, left_bytes, self.name, self._token()))
 
     def snapshot(self, path: str, new_path: str) -> Steps:
         """Create a snapshot of a file at ``new_path``, which must not exist. No data is copied."""
@@ -265,7 +267,7 @@ class PanguClient:
     def delete(self, path: str) -> Steps:
         """Remove a file, or an empty directory (``/a/``). A file can be brought back for ``pangu.reclaim_after``."""
         promised = self._acknowledged.promise_of(path)
-        yield from self._take_away("delete", path, DeleteFile(path, self._token()))
+        yield from self._remove_data("delete", path, DeleteFile(path, self._token()))
         if not self._whole_config.reclaim_after:
             self._acknowledged.forget(promised)
 
@@ -276,7 +278,7 @@ class PanguClient:
     def rename(self, path: str, new_path: str) -> Steps:
         """Rename a file; the new path must be free."""
         promised, requested_ns = self._acknowledged.promise_of(path), self._sim.now
-        yield from self._take_away("rename", path, RenameFile(path, new_path, self._token()))
+        yield from self._remove_data("rename", path, RenameFile(path, new_path, self._token()))
         self._acknowledged.renamed(promised, new_path, requested_ns)
 
     def _change(self, op: str, path: str, message: object) -> Steps:
@@ -284,7 +286,7 @@ class PanguClient:
         self._writing.forget(path)
         yield from self._operation(op, path, 0, lambda p: self._master.query(message, p))
 
-    def _take_away(self, op: str, path: str, message: object) -> Steps:
+    def _remove_data(self, op: str, path: str, message: object) -> Steps:
         # From the request on, nothing of the file is acknowledged: the answer may get lost on its way.
         self._acknowledged.removing(path)
         self._reading.forget(path)

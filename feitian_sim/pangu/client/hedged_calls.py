@@ -20,7 +20,7 @@ from feitian_sim.pangu.chunk_messages import PullChunk
 _REMEMBERED = 1000
 
 
-class UsualTimes:
+class RecentLatencies:
     """Percentiles of the durations of the latest calls."""
 
     def __init__(self) -> None:
@@ -47,14 +47,14 @@ class HedgedCalls:
         self._endpoint = endpoint
         self._share = share
         # By the number of bits of the length that is read.
-        self._usual: dict[int, UsualTimes] = {}
+        self._usual: dict[int, RecentLatencies] = {}
         #: Reads that were also sent to a second replica.
         self.hedged = 0
 
     def query(self, first: str, second: str, request: PullChunk | ReadBlocks, deadline_ns: int) -> CallEvent:
         """Read from ``first``, and also from ``second`` if that is slow. Return an event for (address, reply)."""
         sim, started_ns = self._endpoint.sim, self._endpoint.sim.now
-        usual = self._usual.setdefault(request.length_bytes.bit_length(), UsualTimes())
+        usual = self._usual.setdefault(request.length_bytes.bit_length(), RecentLatencies())
         ended, waiting = CallEvent(sim), [first]
         after_ns = usual.percentile_ns(self._share)
 

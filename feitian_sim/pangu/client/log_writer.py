@@ -4,8 +4,8 @@ A log has a single writer, which therefore chooses the offset of each append in 
 replica has on disk. An append is acknowledged when all replicas have it, or a majority
 (``pangu.log_file.acknowledged_by``).
 
-When the chunk is full, or a replica fails or does not answer for ``slow_after``, new appends wait. The writer asks the
-master to seal the chunk at the acknowledged length, and resends the unacknowledged appends to a new chunk. The master's
+When the chunk is full, or a replica fails or does not answer for ``slow_after``, new appends wait. The writer has the
+master seal the chunk at the acknowledged length, and resends the unacknowledged appends to a new chunk. The master's
 reply gives the new chunk's offset in the file. If the master had already sealed the old chunk, for example for a repair,
 that chunk may be longer than the acknowledged length; the extra appends are then acknowledged and not resent.
 

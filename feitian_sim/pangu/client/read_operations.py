@@ -22,7 +22,7 @@ from feitian_sim.pangu.trace_facts import ChunkRead, content_of
 ChunkPart = tuple[int, int, int]
 
 
-class Reading:
+class ReadOperations:
     """The read operations of one Pangu client, with its cache of chunk locations."""
 
     def __init__(
@@ -38,7 +38,7 @@ class Reading:
     ) -> None:
         self._sim = sim
         self._name = name
-        self._remember_ns = config.client.location_cache_ttl
+        self._cache_ttl_ns = config.client.location_cache_ttl
         # Read quorum of an open chunk: among this many replicas, one has everything that was acknowledged.
         self._replicas_of_open = config.replicas - config.log_file.needed(config.replicas) + 1
         self._master = master
@@ -83,7 +83,7 @@ class Reading:
         This avoids querying the master for each record of a growing log.
         """
         located, located_ns = self._located.get(path, (None, 0))
-        if located is None or retry.now_ns - located_ns >= self._remember_ns or offset < located.size_bytes:
+        if located is None or retry.now_ns - located_ns >= self._cache_ttl_ns or offset < located.size_bytes:
             return None
         if located.has_blocks or not located.places or located.places[-1].length_bytes:
             return None
@@ -107,7 +107,7 @@ class Reading:
 
     def _locate(self, path: str, retry: RetryPolicy, *, fresh: bool) -> Generator[Any, Any, Located]:
         known = self._located.get(path)
-        if known is not None and not fresh and retry.now_ns - known[1] < self._remember_ns:
+        if known is not None and not fresh and retry.now_ns - known[1] < self._cache_ttl_ns:
             return known[0]
         located: Located = yield from self._master.query(Locate(path), retry)
         retry.reset_backoff()
@@ -141,7 +141,7 @@ class Reading:
                 retry.progressed()
                 got = outcome.got
                 if records and place.length_bytes:
-                    got = _without_cut(got, place.length_bytes)
+                    got = _without_truncated_record(got, place.length_bytes)
                 extents = got.extents
                 if not self._acknowledged.is_right(place.chunk, extents, () if records else promised, whole=not records):
                     self._on_wrong(path, place.chunk)
@@ -153,7 +153,7 @@ class Reading:
             yield from retry.wait(since_ns, outcome.reason)
 
 
-def _without_cut(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
+def _without_truncated_record(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
     """Drop the last record if truncating the chunk to ``left_bytes`` has cut it short."""
     if got.offset_bytes + total_bytes(got.extents) <= left_bytes:
         return got

@@ -37,12 +37,12 @@ class RetryPolicy:
     __slots__ = (
         "_backoff_ns",
         "_delay_ns",
-        "_held_up",
-        "_held_up_ns",
         "_load",
         "_max_ns",
         "_on_pause",
         "_sim",
+        "_stall",
+        "_stalled_since_ns",
         "_stream",
         "_unfinished",
         "_until_ns",
@@ -68,9 +68,9 @@ class RetryPolicy:
         self._on_pause = on_pause
         self._delay_ns = backoff_ns
         # When the operation was interrupted; negative while it is not.
-        self._held_up_ns = -1
+        self._stalled_since_ns = -1
         # Handle of the interruption in ``sim.unfinished``.
-        self._held_up = -1
+        self._stall = -1
         # Cached: an operation cut off by the end of the run exits after the simulation is gone.
         self._unfinished = sim.unfinished
         self._load = load
@@ -97,9 +97,9 @@ class RetryPolicy:
 
     def failed_at(self, since_ns: int) -> None:
         """Record that the attempt started at ``since_ns`` failed; the operation counts as stalled from then."""
-        if self._held_up_ns < 0:
-            self._held_up_ns = since_ns
-            self._held_up = self._unfinished.start(since_ns, ClientPaused.kind, "", self._load)
+        if self._stalled_since_ns < 0:
+            self._stalled_since_ns = since_ns
+            self._stall = self._unfinished.start(since_ns, ClientPaused.kind, "", self._load)
 
     def wait(self, since_ns: int | None, reason: str, sooner: Any = None) -> Steps:
         """Back off before the next attempt, or until the event ``sooner`` fires.
@@ -124,11 +124,11 @@ class RetryPolicy:
     def progressed(self) -> None:
         """Record progress (data read or made durable, or the operation ended), and report any stall that ends."""
         self.reset_backoff()
-        if self._held_up_ns >= 0:
-            self._on_pause(self._sim.now - self._held_up_ns)
+        if self._stalled_since_ns >= 0:
+            self._on_pause(self._sim.now - self._stalled_since_ns)
             self._end()
 
     def _end(self) -> None:
-        if self._held_up_ns >= 0:
-            self._held_up_ns = -1
-            self._unfinished.end(self._held_up)
+        if self._stalled_since_ns >= 0:
+            self._stalled_since_ns = -1
+            self._unfinished.end(self._stall)

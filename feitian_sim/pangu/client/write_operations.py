@@ -29,7 +29,7 @@ from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, content_
 Extents = tuple[Extent, ...]
 
 
-class Writing:
+class WriteOperations:
     """The write and append operations of one Pangu client."""
 
     def __init__(
@@ -123,8 +123,8 @@ class Writing:
         has_failed = False
         while True:
             since_ns = retry.now_ns
-            wish = replace(request, exclude=self._suspects.avoided(since_ns))
-            target: Leased = yield from self._master.query(wish, retry, request)
+            preferred = replace(request, exclude=self._suspects.avoided(since_ns))
+            target: Leased = yield from self._master.query(preferred, retry, request)
             if not has_failed:
                 if isinstance(request, BeginFile):
                     retry.reset_backoff()
@@ -190,7 +190,7 @@ class Writing:
         if known is not None and known.until_ns > retry.now_ns:
             return known
         anywhere = LeaseLast(path, self._writer, full=full, client=self._name)
-        wish = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
-        leased: Leased = yield from self._master.query(wish, retry, anywhere)
+        preferred = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
+        leased: Leased = yield from self._master.query(preferred, retry, anywhere)
         self._leases[path] = leased
         return leased

@@ -56,13 +56,15 @@ def evaluated(
     """
     verdicts = {}
     for method, finding in findings.items():
-        rejected = finding.refused or _objection(finding, findings, closed_form, doubt)
+        rejected = finding.refused or _rejection_reason(finding, findings, closed_form, doubt)
         losses = finding.losses if finding.losses is None or method == "plain" else finding.losses.widened(doubt)
         verdicts[method] = replace(finding, losses=losses, refused=rejected)
     return verdicts
 
 
-def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form: Amount | None, doubt: float) -> str:
+def _rejection_reason(
+    finding: Finding, findings: Mapping[Method, Finding], closed_form: Amount | None, doubt: float
+) -> str:
     losses = finding.losses
     assert losses is not None, finding
     if losses.effective < FEWEST_EFFECTIVE:

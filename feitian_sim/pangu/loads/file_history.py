@@ -81,21 +81,21 @@ class FileHistory(HistoryOfSteps):
             return "ok", f"!{code}"
         return "fail" if code is not None or op in _READS else "unknown", str(error)
 
-    def steps(self, client: int, wish: PlannedOperation) -> Steps:
+    def steps(self, client: int, planned: PlannedOperation) -> Steps:
         """See :class:`HistoryOfSteps`."""
         files, top = self._clients[client], f"/{self.name}/"
-        path = top + wish.key
+        path = top + planned.key
         directory = path[: path.rindex("/") + 1]
-        match wish.op:
+        match planned.op:
             case "write":
                 content: Any = yield self._content
                 yield from files.snapshot(content, path)
             case "rename":
-                yield from files.rename(path, top + wish.argument)
+                yield from files.rename(path, top + planned.argument)
             case "snapshot":
-                yield from files.snapshot(path, top + wish.argument)
+                yield from files.snapshot(path, top + planned.argument)
             case "truncate":
-                yield from files.truncate(path, int(wish.argument))
+                yield from files.truncate(path, int(planned.argument))
             case "make_directory":
                 yield from files.make_directory(directory)
             case "remove_directory":
@@ -107,9 +107,9 @@ class FileHistory(HistoryOfSteps):
                 found: bool = yield from files.exists(path)
                 return "yes" if found else "no"
             case "size" | "read":
-                size_bytes: int = yield from (files.stat(path) if wish.op == "size" else files.read_file(path))
+                size_bytes: int = yield from (files.stat(path) if planned.op == "size" else files.read_file(path))
                 return str(size_bytes)
             case _:
                 # create, delete, undelete, open, close
-                yield from getattr(files, wish.op)(path)
+                yield from getattr(files, planned.op)(path)
         return ""

@@ -38,20 +38,20 @@ class LogHistory:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         for log in range(self.config.logs):
-            self._sim.process(self._keep_log(log))
+            self._sim.process(self._run_log(log))
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
         return self._problems
 
-    def _keep_log(self, log: int) -> Steps:
+    def _run_log(self, log: int) -> Steps:
         """Run the workload of one log, rotating the writer role among its clients."""
         config, path = self.config, f"/{self.name}/log-{log}"
         clients = self._clients[log * config.clients : (log + 1) * config.clients]
         terms = self._context.stream(self.name, f"log-{log}", "term")
         yield self._sim.timeout(config.start)
         turn = 0
-        writer: Any = yield from self._until_done(partial(clients[0].create_log, path))
+        writer: Any = yield from self._retry_until_done(partial(clients[0].create_log, path))
         while self._sim.now < config.stop:
             for number in range(config.outstanding):
                 self._sim.process(self._append(writer, f"log-{log}/{turn}/{number}"))
@@ -60,14 +60,14 @@ class LogHistory:
             keep_ns = config.keep.sample(terms)
             yield self._sim.timeout(keep_ns // 2)
             # The snapshot seals what has been written; the writer may continue.
-            yield from self._until_done(partial(client.snapshot, path, f"{path}.{turn}"))
+            yield from self._retry_until_done(partial(client.snapshot, path, f"{path}.{turn}"))
             yield self._sim.timeout(keep_ns // 2)
             writer = yield from self._take_over(client, path)
         yield from self._finish(writer, path, clients)
 
     def _take_over(self, client: PanguClient, path: str) -> Steps:
-        writer: Any = yield from self._until_done(partial(client.recover_log, path))
-        yield from self._until_done(partial(client.read_records, path))
+        writer: Any = yield from self._retry_until_done(partial(client.recover_log, path))
+        yield from self._retry_until_done(partial(client.read_records, path))
         return writer
 
     def _append(self, writer: LogWriter, entity: str) -> Steps:
@@ -85,9 +85,9 @@ class LogHistory:
             yield self._sim.timeout(config.think.sample(pauses))
 
     def _finish(self, writer: LogWriter, path: str, clients: list[PanguClient]) -> Steps:
-        yield from self._until_done(writer.close)
+        yield from self._retry_until_done(writer.close)
         for client in clients:
-            yield from self._until_done(partial(client.read_records, path))
+            yield from self._retry_until_done(partial(client.read_records, path))
         for what, late in (("an append to", writer.append(1)), ("a recovery of", clients[0].recover_log(path))):
             try:
                 yield from late
@@ -95,7 +95,7 @@ class LogHistory:
                 continue
             self._problems.append(f"{what} {path} succeeded after the log was sealed")
 
-    def _until_done(self, steps: Any) -> Steps:
+    def _retry_until_done(self, steps: Any) -> Steps:
         """Retry an operation until it succeeds, like a server that needs its log."""
         while True:
             try:

@@ -69,7 +69,7 @@ class OnlineProcesses:
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         draws = self._context.stream(self.name, entity, "operation")
         process = self._processes[worker % len(self._processes)]
-        self._sim.process(_execute_and_emit(process.operation(*self._drawn(draws)), ended))
+        self._sim.process(_run_and_report(process.operation(*self._drawn(draws)), ended))
 
     def _drawn(self, draws: Stream) -> tuple[str, int, float]:
         """Sample an operation; return its type, its size in bytes, and its relative offset in the file (0 to 1)."""
@@ -97,11 +97,11 @@ class _Process:
         """Create the files that the operation mix needs."""
         if self._mix.append:
             make = self._client.create_log if self._config.appends_to == "log" else self._client.create
-            self._log, self._log_path = yield from self._made_as("log", make)
+            self._log, self._log_path = yield from self._create_with_retries("log", make)
         if self._mix.read or self._mix.write or self._mix.flush:
             # Filling the file is set-up, and operations without a load do not count in the metrics of loads.
             load, self._client.load = self._client.load, ""
-            self._blocks, _ = yield from self._made_as("blocks", self._new_blocks)
+            self._blocks, _ = yield from self._create_with_retries("blocks", self._new_blocks)
             self._client.load = load
         self._made.succeed()
 
@@ -116,7 +116,7 @@ class _Process:
         yield from made.flush()
         return made
 
-    def _made_as(self, name: str, make: Callable[[str], Steps]) -> Steps:
+    def _create_with_retries(self, name: str, make: Callable[[str], Steps]) -> Steps:
         """Create a file, retrying under a new name after each failure; return the file and its path."""
         attempt = 0
         while True:
@@ -145,7 +145,7 @@ class _Process:
             yield from act(first * block_bytes, count * block_bytes)
 
 
-def _execute_and_emit(operation: Steps, ended: Ended) -> Steps:
+def _run_and_report(operation: Steps, ended: Ended) -> Steps:
     """Execute an operation, and report whether it succeeded."""
     try:
         yield from operation

@@ -3,8 +3,8 @@
 One client at a time has exclusive access to such a file (:mod:`.file_leases`) and sends its writes to all replicas. A
 chunk's version is the fencing token: it is raised when another client takes the file over, and when a replica is excluded
 or added. Each time, the remaining replicas accept the new version and from then on reject clients with an older version.
-The master then logs these replicas (:class:`.log_records.VersionRaised`), and only then tells the client the version. So
-no acknowledged write bypasses a replica that still counts as current. Opening a file costs one such round per chunk.
+The master then logs these replicas (:class:`.log_records.VersionRaised`), and only then sends the version to the client.
+So no acknowledged write bypasses a replica that still counts as current. Opening a file costs one such round per chunk.
 
 A client continues only with at least half of the replicas (two of three), because with a single replica the next failure
 could lose acknowledged data. Otherwise it waits until the other replicas answer or are replaced.

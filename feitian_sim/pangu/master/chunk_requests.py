@@ -67,7 +67,7 @@ from feitian_sim.pangu.trace_facts import ChunkClosed, LeaseGranted
 NO_TICKET = 0
 #: Reason for a version round: the chunk is new; its lease is renewed; its version is raised, to continue writing or to
 #: seal it; or no replica is known, and all servers are queried.
-GrantReason = Literal["new", "renew", "raise", "seal", "look"]
+GrantReason = Literal["new", "renew", "raise", "seal", "poll"]
 
 
 @record
@@ -363,7 +363,7 @@ class ChunkRequests:
         took = tuple(server for server in grant.servers if server in grant.taken)
         if grant.reason == "renew" and took:
             return self._grant_to_all(chunk, grant)
-        if grant.reason == "look":
+        if grant.reason == "poll":
             return self._on_polled(chunk, grant, took, now_ns)
         if not took:
             self._context.leases.end(chunk)
@@ -439,7 +439,7 @@ class ChunkRequests:
         return effects + self._handle_all_again(grant, now_ns)
 
     def _copy_first(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
-        """Schedule a copy of the only responding replica, and tell the waiting clients to retry later."""
+        """Schedule a copy of the only responding replica, and notify the waiting clients to retry later."""
         self._to_copy[chunk] = int(self._context.state.chunks.versions[chunk])
         self._context.repair.avoid(chunk, (server for server in grant.servers if server not in grant.taken))
         self._context.repair.add([chunk], now_ns)
@@ -508,7 +508,7 @@ class ChunkRequests:
         version = self._tried[chunk] = max(int(context.state.chunks.versions[chunk]), self._tried.get(chunk, 0)) + 1
         if not servers and self._may_have_nothing(chunk, now_ns):
             around = tuple(sorted(context.registered))
-            return self._start(chunk, "look", request, ticket, version, around, around, now_ns)
+            return self._start(chunk, "poll", request, ticket, version, around, around, now_ns)
         # Servers that the writer could not reach, and that have not registered, are not waited for.
         down = [server for server in getattr(request, "exclude", ()) if server not in context.registered]
         if not servers or (len(servers) + len(down) < context.replicas and not self._knows_all(now_ns)):

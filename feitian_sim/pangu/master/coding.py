@@ -192,7 +192,7 @@ class Coder:
         context, stripe = self._context, order.stripe
         attempt = self._running.pop(stripe.chunks[self._code.data_count])
         data = list(stripe.chunks[: self._code.data_count])
-        reason = self._objection(attempt, data, reply)
+        reason = self._rejection_reason(attempt, data, reply)
         if not reason:
             return self._make_stripe(attempt, data, now_ns)
         if not isinstance(reply, StripeEncoded):
@@ -210,7 +210,7 @@ class Coder:
         self._try_later(data, now_ns)
         return effects
 
-    def _objection(self, attempt: _Attempt, data: list[int], reply: object) -> str:
+    def _rejection_reason(self, attempt: _Attempt, data: list[int], reply: object) -> str:
         """Return why the encoded stripe cannot be committed to the master's log; empty if it can."""
         if not isinstance(reply, StripeEncoded):
             return reply.reason if isinstance(reply, CloneFailed) else "no answer"

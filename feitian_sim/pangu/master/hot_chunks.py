@@ -41,7 +41,7 @@ class HotChunks:
         # Copies on each server, those being made included.
         self._on: dict[int, int] = {}
 
-    def told(self, ticket: int, report: HeatReport, now_ns: int) -> list[Effect]:
+    def handle_report(self, ticket: int, report: HeatReport, now_ns: int) -> list[Effect]:
         """Handle a server's report of how often a chunk was read there."""
         done = Reply(ticket, Done())
         config, table = self._context.config.hot, self._context.state.chunks

@@ -27,7 +27,7 @@ from feitian_sim.pangu.master.file_requests import FileRequests
 from feitian_sim.pangu.master.hot_chunks import HotChunks
 from feitian_sim.pangu.master.leases import Leases
 from feitian_sim.pangu.master.log_requests import LogRequests
-from feitian_sim.pangu.master.membership_requests import RosterRequests
+from feitian_sim.pangu.master.membership_requests import MembershipRequests
 from feitian_sim.pangu.master.migration import Migration
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.repair import Clone, RepairPlanner
@@ -126,7 +126,7 @@ class Master:
             self._coder = Coder(self.context, stripes, placing, self._migration.moves.__contains__)
             self.context.doubt = self._coder.doubt
         self.context.coming_to = self._coming_to
-        self._roster = RosterRequests(self.context)
+        self._roster = MembershipRequests(self.context)
         self._given_up: dict[int, None] = {}
         # Repairs to retry: when, which chunk, and since when it is under-replicated.
         self._retries: list[tuple[int, int, int]] = []
@@ -231,7 +231,7 @@ class Master:
             case BadReplica():
                 return self._replicas.bad(ticket, message, now_ns)
             case HeatReport():
-                return self._hot.told(ticket, message, now_ns)
+                return self._hot.handle_report(ticket, message, now_ns)
             case ChangeMembership():
                 effects = self._roster.change(ticket, message, now_ns)
                 self._migration.roster_changed()

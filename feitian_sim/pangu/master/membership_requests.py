@@ -26,7 +26,7 @@ _TO: dict[Action, tuple[Mode, ...]] = {
 }
 
 
-class RosterRequests:
+class MembershipRequests:
     """Changes of the cluster's membership."""
 
     def __init__(self, context: MasterContext) -> None:

@@ -231,7 +231,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         assert self.records is not None
         state = self.records.fresh_state()
         if self._sim.facts.wants(TreeTold):
-            self._sim.emit(tree_fact(self.machine.name, state, "begins to reign"))
+            self._sim.emit(tree_fact(self.machine.name, state, "became leader"))
         config = with_parameters(parts.config, self.process.daemon.running)
         core = parts.core_of(config, state, epoch, self._sim.now)
         log = CommitLog(self._log, self._follows)

@@ -82,8 +82,8 @@ class GroundTruth:
         self._balance: tuple[Ints, Ints, Balance] | None = None
         self._note_changes()
         if sim.facts.wants(ReplicaDropped):
-            for server, keeper in local_replicas.items():
-                keeper.on_drop = partial(self._emit_dropped, server)
+            for server, stored in local_replicas.items():
+                stored.on_drop = partial(self._emit_dropped, server)
             sim.facts.subscribe(MachineSwitchedOff, self._emit_removed)
 
     def _note_changes(self) -> None:
@@ -224,10 +224,10 @@ class GroundTruth:
         if chunks.stripes is not None:
             up = {server: replicas for server, replicas in self._local_replicas.items() if replicas.machine.up}
             for stripe in chunks.stripes.stripes_of(np.flatnonzero(chunks.present & chunks.coded).tolist()):
-                self._sim.emit(StripeOnDisks(chunks, stripe, up).told(context.locations, context.view.names))
+                self._sim.emit(StripeOnDisks(chunks, stripe, up).as_fact(context.locations, context.view.names))
         for chunk in np.flatnonzero(chunks.present & chunks.sealed & ~chunks.coded).tolist():
             if chunk in chunks.blocks and not chunks.blocks[chunk].servers and chunk not in promised:
-                continue  # a random access file that nobody has opened yet: its replicas are made then
+                continue  # a random access file that no client has opened yet: its replicas are made then
             version, length_bytes = int(chunks.versions[chunk]), int(chunks.lengths[chunk])
             believed = [self._local_replicas[server].machine.name for server in context.locations.servers(chunk)]
             holders = [

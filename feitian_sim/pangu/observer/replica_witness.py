@@ -134,4 +134,4 @@ def _is_sound(replicas: LocalReplicas, chunk: int, replica: Replica) -> bool:
     matches = checksum(replica.extents) == replica.crc and all(
         checksum((block.extent,)) == block.crc for _, block in blocks
     )
-    return matches and replica.readable and not replicas.is_set_aside(chunk)
+    return matches and replica.readable and not replicas.is_quarantined(chunk)

@@ -52,7 +52,7 @@ class StripeOnDisks:
         read = {source_piece: self._copies[source_piece][self._place.servers[source_piece]] for source_piece in reads}
         return decoded(self._code, self._place, piece, read)
 
-    def told(self, locations: Locations, names: Sequence[str]) -> StripeTold:
+    def as_fact(self, locations: Locations, names: Sequence[str]) -> StripeTold:
         """Return a trace fact that compares the stripe's fragments on disk with the master's ``locations``."""
         chunks = self._place.chunks
         listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}

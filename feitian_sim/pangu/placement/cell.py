@@ -86,8 +86,8 @@ class CellPlacement(PlacementPolicy):
         if relaxed:
             # Relax the constraints in this order: none, distinct racks, the cell.
             elsewhere = ~np.isin(view.rack, view.rack[list(chosen)])
-            wishes = (near[elsewhere[near]], near, free[elsewhere[free]], free)
-            return int(stream.choice(next(wish for wish in wishes if len(wish))))
+            preferences = (near[elsewhere[near]], near, free[elsewhere[free]], free)
+            return int(stream.choice(next(servers for servers in preferences if len(servers))))
         if not len(near):
             raise PlacementImpossible(f"the cell of server {chosen[0]} has no room for another replica")
         return int(stream.choice(on_other_domains(view, near, chosen, view.rack, "racks", relaxed)))

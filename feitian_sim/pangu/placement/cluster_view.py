@@ -46,13 +46,13 @@ class ClusterView:
 
     def copy(self) -> ClusterView:
         """An independent copy, for trial changes."""
-        twin = ClusterView(self.names, self.rack, self.power_domain, self.capacity_bytes, self.disks)
-        twin.used_bytes[:] = self.used_bytes
-        twin.alive[:] = self.alive
-        twin.accepting[:] = self.accepting
-        twin.clones_in[:] = self.clones_in
-        twin.clones_out[:] = self.clones_out
-        return twin
+        duplicate = ClusterView(self.names, self.rack, self.power_domain, self.capacity_bytes, self.disks)
+        duplicate.used_bytes[:] = self.used_bytes
+        duplicate.alive[:] = self.alive
+        duplicate.accepting[:] = self.accepting
+        duplicate.clones_in[:] = self.clones_in
+        duplicate.clones_out[:] = self.clones_out
+        return duplicate
 
     def used_ratio(self, servers: Ints | slice = slice(None)) -> npt.NDArray[np.float64]:
         """Used share of the capacity of each server, or of each of ``servers``."""

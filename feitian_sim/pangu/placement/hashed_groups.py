@@ -30,7 +30,7 @@ from feitian_sim.pangu.placement.policy import (
 #: Replicas of groups on a server by default: the number of placement groups per OSD at which Ceph aims.
 _GROUPS_PER_SERVER = 100
 #: Pairs of a group and a server that are hashed at once, to bound the memory.
-_PAIRS_AT_ONCE = 1 << 21
+_MAX_PAIRS_PER_BATCH = 1 << 21
 
 
 class HashedGroupsPlacement(DistinctRacksPlacement):
@@ -193,7 +193,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         return cluster.last[1]
 
     def _rows(self, cluster: ClusterMap, groups: Ints, usable: Mask) -> Ints:
-        step = max(1, _PAIRS_AT_ONCE // max(1, len(cluster.rack)))
+        step = max(1, _MAX_PAIRS_PER_BATCH // max(1, len(cluster.rack)))
         rows = np.full((len(groups), self._replicas), -1, dtype=np.int64)
         for first in range(0, len(groups), step):
             rows[first : first + step] = self.choose(cluster, groups[first : first + step], usable, self._replicas)

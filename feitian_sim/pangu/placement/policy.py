@@ -236,14 +236,16 @@ def chosen(
     servers = policy.place(view, replicas, stream, **requested)
     existing: Sequence[int] = requested.get("existing", ())
     if len(servers) != replicas:
-        raise _mistake(policy, f"gave {len(servers)} servers where {replicas} were asked for: {servers}")
+        raise _invalid_result(policy, f"gave {len(servers)} servers where {replicas} were requested: {servers}")
     if len(dict.fromkeys((*servers, *existing))) != replicas + len(existing):
-        raise _mistake(policy, f"gave a server twice, or one that has the chunk already: {servers} beside {existing}")
+        raise _invalid_result(
+            policy, f"gave a server twice, or one that has the chunk already: {servers} beside {existing}"
+        )
     for server in servers:
         if not 0 <= server < view.count:
-            raise _mistake(policy, f"gave {server}, which is no server: there are {view.count}, counted from 0")
+            raise _invalid_result(policy, f"gave {server}, which is no server: there are {view.count}, counted from 0")
         if not view.alive[server]:
-            raise _mistake(policy, f"gave {view.names[server]}, which is dead: choose from view.candidates()")
+            raise _invalid_result(policy, f"gave {view.names[server]}, which is dead: choose from view.candidates()")
     return servers
 
 
@@ -261,22 +263,24 @@ def chosen_many(
     """
     rows = policy.place_many(view, count, replicas, stream, sizes)
     if rows.shape != (count, replicas):
-        raise _mistake(policy, f"gave servers of the shape {rows.shape} where {(count, replicas)} was asked for")
+        raise _invalid_result(policy, f"gave servers of the shape {rows.shape} where {(count, replicas)} was requested")
     outside = (rows < 0) | (rows >= view.count)
     if outside.any():
-        raise _mistake(policy, f"gave {rows[outside][0]}, which is no server: there are {view.count}, counted from 0")
+        raise _invalid_result(
+            policy, f"gave {rows[outside][0]}, which is no server: there are {view.count}, counted from 0"
+        )
     for place in range(1, replicas):
         twice = (rows[:, :place] == rows[:, [place]]).any(axis=1)
         if twice.any():
-            raise _mistake(policy, f"gave a server twice for one chunk: {rows[twice][0].tolist()}")
+            raise _invalid_result(policy, f"gave a server twice for one chunk: {rows[twice][0].tolist()}")
     dead = ~view.alive[rows]
     if dead.any():
         name = view.names[int(rows[dead][0])]
-        raise _mistake(policy, f"gave {name}, which is dead or has no disks: choose from view.candidates()")
+        raise _invalid_result(policy, f"gave {name}, which is dead or has no disks: choose from view.candidates()")
     return rows
 
 
-def _mistake(policy: PlacementPolicy, text: str) -> ScenarioError:
+def _invalid_result(policy: PlacementPolicy, text: str) -> ScenarioError:
     """Build an error for a policy's invalid result, citing the file and line of the policy's method."""
     own = next((vars(type(policy))[rule] for rule in _RULES if rule in vars(type(policy))), None)
     code = getattr(own, "__code__", None)
