@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+import simpy
+
 from feitian_sim.kernel import SECOND, DurationDistribution, LoadComplete, Simulation
 from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.context import LoadContext
@@ -50,6 +52,10 @@ class LoadDriver:
         self._stop_ns = stop_ns
         self._limit = limit
         self._max_in_flight = max_in_flight
+        #: Open loop: called for every arrival. Returns the operation's name, and a reason to drop it or "".
+        self.on_arrival: Callable[[], tuple[str, str]] = lambda: ("call", "")
+        #: Closed loop: returns an event that the worker must wait for before its next operation, or None.
+        self.blocked_on: Callable[[int], simpy.Event | None] = lambda worker: None
         self.started = 0
         self.succeeded = 0
         self.failed = 0
@@ -136,6 +142,9 @@ class LoadDriver:
     def _next(self, worker: int) -> None:
         if not self._may_start():
             return
+        if (event := self.blocked_on(worker)) is not None:
+            event.callbacks.append(lambda _: self._next(worker))
+            return
         self.started += 1
         started_ns = self._sim.now
 
@@ -159,9 +168,12 @@ class LoadDriver:
             self._sim.call_at(time_ns, self._arrive, number)
 
     def _arrive(self, number: int) -> None:
+        op, reason = self.on_arrival()
         if self.in_flight >= self._max_in_flight:
+            reason = f"{self.in_flight} were in flight"
+        if reason:
             self.dropped += 1
-            self._sim.emit(OperationDropped(self._name, number, "call", f"{self.in_flight} were in flight"))
+            self._sim.emit(OperationDropped(self._name, number, op, reason))
         else:
             self.started += 1
             self._start(number, partial(self._ended, self._sim.now))

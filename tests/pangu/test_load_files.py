@@ -160,7 +160,7 @@ def test_an_open_load_does_not_wait() -> None:
 def test_arrivals_beyond_max_in_flight_are_dropped_and_counted() -> None:
     bench = Bench({**WRITE, **ARRIVAL, "max_in_flight": 3}, took_ns=100 * SECOND).run()
     assert len(bench.cell.done) == 3
-    assert bench.loads[0].dropped == 16
+    assert bench.loads[0].driver.dropped == 16
     assert bench.tables.columns("workloads.dropped")["arrival"].tolist() == list(range(3, 19))
 
 
@@ -174,7 +174,7 @@ def test_a_slow_system_moves_no_draw() -> None:
     open_load = {**sizes, "arrival": {"kind": "poisson", "rate": "5/s"}}
     fast, slow = Bench(open_load, took_ns=1).run(), Bench(open_load, took_ns=2 * SECOND).run()
     by_arrival = {done[3]: done for done in fast.cell.done}
-    assert slow.loads[0].dropped > 0
+    assert slow.loads[0].driver.dropped > 0
     assert all((by_arrival[done[3]][0], by_arrival[done[3]][4]) == (done[0], done[4]) for done in slow.cell.done)
 
 
@@ -190,7 +190,7 @@ def test_failures_are_counted_and_do_not_stop_the_clock() -> None:
     bench.cell.refuses = True
     bench.run()
     load: FileLoad = bench.loads[0]
-    assert (load.failed, load.succeeded, load.in_flight) == (10, 0, 0)
+    assert (load.driver.failed, load.driver.succeeded, load.driver.in_flight) == (10, 0, 0)
 
 
 def test_a_success_that_no_fact_reports_is_found() -> None:

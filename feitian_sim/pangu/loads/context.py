@@ -1,12 +1,14 @@
-"""Helpers that get Pangu clients and the files of each load from a :class:`LoadContext`."""
+"""Helpers of Pangu loads: their clients, their files, and the execution of an operation."""
 
 from __future__ import annotations
 
 from feitian_sim.hardware import TrafficClass
+from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.loads.files import DatasetFiles, Files, OwnFiles
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.load_driver import Ended
 
 
 class _FilesByLoad(dict[str, OwnFiles]):
@@ -33,3 +35,13 @@ def files(context: LoadContext, load: str, over: str) -> Files:
     if over == "dataset":
         return DatasetFiles(context.sim, context.cell(PanguCell))
     return own_files(context, load if over == "own" else over)
+
+
+def run_and_report(operation: Steps, ended: Ended) -> Steps:
+    """Execute an operation, and report whether it succeeded."""
+    try:
+        yield from operation
+    except SimulatedError:
+        ended(False)
+    else:
+        ended(True)

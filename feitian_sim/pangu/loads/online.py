@@ -11,7 +11,7 @@ from itertools import accumulate
 
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, SizeDistribution, Steps, Stream
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.loads.context import pangu_clients
+from feitian_sim.pangu.loads.context import pangu_clients, run_and_report
 from feitian_sim.pangu.loads.mix_files import read_mix
 from feitian_sim.pangu.loads.online_config import MixFile, OnlineLoad, OnlineMix
 from feitian_sim.workloads.context import LoadContext
@@ -69,7 +69,7 @@ class OnlineProcesses:
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         draws = self._context.stream(self.name, entity, "operation")
         process = self._processes[worker % len(self._processes)]
-        self._sim.process(_run_and_report(process.operation(*self._drawn(draws)), ended))
+        self._sim.process(run_and_report(process.operation(*self._drawn(draws)), ended))
 
     def _drawn(self, draws: Stream) -> tuple[str, int, float]:
         """Sample an operation; return its type, its size in bytes, and its relative offset in the file (0 to 1)."""
@@ -143,13 +143,3 @@ class _Process:
             first = int(place * (blocks.size_bytes // block_bytes - count + 1))
             act = blocks.read if op == "read" else blocks.write
             yield from act(first * block_bytes, count * block_bytes)
-
-
-def _run_and_report(operation: Steps, ended: Ended) -> Steps:
-    """Execute an operation, and report whether it succeeded."""
-    try:
-        yield from operation
-    except SimulatedError:
-        ended(False)
-    else:
-        ended(True)
