@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from collections.abc import Generator, Sequence
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Simulation, Steps
@@ -30,12 +29,7 @@ from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, content_
 Extents = tuple[Extent, ...]
 
 
-def _at_any_place(extents: Extents, _: int) -> Extents:
-    """Return ``extents`` unchanged, ignoring the offset argument."""
-    return extents
-
-
-class Writing:
+class WriteOperations:
     """The write and append operations of one Pangu client."""
 
     def __init__(
@@ -129,8 +123,8 @@ class Writing:
         has_failed = False
         while True:
             since_ns = retry.now_ns
-            wish = replace(request, exclude=self._suspects.avoided(since_ns))
-            target: Leased = yield from self._master.query(wish, retry, request)
+            preferred = replace(request, exclude=self._suspects.avoided(since_ns))
+            target: Leased = yield from self._master.query(preferred, retry, request)
             if not has_failed:
                 if isinstance(request, BeginFile):
                     retry.reset_backoff()
@@ -150,7 +144,7 @@ class Writing:
         """Send the requests in sequence; returns the last outcome, or the first rejection."""
         outcome: Pushed = WriteCommitted(0)
         for extents in requests:
-            outcome = yield from self._path.push(target, total_bytes(extents), partial(_at_any_place, extents))
+            outcome = yield from self._path.push(target, extents)
             if not isinstance(outcome, WriteCommitted):
                 break
         return outcome
@@ -166,7 +160,7 @@ class Writing:
             since_ns = retry.now_ns
             target = yield from self._lease(path, full, retry)
             self._issue(target.chunk, extents)
-            outcome = yield from self._path.push(target, size_bytes, lambda _: extents)
+            outcome = yield from self._path.push(target, extents)
             if isinstance(outcome, WriteCommitted):
                 self._acknowledge(path, target.chunk, outcome.length_bytes - size_bytes, extents)
                 return
@@ -196,7 +190,7 @@ class Writing:
         if known is not None and known.until_ns > retry.now_ns:
             return known
         anywhere = LeaseLast(path, self._writer, full=full, client=self._name)
-        wish = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
-        leased: Leased = yield from self._master.query(wish, retry, anywhere)
+        preferred = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
+        leased: Leased = yield from self._master.query(preferred, retry, anywhere)
         self._leases[path] = leased
         return leased
