@@ -7,6 +7,7 @@ together with the work that blocks it.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from functools import partial
 
 from feitian_sim.fuxi.config import FuxiConfig
@@ -22,16 +23,14 @@ from feitian_sim.runtime.retry import send_until_answered
 Done = Callable[[str, str], object]
 
 
+@dataclass(slots=True, eq=False)
 class _Drain:
     """A drain that has been requested and has not ended."""
 
-    __slots__ = ("done", "number", "start_ns")
-
-    def __init__(self, start_ns: int, done: Done) -> None:
-        self.start_ns = start_ns
-        self.done = done
-        #: Its number among the unfinished operations; -1 before it is entered.
-        self.number = -1
+    start_ns: int
+    done: Done
+    #: Its number among the unfinished operations; -1 before it is entered.
+    number: int = -1
 
 
 class FuxiOperator:

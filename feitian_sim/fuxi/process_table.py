@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
@@ -93,32 +94,27 @@ def _add(amounts: defaultdict[int, int], vector: Vector, count: int) -> None:
         amounts[dimension] += amount * count
 
 
+@dataclass(slots=True, eq=False)
 class UnitHere:
     """The process limit and process counts of one application's resource unit on this machine."""
 
-    __slots__ = (
-        "allowed", "app", "ending", "forgone", "forgone_until_ns", "held", "number", "returning", "revoked", "unused_ns",
-        "vector", "waiting",
-    )  # fmt: skip
-
-    def __init__(self, app: AppHere, number: int, vector: Vector) -> None:
-        self.app = app
-        self.number = number
-        self.vector = vector
-        self.allowed = 0
-        self.held = 0
-        #: How many of ``held`` are being ended.
-        self.ending = 0
-        self.returning = 0
-        #: How many of ``returning`` are to be killed, and when: (time, count), in order of time.
-        self.revoked: deque[tuple[int, int]] = deque()
-        #: Processes that wait for an allowance.
-        self.waiting: deque[Process] = deque()
-        #: Since when an allowance has been unused; -1 if none is.
-        self.unused_ns = -1
-        #: Future allowances that the application has already given back.
-        self.forgone = 0
-        self.forgone_until_ns = 0
+    app: AppHere
+    number: int
+    vector: Vector
+    allowed: int = 0
+    held: int = 0
+    #: How many of ``held`` are being ended.
+    ending: int = 0
+    returning: int = 0
+    #: How many of ``returning`` are to be killed, and when: (time, count), in order of time.
+    revoked: deque[tuple[int, int]] = field(default_factory=deque)
+    #: Processes that wait for an allowance.
+    waiting: deque[Process] = field(default_factory=deque)
+    #: Since when an allowance has been unused; -1 if none is.
+    unused_ns: int = -1
+    #: Future allowances that the application has already given back.
+    forgone: int = 0
+    forgone_until_ns: int = 0
 
     @property
     def unused(self) -> int:
@@ -176,29 +172,27 @@ class UnitHere:
             self.revoked.popleft()
 
 
+@dataclass(slots=True, eq=False)
 class AppHere:
     """The processes and resource grants of one application on this machine."""
 
-    __slots__ = ("address", "attempt", "counts", "ended", "gone", "master", "name", "past", "serial", "units", "workers")
-
-    def __init__(self, name: str, serial: int, counts: ProcessCounts) -> None:
-        self.name = name
-        self.counts = counts
-        #: Its number among the applications that this machine knows, in order.
-        self.serial = serial
-        #: The latest attempt of its master that has called this machine, and that master's address.
-        self.attempt = 0
-        self.address = ""
-        self.units: dict[int, UnitHere] = {}
-        #: By number: the workers that exist or wait for an allowance.
-        self.workers: dict[int, WorkerProcess] = {}
-        #: Numbers that have been used: a late message starts no worker twice.
-        self.past: dict[int, None] = {}
-        self.master: MasterHere | None = None
-        #: Whether all its processes are to end.
-        self.ended = False
-        #: Ended workers that its master does not know of yet: (unit, worker or -1, why, unused).
-        self.gone: list[tuple[int, int, str, int]] = []
+    name: str
+    #: Its number among the applications that this machine knows, in order.
+    serial: int
+    counts: ProcessCounts
+    #: The latest attempt of its master that has called this machine, and that master's address.
+    attempt: int = 0
+    address: str = ""
+    units: dict[int, UnitHere] = field(default_factory=dict)
+    #: By number: the workers that exist or wait for an allowance.
+    workers: dict[int, WorkerProcess] = field(default_factory=dict)
+    #: Numbers that have been used: a late message starts no worker twice.
+    past: dict[int, None] = field(default_factory=dict)
+    master: MasterHere | None = None
+    #: Whether all its processes are to end.
+    ended: bool = False
+    #: Ended workers that its master does not know of yet: (unit, worker or -1, why, unused).
+    gone: list[tuple[int, int, str, int]] = field(default_factory=list)
 
     @property
     def is_idle(self) -> bool:

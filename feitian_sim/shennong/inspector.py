@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from operator import attrgetter, sub
 from types import MappingProxyType
 from typing import Any, Protocol
@@ -20,14 +21,12 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 
 
+@dataclass(slots=True, eq=False)
 class _Process:
     """A process and its resource counters. If a role has several processes, only the first is tracked."""
 
-    __slots__ = ("account", "daemon")
-
-    def __init__(self, daemon: Daemon, account: ProcessAccount) -> None:
-        self.daemon = daemon
-        self.account = account
+    daemon: Daemon
+    account: ProcessAccount
 
 
 #: Returns the current value of a level or a counter of a machine, a disk or a process.

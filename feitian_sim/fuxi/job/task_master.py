@@ -6,6 +6,7 @@ Pure. It is a child of the JobMaster, which passes events to it and sends its re
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
 from itertools import chain
 
 import numpy as np
@@ -23,25 +24,23 @@ from feitian_sim.fuxi.worker.work import Work
 _LARGEST_BATCH = 100
 
 
+@dataclass(slots=True, eq=False)
 class Worker:
     """The JobMaster's record of one worker and its assigned task instances."""
 
-    __slots__ = ("ahead", "attempt", "given_ns", "instance", "machine", "number", "ready", "task", "works")
-
-    def __init__(self, number: int, task: int, machine: int) -> None:
-        self.number = number
-        self.task = task
-        self.machine = machine
-        self.ready = False
-        #: The instance that it runs; :data:`NONE` while it is idle.
-        self.instance = NONE
-        self.attempt = 0
-        #: Since when it has run that instance, or has been idle.
-        self.given_ns = 0
-        #: The attempts of the instances that it runs after that one, as a batch, by instance.
-        self.ahead: dict[int, int] = {}
-        #: The work that this attempt of the JobMaster gave it last: one piece, or a batch.
-        self.works: list[Work] = []
+    number: int
+    task: int
+    machine: int
+    ready: bool = False
+    #: The instance that it runs; :data:`NONE` while it is idle.
+    instance: int = NONE
+    attempt: int = 0
+    #: Since when it has run that instance, or has been idle.
+    given_ns: int = 0
+    #: The attempts of the instances that it runs after that one, as a batch, by instance.
+    ahead: dict[int, int] = field(default_factory=dict)
+    #: The work that this attempt of the JobMaster gave it last: one piece, or a batch.
+    works: list[Work] = field(default_factory=list)
 
     def has(self, instance: int, attempt: int) -> bool:
         """Return whether this worker is running ``attempt`` of ``instance``, or has it queued in its batch."""

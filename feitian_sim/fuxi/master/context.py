@@ -8,6 +8,7 @@ flushes the outboxes once per simulated timestamp.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
 from typing import Literal
 
 from feitian_sim.fuxi.config import FuxiConfig
@@ -30,6 +31,7 @@ DRAINED = "drained"
 Standing = Literal["unknown", "up", "lost"]
 
 
+@dataclass(slots=True, eq=False)
 class UnitState:
     """The FuxiMaster's record of one resource unit of an application.
 
@@ -37,67 +39,44 @@ class UnitState:
     flight.
     """
 
-    __slots__ = ("outstanding", "priority", "vector")
-
-    def __init__(self, vector: Vector, priority: int) -> None:
-        self.vector = vector
-        self.priority = priority
-        self.outstanding = 0
+    vector: Vector
+    priority: int
+    outstanding: int = 0
 
 
+@dataclass(slots=True, eq=False)
 class AppState:
     """An application that has not ended."""
 
-    __slots__ = (
-        "address",
-        "attempt",
-        "avoid",
-        "claims",
-        "failures",
-        "grants",
-        "machine",
-        "ordered",
-        "received",
-        "record",
-        "registered",
-        "requested",
-        "since_ns",
-        "state",
-        "tickets",
-        "units",
-        "watching",
-    )  # fmt: skip
-
-    def __init__(self, record: AppRecord, state: State, now_ns: int) -> None:
-        self.record = record
-        self.state = state
-        #: Requests that are answered once its description, or its end, is durable.
-        self.tickets: list[int] = []
-        #: Requests that are answered when it ends.
-        self.watching: dict[int, None] = {}
-        #: The latest attempt of its master that is known here; it only grows.
-        self.attempt = 0
-        #: The machine on which its master runs or is to run; -1 while none is chosen.
-        self.machine = -1
-        #: The address of its master; empty until it is known.
-        self.address = ""
-        #: Whether its master has registered with this FuxiMaster. Only then are grants sent to it.
-        self.registered = False
-        #: Whether the scheduler has a request for its master.
-        self.requested = False
-        #: Whether the Tubo has acknowledged the command to start its master.
-        self.ordered = False
-        #: Since when it waits for a master.
-        self.since_ns = now_ns
-        #: How many of its masters have ended, and the machines on which one could not be started.
-        self.failures = 0
-        self.avoid: dict[str, None] = {}
-        self.units: dict[int, UnitState] = {}
-        #: Machines on which it says that it holds units, and which have not reported to this FuxiMaster yet.
-        self.claims: dict[int, None] = {}
-        self.grants = GrantBox()
-        #: Sequence number of the last :class:`Demand` that was applied.
-        self.received = 0
+    record: AppRecord
+    state: State
+    #: Since when it waits for a master.
+    since_ns: int
+    #: Requests that are answered once its description, or its end, is durable.
+    tickets: list[int] = field(default_factory=list)
+    #: Requests that are answered when it ends.
+    watching: dict[int, None] = field(default_factory=dict)
+    #: The latest attempt of its master that is known here; it only grows.
+    attempt: int = 0
+    #: The machine on which its master runs or is to run; -1 while none is chosen.
+    machine: int = -1
+    #: The address of its master; empty until it is known.
+    address: str = ""
+    #: Whether its master has registered with this FuxiMaster. Only then are grants sent to it.
+    registered: bool = False
+    #: Whether the scheduler has a request for its master.
+    requested: bool = False
+    #: Whether the Tubo has acknowledged the command to start its master.
+    ordered: bool = False
+    #: How many of its masters have ended, and the machines on which one could not be started.
+    failures: int = 0
+    avoid: dict[str, None] = field(default_factory=dict)
+    units: dict[int, UnitState] = field(default_factory=dict)
+    #: Machines on which it says that it holds units, and which have not reported to this FuxiMaster yet.
+    claims: dict[int, None] = field(default_factory=dict)
+    grants: GrantBox = field(default_factory=GrantBox)
+    #: Sequence number of the last :class:`Demand` that was applied.
+    received: int = 0
 
     @property
     def name(self) -> str:
@@ -105,47 +84,30 @@ class AppState:
         return self.record.app
 
 
+@dataclass(slots=True, eq=False)
 class MachineState:
     """A machine, as its Tubo reports it."""
 
-    __slots__ = (
-        "allow",
-        "boot",
-        "capacity",
-        "disabled_ns",
-        "ends",
-        "health",
-        "incarnation",
-        "index",
-        "marks",
-        "name",
-        "reason",
-        "received",
-        "standing",
-        "surprised",
-    )  # fmt: skip
-
-    def __init__(self, index: int, name: str, capacity: Vector) -> None:
-        self.index = index
-        self.name = name
-        self.capacity = capacity
-        self.standing: Standing = "unknown"
-        #: Incarnation of its Tubo, and how often the machine has booted.
-        self.incarnation = 0
-        self.boot = 0
-        #: Sequence number of the last :class:`News` that was applied.
-        self.received = 0
-        self.health = 100
-        #: Since when it is disabled, and why; -1 while it is not.
-        self.disabled_ns = -1
-        self.reason = ""
-        #: Applications that have marked it as bad, and when.
-        self.marks: dict[str, int] = {}
-        self.allow = AllowBox()
-        #: Applications whose processes here are to be ended, until the Tubo acknowledges the command.
-        self.ends: dict[str, None] = {}
-        #: Applications whose units its Tubo has freed on its own. Its report to them may be lost with the machine.
-        self.surprised: dict[str, None] = {}
+    index: int
+    name: str
+    capacity: Vector
+    standing: Standing = "unknown"
+    #: Incarnation of its Tubo, and how often the machine has booted.
+    incarnation: int = 0
+    boot: int = 0
+    #: Sequence number of the last :class:`News` that was applied.
+    received: int = 0
+    health: int = 100
+    #: Since when it is disabled, and why; -1 while it is not.
+    disabled_ns: int = -1
+    reason: str = ""
+    #: Applications that have marked it as bad, and when.
+    marks: dict[str, int] = field(default_factory=dict)
+    allow: AllowBox = field(default_factory=AllowBox)
+    #: Applications whose processes here are to be ended, until the Tubo acknowledges the command.
+    ends: dict[str, None] = field(default_factory=dict)
+    #: Applications whose units its Tubo has freed on its own. Its report to them may be lost with the machine.
+    surprised: dict[str, None] = field(default_factory=dict)
 
     @property
     def disabled(self) -> bool:

@@ -8,7 +8,7 @@ its process has exited.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 from feitian_sim.fuxi.resources import ONE_GPU, Vector
@@ -47,21 +47,19 @@ class Move:
     since_ns: int = 0
 
 
+@dataclass(slots=True, eq=False)
 class App:
     """The scheduler's record of an application: its user, its quota group, and its resource units by number."""
 
-    __slots__ = ("ended", "group", "name", "order", "party", "submitted_ns", "units", "user")
-
-    def __init__(self, name: str, user: str, group: Group, party: Party, submitted_ns: int, order: int) -> None:
-        self.name = name
-        self.user = user
-        self.group = group
-        #: The party whose share the fairness policy compares.
-        self.party = party
-        self.submitted_ns = submitted_ns
-        self.order = order
-        self.units: dict[int, Unit] = {}
-        self.ended = False
+    name: str
+    user: str
+    group: Group
+    #: The party whose share the fairness policy compares.
+    party: Party
+    submitted_ns: int
+    order: int
+    units: dict[int, Unit] = field(default_factory=dict)
+    ended: bool = False
 
 
 class Unit:

@@ -10,6 +10,7 @@ without scanning all of them.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
 
 from feitian_sim.fuxi.scheduler.allocations import Machine, Unit
 from feitian_sim.fuxi.scheduler.fairness import FairnessPolicy, Party
@@ -22,15 +23,13 @@ MACHINE, RACK, CLUSTER = 0, 1, 2
 _Standing = tuple[int, int, float, tuple[int, int, int, int]]
 
 
+@dataclass(slots=True, eq=False)
 class Queue:
     """The resource requests that wait for one machine, one rack or the whole cluster."""
 
-    __slots__ = ("level", "node", "wait_queues")
-
-    def __init__(self, node: int, level: int) -> None:
-        self.node = node
-        self.level = level
-        self.wait_queues: dict[tuple[Group, Party | None], WaitQueue] = {}
+    node: int
+    level: int
+    wait_queues: dict[tuple[Group, Party | None], WaitQueue] = field(default_factory=dict)
 
 
 class LocalityTree:

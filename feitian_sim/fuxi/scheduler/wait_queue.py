@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
 from heapq import heapify, heappop, heappush, heapreplace
 
 from feitian_sim.fuxi.scheduler.allocations import Entry, Unit
@@ -56,20 +57,18 @@ class Order:
         return (-unit.priority, key, unit.turn, self.serial, unit)
 
 
+@dataclass(slots=True, eq=False)
 class ShapeQueue:
     """A priority queue of the waiting requests that need the same resource vector."""
 
-    __slots__ = ("heap", "live", "node", "shape", "slot", "standing")
-
-    def __init__(self, node: int, shape: Shape, slot: int) -> None:
-        self.node = node
-        self.shape = shape
-        self.slot = slot
-        self.heap: list[Entry] = []
-        #: Number of valid entries.
-        self.live = 0
-        #: The rank of its head in the wait queue's order; None while it is not in it.
-        self.standing: Rank | None = None
+    node: int
+    shape: Shape
+    slot: int
+    heap: list[Entry] = field(default_factory=list)
+    #: Number of valid entries.
+    live: int = 0
+    #: The rank of its head in the wait queue's order; None while it is not in it.
+    standing: Rank | None = None
 
     def push(self, entry: Entry) -> None:
         """Add a heap entry, replacing any earlier entry of the same request."""

@@ -77,15 +77,13 @@ class ServeWork:
             self.plan.run(context)
 
 
+@dataclass(slots=True, eq=False)
 class _Pending:
     """A request that the worker has received but not answered yet."""
 
-    __slots__ = ("call", "came_ns", "held")
-
-    def __init__(self, call: IncomingCall, held: ServedPartition, came_ns: int) -> None:
-        self.call = call
-        self.held = held
-        self.came_ns = came_ns
+    call: IncomingCall
+    held: ServedPartition
+    came_ns: int
 
 
 class PartitionServer:

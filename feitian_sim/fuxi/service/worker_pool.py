@@ -13,34 +13,29 @@ from feitian_sim.fuxi.service.table import Partition
 WORKERS_PER_ATTEMPT = 1_000_000
 
 
+@dataclass(slots=True, eq=False)
 class Worker:
     """One worker, from its start command until it has certainly ended. Times are by the master's clock."""
 
-    __slots__ = (
-        "dirty", "draining", "has", "holds", "is_behind", "machine", "number", "ready", "revoked", "role", "sent",
-        "serves", "until_ns",
-    )  # fmt: skip
-
-    def __init__(self, number: int, role: int, machine: str) -> None:
-        self.number = number
-        self.role = role
-        self.machine = machine
-        self.ready = False
-        #: Whether it has requested a lease, so that it can serve partitions.
-        self.serves = False
-        #: The latest time until which it may serve.
-        self.until_ns = 0
-        #: Whether it is to end when it has no partitions; ``revoked``: because its unit was taken back.
-        self.draining = False
-        self.revoked = False
-        #: The number of the last Hold for it, and whether it needs a new one.
-        self.sent = 0
-        self.dirty = False
-        #: Whether it received the last Hold without taking its partitions, as it does while it has no lease.
-        self.is_behind = False
-        #: Its last report, and the partitions in it with their tokens.
-        self.holds: Holds | None = None
-        self.has: dict[int, int] = {}
+    number: int
+    role: int
+    machine: str
+    ready: bool = False
+    #: Whether it has requested a lease, so that it can serve partitions.
+    serves: bool = False
+    #: The latest time until which it may serve.
+    until_ns: int = 0
+    #: Whether it is to end when it has no partitions; ``revoked``: because its unit was taken back.
+    draining: bool = False
+    revoked: bool = False
+    #: The number of the last Hold for it, and whether it needs a new one.
+    sent: int = 0
+    dirty: bool = False
+    #: Whether it received the last Hold without taking its partitions, as it does while it has no lease.
+    is_behind: bool = False
+    #: Its last report, and the partitions in it with their tokens.
+    holds: Holds | None = None
+    has: dict[int, int] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)

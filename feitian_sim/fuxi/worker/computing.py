@@ -10,6 +10,7 @@ the energy is charged to the worker's application: its cores' share of the machi
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
@@ -19,20 +20,18 @@ from feitian_sim.hardware.energy import EnergyAccount
 from feitian_sim.kernel import Owner
 
 
+@dataclass(slots=True, eq=False)
 class _Computation:
     """A computation in progress; ``left_ns`` is its remaining time at ``since_ns``, on a healthy machine.
 
     ``parts``: how many times it was started or rescheduled at another speed.
     """
 
-    __slots__ = ("args", "left_ns", "parts", "since_ns", "then")
-
-    def __init__(self, left_ns: int, since_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
-        self.left_ns = left_ns
-        self.since_ns = since_ns
-        self.then = then
-        self.args = args
-        self.parts = 1
+    left_ns: int
+    since_ns: int
+    then: Callable[..., object]
+    args: tuple[Any, ...]
+    parts: int = 1
 
 
 class WorkerCores:
