@@ -333,7 +333,7 @@ class Controller:
 
     def _note_back(self, machine: str) -> None:
         if machine in self._database.away:
-            self._log.propose(NoteAway(machine, -1), lambda _: None)
+            self._log.propose(NoteAway(machine, -1), noop)
 
     # Gates
 
@@ -448,7 +448,7 @@ class Controller:
         *,
         requested: bool = False,
         order: str = "",
-        then: Callable[[str], object] = lambda _: None,
+        then: Callable[[str], object] = noop,
     ) -> None:
         """Pause, resume, roll back or stop the rollout; ``then`` gets the rejection reason, or an empty string."""
         rollout = self._database.rollout

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from functools import partial
 
 import numpy as np
@@ -19,17 +18,13 @@ _USAGE, _DECISIONS, _QUOTA = "fuxi.usage", "fuxi.decisions", "fuxi.quota"
 # Resources
 
 
-def _share(resource: str, column: str) -> Callable[[Tables], Measured]:
-    """Return a metric: the time average of ``column`` divided by that of the capacity, after the warm-up."""
-
-    def measured(tables: Tables) -> Measured:
-        part, whole = (tables.growth(_USAGE, f"{name}_seconds", resource=resource) for name in (column, "capacity"))
-        if part is None or not whole:
-            return None
-        # Grants on a machine that was switched off count until the FuxiMaster notices; its capacity does not.
-        return part / whole if column == "wanted" else min(1.0, part / whole)
-
-    return measured
+def _share(resource: str, column: str, tables: Tables) -> Measured:
+    """Return the time average of ``column`` divided by that of the capacity, after the warm-up."""
+    part, whole = (tables.growth(_USAGE, f"{name}_seconds", resource=resource) for name in (column, "capacity"))
+    if part is None or not whole:
+        return None
+    # Grants on a machine that was switched off count until the FuxiMaster notices; its capacity does not.
+    return part / whole if column == "wanted" else min(1.0, part / whole)
 
 
 def _shortfall(tables: Tables) -> Measured:
@@ -107,7 +102,7 @@ _RESOURCES = tuple(
         "ratio",
         f"Share of the {resource} of all machines, also of those that are down, that is {words}: the time average "
         f"after the warm-up (fuxi.usage: {column}_seconds over capacity_seconds).",
-        _share(resource, column),
+        partial(_share, resource, column),
         label=f"Fuxi {noun} {name}",
         category="level" if name == "requested" else "share",
     )

@@ -12,6 +12,8 @@ from typing import Generic, TypeVar
 
 from feitian_sim.kuafu import IncomingCall, Need
 from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.results import Answer
+from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.leader_election import Candidacy, LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
 
@@ -98,6 +100,20 @@ class ElectedServer(ABC, Generic[Term]):
     def client(self) -> NuwaClient:
         """The Nuwa session that won the election. Its writes fail once another process has been elected."""
         return self._candidacy.client
+
+    def read_state(self, file: VersionedFile, then: Callable[[bytes], object]) -> None:
+        """Pass the content of ``file`` to ``then``, unless this term has ended. Step down if it cannot be read."""
+        epoch = self.epoch
+
+        def answered(answer: Answer) -> None:
+            if not self.is_elected or self.epoch != epoch:
+                return
+            if answer.ok:
+                then(answer.value)
+            else:
+                self.step_down()
+
+        file.read(answered)
 
     def announce(self) -> None:
         """Register this server as the leader, so that every machine can find it and send it requests."""

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Sequence
-from functools import partial
 
 import numpy as np
 import numpy.typing as npt
@@ -17,7 +16,6 @@ import numpy.typing as npt
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Timer
 from feitian_sim.kuafu import IncomingCall
-from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.shennong.alarms import Alarm
@@ -111,8 +109,6 @@ class AnalysisServer(Subscriber[Analysis]):
         process = parts.process(machine, ANALYSIS_ROLE, ANALYSIS_PORT)
         super().__init__(parts, process, election, reporting)
         self._config = config = parts.config.analysis
-        # Samples arrive in the first half of an interval, and are taken before its end.
-        self._ahead_ns = parts.config.inspect // 4
         self._dependencies = dependencies
         wanted = tuple(Wanted(metric) for metric in config.metrics)
         #: What it subscribes to.
@@ -122,22 +118,17 @@ class AnalysisServer(Subscriber[Analysis]):
     def elected(self) -> None:
         """Load the firing alarms from Nuwa, then subscribe. The leader at time 0 skips this (see :meth:`start`)."""
         if self.sim.now:
-            VersionedFile(self.client, PATH).read(partial(self._read, self.epoch))
+            self.read_state(VersionedFile(self.client, PATH), self._recover)
 
     def start_with_cell(self) -> None:
         """Start as the initial leader, as if it had been collecting since before time 0."""
         self.collect_from_now(self.start())
 
-    def _read(self, epoch: int, answer: Answer) -> None:
-        if not self.is_elected or self.epoch != epoch:
-            return
-        if not answer.ok:
-            self.step_down()
-            return
+    def _recover(self, content: bytes) -> None:
         term = self.start()
         self.announce()
         self.subscribe(term, lambda _: self.collect_from_now(term))
-        for alarm in from_bytes(answer.value)[0]:
+        for alarm in from_bytes(content)[0]:
             term.alarms[alarm.rule, alarm.subject] = alarm
         self._settle(term)
 
@@ -151,9 +142,7 @@ class AnalysisServer(Subscriber[Analysis]):
 
     def collect_from_now(self, term: Analysis) -> None:
         """Schedule the next collection for the end of the current period, once the agents are subscribed."""
-        period_ns, now_ns = self._config.period, self.sim.now
-        next_ns = ((now_ns + self._ahead_ns) // period_ns + 1) * period_ns - self._ahead_ns
-        self.process.later(next_ns - now_ns, self._collect, term)
+        self.process.later(self.until_sampled_ns(self._config.period), self._collect, term)
 
     def _collect(self, term: Analysis) -> None:
         """Append the samples of the period that is ending to each metric's history."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
+from statistics import fmean
 
 from feitian_sim.shennong.messages import Subscription
 
@@ -52,12 +53,8 @@ class Feed:
         return tuple([value for column in columns for value in column])
 
 
-def _mean(values: Sequence[float]) -> float:
-    return math.fsum(values) / len(values)
-
-
 _AGGREGATES: dict[str, Callable[[Sequence[float]], float]] = {
-    "mean": _mean,
+    "mean": fmean,
     "max": max,
     "min": min,
     "sum": math.fsum,

@@ -103,24 +103,17 @@ class MasterServer(ElectedServer[MasterTerm]):
         """Read the subscriptions, then serve."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self._sim.now:
-            self._file.read(partial(self._read, self.epoch))
+            self.read_state(self._file, self._start)
         else:
             # The cell fills in the state from before time 0.
             self.term = MasterTerm(self.epoch, {})
 
-    def _read(self, epoch: int, answer: Answer) -> None:
-        if not self.is_elected or self.epoch != epoch:
-            return
-        if answer.ok:
-            self._start(from_bytes(answer.value))
-            self.announce()
-        else:
-            self.step_down()
-
-    def _start(self, subscriptions: dict[str, Subscription]) -> None:
+    def _start(self, content: bytes) -> None:
+        subscriptions = from_bytes(content)
         self.term = MasterTerm(self.epoch, subscriptions)
         self._sim.emit(MasterServing(self.machine.name, self.epoch, len(subscriptions)))
         self.on_turn()
+        self.announce()
 
     def ended(self, term: MasterTerm) -> None:
         """Report that this master has stopped serving."""

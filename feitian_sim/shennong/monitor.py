@@ -96,7 +96,7 @@ class Watch:
     ) -> None:
         self.tables = tables
         self.rules = rules
-        self.book = evaluator
+        self.evaluator = evaluator
         #: The alarms that fire, as the file says.
         self.firing = {(alarm.rule, alarm.subject): alarm for alarm in kept}
         #: Changes in the file that the agent of this machine has not acknowledged yet.
@@ -145,7 +145,7 @@ class MonitorServer(Subscriber[Watch]):
         """Load the firing alarms, then start monitoring. The leader at time 0 skips this (see :meth:`start`)."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self.sim.now:
-            self._file.read(partial(self._read, self.epoch))
+            self.read_state(self._file, self._recover)
 
     def start_with_cell(self) -> None:
         """Start as the initial leader, as if it had been monitoring since before time 0."""
@@ -153,13 +153,8 @@ class MonitorServer(Subscriber[Watch]):
         for table in watch.tables.values():
             self.evaluate_from_now(watch, table)
 
-    def _read(self, epoch: int, answer: Answer) -> None:
-        if not self.is_elected or self.epoch != epoch:
-            return
-        if not answer.ok:
-            self.step_down()
-            return
-        term = self.start(*from_bytes(answer.value))
+    def _recover(self, content: bytes) -> None:
+        term = self.start(*from_bytes(content))
         self.announce()
         self.subscribe(term, partial(self.evaluate_from_now, term))
 
@@ -181,10 +176,7 @@ class MonitorServer(Subscriber[Watch]):
         That is in the second half of the period's last sampling interval. Call this only once the agents are subscribed;
         before that, missing samples mean nothing.
         """
-        period_ns, ahead_ns = table.subscription.period_ns, self._config.inspect // 4
-        now_ns = self.sim.now
-        next_ns = ((now_ns + ahead_ns) // period_ns + 1) * period_ns - ahead_ns
-        self.process.later(next_ns - now_ns, self._evaluate, watch, table)
+        self.process.later(self.until_sampled_ns(table.subscription.period_ns), self._evaluate, watch, table)
 
     def _evaluate(self, watch: Watch, table: SeriesTable) -> None:
         if self.term is not watch:
@@ -196,7 +188,7 @@ class MonitorServer(Subscriber[Watch]):
         table.excuse(self.reporting.positions(self._roster.idle(AGENT_ROLE)), now_ns)
         seen = {rule.name: table.seen(wanted_by(rule), now_ns) for rule in watch.rules[table.subscription.name]}
         table.forget()
-        changed = watch.book.evaluate(now_ns, seen)
+        changed = watch.evaluator.evaluate(now_ns, seen)
         cpu_ns = self._config.evaluate_cpu * sum(len(samples.subjects) for samples in seen.values())
         self.costs.cpu_ns += cpu_ns
         self.machine.cpu.submit(cpu_ns, self.process.owner, self._evaluated, watch, changed)

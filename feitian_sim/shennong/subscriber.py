@@ -50,6 +50,8 @@ class Subscriber(ElectedServer[Term]):
         self.reporting = reporting
         self.costs = parts.costs
         self._masters = parts.masters
+        # Samples arrive in the first half of an interval, and are read this long before its end.
+        self._ahead_ns = parts.config.inspect // 4
         # Events already received, by source and number, for deduplication.
         self._events: dict[tuple[str, int], None] = {}
         process.on_start.insert(0, self._receive)
@@ -74,6 +76,10 @@ class Subscriber(ElectedServer[Term]):
                 partial(_kept, start, table),
                 is_needed=lambda: self.term is term,
             )
+
+    def until_sampled_ns(self, period_ns: int) -> int:
+        """Return the time until the samples of the current period are complete and can be read."""
+        return period_ns - (self.sim.now + self._ahead_ns) % period_ns
 
     def listens(self) -> bool:
         """See :class:`~feitian_sim.shennong.rounds.Receiver`."""

@@ -170,7 +170,7 @@ def test_a_grant_of_before_a_master_registered_is_void_and_does_not_swallow_the_
     assert new is not None
     for message in (old, new) if late == "before the next" else (new, old):
         assert bench.notify(message) == Heard(1)
-    assert box.record_contact(new)
+    assert box.acknowledge(new)
     assert bench.link.holdings == {(1, "r0/m1"): 2, (1, "r0/m0"): 1}
 
 

@@ -47,7 +47,7 @@ class Machine:
                 self.killing.append(effect.process)
         updates = self.tubo.updates.next()
         if updates is not None:
-            self.tubo.updates.record_contact(updates)
+            self.tubo.updates.acknowledge(updates)
             self.updates += updates.freed
             for one in updates.freed:
                 self.counted[one.app, one.unit] -= one.count
@@ -272,7 +272,7 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
         answer, effects = machine.tubo.allow(message, 0)
         assert answer == Heard(1)
         machine.do(effects)
-    assert box.record_contact(new)
+    assert box.acknowledge(new)
     assert {name: app.units[1].allowed for name, app in machine.table.apps.items()} == {"b": 2}
     box.add("b", 1, UNIT, 1)
     last = box.next(1, GRACE)

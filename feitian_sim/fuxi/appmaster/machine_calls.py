@@ -55,7 +55,3 @@ class MachineCalls:
             self._host.owner.call_later(self._host.config.retry, again)
 
         self._host.endpoint.call(address, message, self._host.config.call, answered, failed)
-
-
-def nothing(_: object) -> None:
-    """No-op callback."""

@@ -7,12 +7,21 @@ MapReduces.
 
 from __future__ import annotations
 
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
-from pydantic import Field, field_validator
+from pydantic import AfterValidator, Field
 
 from feitian_sim.fuxi.job.description import JobDescription, TaskConfig
 from feitian_sim.kernel import StrictModel
+
+
+def _without_edges(task: TaskConfig) -> TaskConfig:
+    if task.after:
+        raise ValueError("the shape says what it comes after: take 'after' out, or write the whole graph")
+    return task
+
+
+_Task = Annotated[TaskConfig, AfterValidator(_without_edges)]
 
 
 class MapReduceConfig(StrictModel):
@@ -23,18 +32,13 @@ class MapReduceConfig(StrictModel):
     user: str = Field(default="user", description="The user that submits it; default user. Source: none.")
     group: str = Field(default="", description="Quota group; default: the user's. Source: F2.")
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
-    map: TaskConfig = Field(description="The map task.")
-    reduce: TaskConfig = Field(description="The reduce task; it comes after the map task.")
+    map: _Task = Field(description="The map task.")
+    reduce: _Task = Field(description="The reduce task; it comes after the map task.")
     streaming: bool = Field(
         default=False,
         description="Whether reduces start before all maps are done and pull available output; default false. Source: "
         "MapReduce, OSDI 2004, fig. 3, shuffles while maps run.",
     )
-
-    @field_validator("map", "reduce")
-    @classmethod
-    def _free(cls, value: TaskConfig) -> TaskConfig:
-        return _without_edges(value)
 
     def job(self) -> JobDescription:
         """The job as a graph of tasks."""
@@ -51,16 +55,11 @@ class MapReduceMergeConfig(StrictModel):
     user: str = Field(default="user", description="The user that submits it; default user. Source: none.")
     group: str = Field(default="", description="Quota group; default: the user's. Source: F2.")
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
-    left_map: TaskConfig = Field(description="Map task of the first lineage.")
-    left_reduce: TaskConfig = Field(description="Reduce task of the first lineage.")
-    right_map: TaskConfig = Field(description="Map task of the second lineage.")
-    right_reduce: TaskConfig = Field(description="Reduce task of the second lineage.")
-    merge: TaskConfig = Field(description="Joins the outputs of both reduce tasks.")
-
-    @field_validator("left_map", "left_reduce", "right_map", "right_reduce", "merge")
-    @classmethod
-    def _free(cls, value: TaskConfig) -> TaskConfig:
-        return _without_edges(value)
+    left_map: _Task = Field(description="Map task of the first lineage.")
+    left_reduce: _Task = Field(description="Reduce task of the first lineage.")
+    right_map: _Task = Field(description="Map task of the second lineage.")
+    right_reduce: _Task = Field(description="Reduce task of the second lineage.")
+    merge: _Task = Field(description="Joins the outputs of both reduce tasks.")
 
     def job(self) -> JobDescription:
         """The job as a graph of tasks."""
@@ -73,12 +72,6 @@ class MapReduceMergeConfig(StrictModel):
             tasks[f"{side}-reduce"] = reduces.model_copy(update={"after": _parsed({f"{side}-map": {}})})
         tasks["merge"] = self.merge.model_copy(update={"after": _parsed({"left-reduce": {}, "right-reduce": {}})})
         return _job(self, tasks)
-
-
-def _without_edges(task: TaskConfig) -> TaskConfig:
-    if task.after:
-        raise ValueError("the shape says what it comes after: take 'after' out, or write the whole graph")
-    return task
 
 
 def _parsed(edges: dict[str, Any]) -> Any:

@@ -8,6 +8,7 @@ answered.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 
 import numpy as np
 
@@ -75,11 +76,8 @@ def _submitted_count(tables: Tables) -> Measured:
     return float(len(_submissions(tables))) if _has_jobs(tables) else None
 
 
-def _ended_count(ok: bool) -> Callable[[Tables], Measured]:
-    def measured(tables: Tables) -> Measured:
-        return float(len(_ended(tables, ok=ok).get("time_s", ()))) if _has_jobs(tables) else None
-
-    return measured
+def _ended_count(ok: bool, tables: Tables) -> Measured:
+    return float(len(_ended(tables, ok=ok).get("time_s", ()))) if _has_jobs(tables) else None
 
 
 def _open_count(tables: Tables) -> Measured:
@@ -187,14 +185,10 @@ def _summed(column: str) -> Callable[[Tables], float | None]:
     return lambda tables: _total(tables, column)
 
 
-def _work(total: Callable[[Tables], float | None]) -> Callable[[Tables], Measured]:
-    """Wrap the metric ``total`` to report a lower bound if a load that stopped submitting has unfinished jobs."""
-
-    def measured(tables: Tables) -> Measured:
-        found, steady = total(tables), _waited_for(tables, steady=True)
-        return AtLeast(found) if found is not None and any(job not in steady for job in open_jobs(tables)) else found
-
-    return measured
+def _work(total: Callable[[Tables], float | None], tables: Tables) -> Measured:
+    """Return the metric ``total``, as a lower bound if a load that stopped submitting has unfinished jobs."""
+    found, steady = total(tables), _waited_for(tables, steady=True)
+    return AtLeast(found) if found is not None and any(job not in steady for job in open_jobs(tables)) else found
 
 
 def _reruns(tables: Tables) -> float | None:
@@ -209,24 +203,17 @@ def _reruns(tables: Tables) -> float | None:
     return float(np.sum(np.maximum(well["attempts"] - well["backups"] - (well["instances"] - taken_over), 0)))
 
 
-def _near(*columns: str) -> Callable[[Tables], Measured]:
-    def measured(tables: Tables) -> Measured:
-        return ratio(_total(tables, *columns) or 0.0, _total(tables, "on_machine", "in_rack", "elsewhere") or 0.0)
-
-    return measured
+def _near(columns: tuple[str, ...], tables: Tables) -> Measured:
+    return ratio(_total(tables, *columns) or 0.0, _total(tables, "on_machine", "in_rack", "elsewhere") or 0.0)
 
 
-def _phase(column: str) -> Callable[[Tables], Measured]:
-    """Return a metric for the fraction of task instance time spent in one phase (read, compute or write)."""
-
-    def measured(tables: Tables) -> Measured:
-        columns = tables.settled(_PHASES)
-        if not columns:
-            return None
-        total = float(sum(np.sum(columns[name]) for name in ("read_s", "compute_s", "write_s")))
-        return ratio(float(np.sum(columns[column])), total)
-
-    return measured
+def _phase(column: str, tables: Tables) -> Measured:
+    """Return the fraction of task instance time spent in one phase (read, compute or write)."""
+    columns = tables.settled(_PHASES)
+    if not columns:
+        return None
+    total = float(sum(np.sum(columns[name]) for name in ("read_s", "compute_s", "write_s")))
+    return ratio(float(np.sum(columns[column])), total)
 
 
 def _scheduled(tables: Tables) -> float | None:
@@ -254,7 +241,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_finished_count",
         "",
         "Jobs that succeeded (fuxi.app_ended with ok=true).",
-        _ended_count(True),
+        partial(_ended_count, True),
         label="jobs succeeded",
         category="total",
         better="higher",
@@ -263,7 +250,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_failed_count",
         "",
         "Jobs that failed (fuxi.app_ended with ok=false).",
-        _ended_count(False),
+        partial(_ended_count, False),
         label="failed jobs",
         category="failure",
         better="lower",
@@ -369,7 +356,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.attempts_count",
         "",
         "Attempts to run these instances that the last JobMaster of each job started, retries and backups included.",
-        _work(_summed("attempts")),
+        partial(_work, _summed("attempts")),
         label="task attempts",
         category="total",
         better="lower",
@@ -379,7 +366,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "",
         "Attempts beyond the first of each instance, backups not counted, of all jobs that succeeded (fuxi.job_ended). "
         "Only those that the last JobMaster of a job started are known.",
-        _work(_reruns),
+        partial(_work, _reruns),
         label="task reruns",
         category="total",
         better="lower",
@@ -397,7 +384,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.backups_count",
         "",
         "Backup instances that were started for these instances.",
-        _work(_summed("backups")),
+        partial(_work, _summed("backups")),
         label="backup task instances",
         category="total",
         better="lower",
@@ -407,7 +394,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.machine_local_ratio",
         "ratio",
         "Share of the instances with input that ran on a machine with that input (fuxi.job_ended, fuxi.job_open).",
-        _near("on_machine"),
+        partial(_near, ("on_machine",)),
         label="machine-local task instances",
         category="share",
         better="higher",
@@ -417,7 +404,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the instances with input that ran on a machine, or in a rack, with that input (fuxi.job_ended, "
         "fuxi.job_open).",
-        _near("on_machine", "in_rack"),
+        partial(_near, ("on_machine", "in_rack")),
         label="rack-local task instances",
         category="share",
         better="higher",
@@ -428,7 +415,7 @@ JOB_METRICS: tuple[Metric, ...] = (
             "ratio",
             f"Share of the time on workers that instances spent {words}; over instances that ended, of tasks that ended "
             "after the warm-up or had not ended (fuxi.task_phases).",
-            _phase(f"{phase}_s"),
+            partial(_phase, f"{phase}_s"),
             label=f"instance time in {phase} phase",
             category="share",
         )
@@ -450,7 +437,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.instances_scheduled_count",
         "",
         "Instances that JobMasters gave to workers, backups and reruns included (fuxi.job_decisions, fuxi.job_open).",
-        _work(_scheduled),
+        partial(_work, _scheduled),
         label="task instances scheduled",
         category="total",
     ),

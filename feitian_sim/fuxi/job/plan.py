@@ -5,7 +5,7 @@ Each task comes after all tasks that it depends on, and is identified by its pos
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.fuxi.job.data_program import DataProgram, JobCommitter
@@ -103,13 +103,11 @@ def plan_of(
     job: JobDescription,
     dimensions: Dimensions,
     machines: Sequence[Vector],
-    files: Callable[[str], bool] | None = None,
     programs: Mapping[str, object] | None = None,
 ) -> JobPlan:
     """Build the plan for ``job`` on a cell whose machines have the capacities in ``machines``.
 
-    ``files(pattern)`` returns whether Pangu will have a matching file; pass None if that is not known yet. ``programs``
-    maps references to user-defined programs. Raises :class:`ScenarioError` naming the task.
+    ``programs`` maps references to user-defined programs. Raises :class:`ScenarioError` naming the task.
     """
     order = order_of({name: tuple(task.after) for name, task in job.tasks.items()})
     place = {name: number for number, name in enumerate(order)}
@@ -118,7 +116,6 @@ def plan_of(
         task = job.tasks[name]
         where = f"job {job.name}, task {name}"
         vector = _vector(task, dimensions, machines, where)
-        _check_files(task, files, where)
         program = _program(job, task, programs or {}, where)
         edges = tuple(EdgePlan(place[other], edge.mode == "stream", edge.pattern) for other, edge in task.after.items())
         tasks.append(_task(job, name, task, vector, edges, program))
@@ -185,14 +182,6 @@ def _vector(task: TaskConfig, dimensions: Dimensions, machines: Sequence[Vector]
     raise ScenarioError(
         f"{where}: no machine has all that a worker needs: {dict(zip(dimensions.names, vector, strict=True))}"
     )
-
-
-def _check_files(task: TaskConfig, files: Callable[[str], bool] | None, where: str) -> None:
-    if files is None or task.input is None:
-        return
-    for pattern in task.input.files:
-        if not files(pattern):
-            raise ScenarioError(f"{where}: there is no file {pattern} in Pangu")
 
 
 def _program(job: JobDescription, task: TaskConfig, programs: Mapping[str, object], where: str) -> TaskProgram | None:

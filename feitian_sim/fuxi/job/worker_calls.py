@@ -10,13 +10,14 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
-from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls, nothing
+from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.job.effects import Order, Piece
 from feitian_sim.fuxi.job.task_master import Worker
 from feitian_sim.fuxi.ports import workers_at
 from feitian_sim.fuxi.worker.work import Work
 from feitian_sim.fuxi.worker_messages import Assign, Forget, Recall
+from feitian_sim.kernel import noop
 from feitian_sim.kuafu import CallError, IncomingCall
 
 #: Send a separate Forget message once a machine has this many results to forget.
@@ -58,7 +59,7 @@ class WorkerCalls(MachineCalls):
         waiting += pieces
         if len(waiting) >= _FORGET_AT_ONCE:
             message = Forget(self._app, self._attempt, self._to_forget(machine))
-            self._host.endpoint.call(workers_at(machine), message, self._host.config.call, nothing, nothing)
+            self._host.endpoint.call(workers_at(machine), message, self._host.config.call, noop, noop)
 
     def recall(self, machine: str, workers: Sequence[int]) -> None:
         """Instruct ``workers`` to return the task instances that they have queued but not started."""
@@ -136,4 +137,4 @@ class WorkerCalls(MachineCalls):
             self.forget(machine, message.forget)
             self._host.owner.call_later(self._host.config.retry, self._call_workers, machine, workers)
 
-        self._host.endpoint.call(workers_at(machine), message, self._host.config.call, nothing, failed)
+        self._host.endpoint.call(workers_at(machine), message, self._host.config.call, noop, failed)

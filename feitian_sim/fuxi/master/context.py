@@ -21,7 +21,7 @@ from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.scheduler import Move, Place, Scheduler
 from feitian_sim.fuxi.trace_facts import Displaced, GroupCharged, amounts_of
-from feitian_sim.kernel import Fact
+from feitian_sim.kernel import Fact, noop
 
 #: ``keeping``: its description is being written; ``waiting``: no master runs; ``ending``: its end is being written.
 State = Literal["keeping", "waiting", "starting", "running", "ending"]
@@ -145,7 +145,7 @@ class MasterContext:
         #: Whether a checker wants the reasons of moves.
         self.is_checked = False
         #: Called for each machine that is granted to an application for its master.
-        self.on_master_granted: Callable[[AppState, MachineState, int], object] = _nobody
+        self.on_master_granted: Callable[[AppState, MachineState, int], object] = noop
         #: For an observer, which clears them: applications whose unacknowledged grants may have changed, and machines
         #: whose status or received reports may have.
         self.changed_apps: dict[str, None] = {}
@@ -182,7 +182,7 @@ class MasterContext:
             if move.reason == "fairness":
                 # The Tubo learns nothing: the units stay allowed until the application has ended the workers.
                 self.emit(UnitsAskedBack(move.app, move.unit, machine.name, -move.count))
-                app.grants.query(move.unit, machine.name, -move.count)
+                app.grants.request_return(move.unit, machine.name, -move.count)
                 self._apps_to_notify[move.app] = None
                 continue
             if self.emit_grants:
@@ -295,7 +295,3 @@ class MasterContext:
         """Return the application's granted worker resources as (resource unit id, machine, count)."""
         held = self.scheduler.holdings(app)
         return [(unit, self.machines[machine], count) for (unit, machine), count in held.items() if unit]
-
-
-def _nobody(_: AppState, __: MachineState, ___: int) -> None:
-    """Do nothing; a placeholder until the real callback is set."""

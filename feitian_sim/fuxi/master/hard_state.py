@@ -164,7 +164,7 @@ class StateRecovery:
             self._in_flight += 1
             self._client.read("get", APPS + name, self._then(partial(self._read_app, name)), fresh=True)
         if not self._in_flight:
-            apps = sorted(self._apps.values(), key=_number)
+            apps = sorted(self._apps.values(), key=lambda record: record.number)
             numbers = max(self._numbers, apps[-1].number if apps else 0)
             self._done(self, Recovered(numbers, tuple(apps), tuple(self._ended), self._disabled))
             self._client.read("names", SNAPSHOTS, self._clear, fresh=True)
@@ -191,7 +191,3 @@ class StateRecovery:
             for name in answer.value:
                 if name in ended:
                     self._client.delete(SNAPSHOTS + name, noop)
-
-
-def _number(record: AppRecord) -> int:
-    return record.number

@@ -289,6 +289,6 @@ class LeaderTerm:
 
     def elide(self, index: int, elided: bool) -> None:
         """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
-        self.core.elide(index, elided)
+        self.core.machines.elide(index, elided)
         if not elided:
             self._arm_wake()

@@ -39,7 +39,7 @@ class Machines:
             context.apply(context.scheduler.machine_up(index, machine.capacity), now_ns)
         self.undelivered.clear()
 
-    def subscribe(self, index: int, at_ns: int) -> None:
+    def record_contact(self, index: int, at_ns: int) -> None:
         """Record a heartbeat or other message from a machine."""
         self._last_seen_ns[index] = at_ns
         self._detector.record_contact(index, at_ns)
@@ -53,7 +53,7 @@ class Machines:
         if message.incarnation < machine.incarnation or self._is_stale(machine, message):
             context.do(Reply(ticket, Welcome(context.epoch, self._known(message), machine.allow.settled)))
             return
-        self.subscribe(machine.index, now_ns)
+        self.record_contact(machine.index, now_ns)
         self.undelivered.pop(machine.index, None)
         rebooted = machine.standing == "up" and message.boot != machine.boot
         machine.incarnation, machine.boot = message.incarnation, message.boot
@@ -157,7 +157,7 @@ class Machines:
         machine = context.machines[context.index[message.machine]]
         known = self._is_known(machine, message.incarnation)
         if known:
-            self.subscribe(machine.index, now_ns)
+            self.record_contact(machine.index, now_ns)
             machine.health = message.health
         context.do(Reply(ticket, Heard(context.epoch, resync=not known)))
 
@@ -170,7 +170,7 @@ class Machines:
             context.do(Reply(ticket, Heard(context.epoch, resync=True)))
             return
         context.do(Reply(ticket, Heard(context.epoch)))
-        self.subscribe(machine.index, now_ns)
+        self.record_contact(machine.index, now_ns)
         if message.seq <= machine.received:
             return
         machine.received = message.seq

@@ -63,7 +63,6 @@ class Master:
         now_ns: int,
     ) -> None:
         beat = config.heartbeat
-        self._config = config
         self.context = MasterContext(config, places, capacities, scheduler, epoch)
         self.applications = Applications(self.context, kinds, recovered.numbers)
         self.requests = ResourceRequests(self.context, self.applications)
@@ -156,7 +155,7 @@ class Master:
 
     def not_kept(self, record: HardRecord, reason: str) -> list[Effect]:
         """Reject a submission whose record can never be written to Nuwa."""
-        assert isinstance(record, AppRecord), f"{record} was refused: {reason}"
+        assert isinstance(record, AppRecord), f"{record} was rejected: {reason}"
         self.applications.not_submitted(record, reason)
         return self.context.take()
 
@@ -171,7 +170,7 @@ class Master:
             case "allow":
                 if reply is not None:
                     # A Tubo that must resync with Hello has applied nothing.
-                    if not reply.resync and machine.allow.record_contact(sent.message):
+                    if not reply.resync and machine.allow.acknowledge(sent.message):
                         self.context.notify_machine(sent.machine)
                 elif machine.allow.in_flight is sent.message and machine.standing == "up":
                     self.context.do(sent)
@@ -193,7 +192,7 @@ class Master:
             # The application may have a new master by now, elsewhere.
             if app.registered:
                 self.context.do(Send("grant", app.address, sent.message, app=sent.app))
-        elif not reply.resync and app.grants.record_contact(granted):
+        elif not reply.resync and app.grants.acknowledge(granted):
             self.context.notify_app(sent.app)
         # Otherwise the application master re-registers, and reports which grants it has received.
 
@@ -248,14 +247,6 @@ class Master:
     def messages(self) -> list[Effect]:
         """Return the messages that can be sent now; call once, after all events with the current timestamp."""
         return self.context.messages()
-
-    def elide(self, index: int, elided: bool) -> None:
-        """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
-        self.machines.elide(index, elided)
-
-    def record_contact(self, index: int, at_ns: int) -> None:
-        """Record that the last elided (not simulated) heartbeat of machine ``index`` arrived at ``at_ns``."""
-        self.machines.subscribe(index, at_ns)
 
     # Rebuilding
 

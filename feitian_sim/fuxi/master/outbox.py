@@ -6,28 +6,61 @@ outbox: both are sent, because the receiver must explicitly return the grant.
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
+from typing import Generic, TypeVar
+
 from feitian_sim.fuxi.messages import Allow, Allowance, Granted, Holding
 from feitian_sim.fuxi.resources import Vector
 
+Message = TypeVar("Message", Allow, Granted)
 
-class AllowBox:
-    """The outbox for one Tubo: numbered changes to how many processes it may run (allowances)."""
 
-    __slots__ = ("_less", "_more", "_seq", "in_flight")
+class Outbox(ABC, Generic[Message]):
+    """Tracks the sequence numbers and the one unacknowledged message of a receiver.
+
+    Sequence numbers continue after a reset, because an earlier message may still be in flight. If its number were reused,
+    the message that arrives second would be discarded as a duplicate.
+    """
+
+    __slots__ = ("_seq", "in_flight")
 
     def __init__(self) -> None:
         self._seq = 0
+        self.in_flight: Message | None = None
         self.reset()
 
+    @abstractmethod
     def reset(self) -> None:
-        """Drop unsent changes and the unanswered message.
+        """Drop unsent changes and the unanswered message."""
 
-        Sequence numbers continue after the last one used, because an earlier message may still be in flight. If its
-        number were reused, the message that arrives second would be discarded as a duplicate.
-        """
+    @property
+    def settled(self) -> int:
+        """The highest sequence number that is applied or cancelled; the receiver must ignore messages up to it."""
+        return self._seq if self.in_flight is None else self._seq - 1
+
+    def acknowledge(self, message: Message | None) -> bool:
+        """Mark ``message`` as acknowledged. Return whether it was the message in flight."""
+        if message is None or message is not self.in_flight:
+            return False
+        self.in_flight = None
+        return True
+
+    def acknowledge_up_to(self, seq: int) -> None:
+        """Clear the in-flight message if the receiver has applied it, that is, if its number is at most ``seq``."""
+        if self.in_flight is not None and self.in_flight.seq <= seq:
+            self.in_flight = None
+
+
+class AllowBox(Outbox[Allow]):
+    """The outbox for one Tubo: numbered changes to how many processes it may run (allowances)."""
+
+    __slots__ = ("_less", "_more")
+
+    def reset(self) -> None:
+        """Drop unsent changes and the unanswered message."""
         self._more: dict[tuple[str, int], tuple[Vector, int]] = {}
         self._less: dict[tuple[str, int], tuple[Vector, int]] = {}
-        self.in_flight: Allow | None = None
+        self.in_flight = None
 
     def add(self, app: str, unit: int, vector: Vector, delta: int) -> None:
         """Queue a change of ``delta`` in the number of processes of ``unit`` that ``app`` may run."""
@@ -50,23 +83,6 @@ class AllowBox:
         self.in_flight = Allow(epoch, self._seq, changes, grace_ns)
         return self.in_flight
 
-    @property
-    def settled(self) -> int:
-        """The highest sequence number that is applied or cancelled; the Tubo must ignore messages up to it."""
-        return self._seq if self.in_flight is None else self._seq - 1
-
-    def record_contact(self, message: Allow) -> bool:
-        """Mark ``message`` as acknowledged. Return whether it was the message in flight."""
-        if message is not self.in_flight:
-            return False
-        self.in_flight = None
-        return True
-
-    def acknowledge_up_to(self, seq: int) -> None:
-        """Clear the in-flight message if the Tubo has applied it, that is, if its number is at most ``seq``."""
-        if self.in_flight is not None and self.in_flight.seq <= seq:
-            self.in_flight = None
-
     def coming(self) -> dict[tuple[str, int], tuple[int, int]]:
         """Return the changes that the Tubo has not applied yet, as (app, unit) -> (increase, decrease)."""
         found: dict[tuple[str, int], tuple[int, int]] = {}
@@ -79,24 +95,20 @@ class AllowBox:
         return found
 
 
-class GrantBox:
+class GrantBox(Outbox[Granted]):
     """The outbox of one application master: numbered grants."""
 
-    __slots__ = ("_less", "_lost", "_may_use", "_more", "_requested", "_seq", "in_flight")
-
-    def __init__(self) -> None:
-        self._seq = 0
-        self.reset()
+    __slots__ = ("_less", "_lost", "_may_use", "_more", "_requested")
 
     def reset(self) -> None:
-        """Drop unsent changes: the receiver gets the full state instead. Sequence numbers continue."""
+        """Drop unsent changes: the receiver gets the full state instead."""
         self._more: dict[tuple[int, str], int] = {}
         self._less: dict[tuple[int, str], int] = {}
         self._requested: dict[tuple[int, str], int] = {}
         self._lost: dict[str, None] = {}
         # Machines that were disabled (False) or enabled again (True); the last change counts.
         self._may_use: dict[str, bool] = {}
-        self.in_flight: Granted | None = None
+        self.in_flight = None
 
     def add(self, unit: int, machine: str, count: int) -> None:
         """Queue a grant of ``count`` resource units on ``machine``, or a revocation if ``count`` is negative."""
@@ -104,7 +116,7 @@ class GrantBox:
         key = (unit, machine)
         box[key] = box.get(key, 0) + count
 
-    def query(self, unit: int, machine: str, count: int) -> None:
+    def request_return(self, unit: int, machine: str, count: int) -> None:
         """Queue a request to return ``count`` resource units on ``machine`` as their task instances finish."""
         self._requested[unit, machine] = self._requested.get((unit, machine), 0) + count
 
@@ -141,23 +153,6 @@ class GrantBox:
         self._seq += 1
         self.in_flight = Granted(app, epoch, self._seq, grants, lost, disabled, enabled, requested)
         return self.in_flight
-
-    @property
-    def settled(self) -> int:
-        """The highest sequence number that is received or cancelled; the receiver must ignore messages up to it."""
-        return self._seq if self.in_flight is None else self._seq - 1
-
-    def record_contact(self, message: Granted | None) -> bool:
-        """Mark ``message`` as acknowledged. Return whether it was the message in flight."""
-        if message is None or message is not self.in_flight:
-            return False
-        self.in_flight = None
-        return True
-
-    def acknowledge_up_to(self, seq: int) -> None:
-        """Clear the in-flight message if the receiver already has it, that is, if its number is at most ``seq``."""
-        if self.in_flight is not None and self.in_flight.seq <= seq:
-            self.in_flight = None
 
     def coming(self) -> dict[int, int]:
         """Return, per resource unit, the number of grants that the application master has not received yet."""

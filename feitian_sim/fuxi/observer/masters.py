@@ -27,4 +27,4 @@ class ActiveMaster(ActiveLeader[LeaderTerm]):
         """Record that the last elided (not simulated) heartbeat of ``server`` arrived at ``at_ns``."""
         term = self.term
         if term is not None:
-            term.core.record_contact(self._index[server], at_ns)
+            term.core.machines.record_contact(self._index[server], at_ns)

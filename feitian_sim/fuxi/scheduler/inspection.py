@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.allocations import Accounting, App, Machine, Unit, total
 from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
-from feitian_sim.fuxi.scheduler.quota import Group, add, vector_of
+from feitian_sim.fuxi.scheduler.quota import Group, add
 
 _MASTER = 0
 
@@ -72,7 +72,7 @@ class SchedulerView:
         """Yield (name, usage excluding pending releases, reservations, minimum) for each quota group."""
         for group in self._groups:
             stays = tuple(used - back for used, back in zip(group.used, group.returning, strict=True))
-            yield group.name, stays, vector_of(group.claimed), vector_of(group.minimum)
+            yield group.name, stays, tuple(group.claimed), tuple(group.minimum)
 
     def coming(self, machine: int) -> Vector:
         """Return a machine's unreserved resources that are free or are being released."""
@@ -86,7 +86,7 @@ class SchedulerView:
             if unit.number != _MASTER and machine in unit.held:
                 group = amounts.setdefault(unit.group.name, [0] * len(of.capacity))
                 add(group, unit.shape, unit.held[machine] - unit.requested.get(machine, 0))
-        return {name: vector_of(amount) for name, amount in amounts.items()}
+        return {name: tuple(amount) for name, amount in amounts.items()}
 
 
 def check_accounting(

@@ -13,7 +13,6 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.free_index import Shape
 from feitian_sim.kernel import Ratio, SimulatedError, StrictModel
 
@@ -153,8 +152,3 @@ def add(amounts: list[int], shape: Shape, count: int) -> None:
     """Add the resources of ``count`` processes of ``shape`` to ``amounts``; a negative count subtracts."""
     for dimension, amount in shape.needs:
         amounts[dimension] += amount * count
-
-
-def vector_of(amounts: Sequence[int]) -> Vector:
-    """Return ``amounts`` as an immutable vector."""
-    return tuple(amounts)

@@ -210,7 +210,7 @@ class ServiceMaster:
         if worker.is_behind:
             worker.dirty = True
         self._loads(message)
-        self.record_contact(worker.number, message.holds, now_ns)
+        self.partitions_reported(worker.number, message.holds, now_ns)
         return Renewed(self.assignment.attempt, worker.sent, self._config.lease)
 
     def _loads(self, message: Renew) -> None:
@@ -220,7 +220,7 @@ class ServiceMaster:
             self.rates[load.partition] = load.requests * SECOND / message.span_ns
             self._sizes[load.partition] = load.size_bytes
 
-    def record_contact(self, number: int, holds: Holds, now_ns: int) -> None:
+    def partitions_reported(self, number: int, holds: Holds, now_ns: int) -> None:
         """Process a worker's partition report, and reassign the partitions that it has released."""
         worker = self.pool.workers.get(number)
         if worker is None:

@@ -169,7 +169,7 @@ class ServiceServer(AppMasterServer):
         self._act()
 
     def _received(self, order: HoldOrder, holds: Holds) -> None:
-        self.update_core("record_contact", order.worker, holds)
+        self.update_core("partitions_reported", order.worker, holds)
 
     # Decisions of the core
 

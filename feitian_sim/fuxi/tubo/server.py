@@ -321,7 +321,7 @@ class TuboServer:
         if reply.resync or reply.epoch != self._registration.known_to:
             self._registration.register()
             return
-        self.core.updates.record_contact(updates)
+        self.core.updates.acknowledge(updates)
         self._report()
 
     def _not_reported(self, _: CallError) -> None:

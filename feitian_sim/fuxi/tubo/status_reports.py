@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, cast
 
 from feitian_sim.fuxi.messages import Freed, MasterProcess, News
 from feitian_sim.fuxi.process_table import MasterHere, Process, UnitHere
@@ -61,8 +61,8 @@ class Outgoing:
         """The message to send now, the same until it is answered; None when there is nothing to report."""
         if self.in_flight is None and self.pending:
             self.seq += 1
-            freed: Any = tuple(
-                Freed(app, unit, count, _reason(reason)) for (app, unit, reason), count in self._freed.items()
+            freed = tuple(
+                Freed(app, unit, count, cast(Any, reason)) for (app, unit, reason), count in self._freed.items()
             )
             ended, started = tuple(self._ended), tuple(self._started)
             self._freed, self._ended, self._started = {}, [], []
@@ -77,11 +77,7 @@ class Outgoing:
             )
         return self.in_flight
 
-    def record_contact(self, message: News) -> None:
+    def acknowledge(self, message: News) -> None:
         """Clear the in-flight message once it has been acknowledged."""
         if message is self.in_flight:
             self.in_flight = None
-
-
-def _reason(reason: str) -> Any:
-    return reason

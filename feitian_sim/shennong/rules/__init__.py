@@ -57,17 +57,14 @@ else:
 
 
 def rules_in_force(
-    configured: Sequence[RuleOptions],
-    own: Callable[[str], Any],
-    rule_set: str | None = None,
-    key: str = "shennong.rules",
+    configured: Sequence[RuleOptions], own: Callable[[str], Any], rule_set: str | None = None
 ) -> list[Rule]:
     """Return the scenario's rules that belong to ``rule_set`` or to no set.
 
     ``own`` instantiates the user-defined class configured at a scenario key (``CellContext.policy``).
     """
     return [
-        rule if isinstance(rule, Rule) else own(f"{key}[{place}]")
+        rule if isinstance(rule, Rule) else own(f"shennong.rules[{place}]")
         for place, rule in enumerate(configured)
         if rule.rule_set in (None, rule_set)
     ]

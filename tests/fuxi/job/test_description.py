@@ -104,8 +104,6 @@ def test_what_a_cell_cannot_run_is_rejected_with_the_task() -> None:
         _plan(_job(resources={"virtual": {"gpu": 1}}))
     with pytest.raises(ScenarioError, match="task a: a worker needs 64000 of cpu, and no machine has over 12000"):
         _plan(_job(resources={"cpu": 64}))
-    with pytest.raises(ScenarioError, match="task a: there is no file /data/x"):
-        _plan(_job(input={"files": "/data/x"}), files=lambda pattern: False)
     with pytest.raises(ScenarioError, match="no machine has all that a worker needs"):
         plan_of(_job(resources={"cpu": 2, "memory": "2GiB"}), Dimensions(), [(2000, GIB, 0), (1000, 4 * GIB, 0)])
 

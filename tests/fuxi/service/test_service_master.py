@@ -70,7 +70,7 @@ class World:
                 if order.worker not in self.deaf:
                     rows = {row.partition: row.token for row in order.rows}
                     self.has[order.worker] = (self.core.assignment.attempt, order.number, rows)
-                    self.core.record_contact(order.worker, self.holds(order.worker), self.now_ns)
+                    self.core.partitions_reported(order.worker, self.holds(order.worker), self.now_ns)
             if self.core.assignment.dirty:
                 self.file = self.core.assignment.start_save()
                 assert not self.file.problems()
@@ -317,7 +317,7 @@ def test_what_is_taken_back_gives_its_partitions_away_first(event: str) -> None:
     assert not effects.revoked
     for order in effects.holds:
         world.has[order.worker] = (1, order.number, {row.partition: row.token for row in order.rows})
-        world.core.record_contact(order.worker, world.holds(order.worker), world.now_ns)
+        world.core.partitions_reported(order.worker, world.holds(order.worker), world.now_ns)
     world.file = world.core.assignment.start_save()
     world.core.saved(world.now_ns)
     effects = world.core.take_effects()
@@ -379,7 +379,7 @@ def test_a_partition_keeps_its_parents_until_it_is_served_and_then_their_folder_
     has = tuple((one.partition, one.token) for one in order.rows)
     unneeded = []
     for loading in ((7, 8), (8,), ()):
-        world.core.record_contact(first, Holds(1, order.number, has, loading), world.now_ns)
+        world.core.partitions_reported(first, Holds(1, order.number, has, loading), world.now_ns)
         if world.core.assignment.dirty:
             world.file = world.core.assignment.start_save()
             world.core.saved(world.now_ns)
@@ -393,7 +393,7 @@ def test_a_partition_that_a_worker_had_to_drop_gets_a_new_token() -> None:
     (row, *_) = world.file.partitions
     attempt, number, rows = world.has[first]
     del rows[row.number]
-    world.core.record_contact(
+    world.core.partitions_reported(
         first, Holds(attempt, number, tuple(rows.items()), (), ((row.number, row.token),)), world.now_ns
     )
     world.act()
