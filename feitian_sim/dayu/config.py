@@ -44,7 +44,7 @@ class PackageConfig(ReleaseConfig):
         return f"{self.module}-{self.version}"
 
 
-class CareConfig(StrictModel):
+class StrategyConfig(StrictModel):
     """The rollout strategy: canary, batch size, soak times, and the reaction to alarms."""
 
     canary: int = Field(
@@ -120,7 +120,7 @@ class DayuConfig(StrictModel):
     )
     version: Version = Field(default="1.0", description="The initial version of all modules (no unit); default 1.0.")
     releases: tuple[PackageConfig, ...] = Field(default=(), description="Releases other than the initial one.")
-    strategy: CareConfig = Field(default_factory=CareConfig, description="The rollout strategy.")
+    strategy: StrategyConfig = Field(default_factory=StrategyConfig, description="The rollout strategy.")
     commands: tuple[DayuOrder, ...] = Field(default=(), description="The operator's commands, with their times.")
     spread: OneSourceSpreadConfig = Field(
         default_factory=OneSourceSpreadConfig, description="How packages spread from machine to machine."

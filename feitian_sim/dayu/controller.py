@@ -262,7 +262,7 @@ class Controller:
         if self._is_over:
             return
         role = self._database.role(name)
-        if not role.is_group or self._config.strategy.allow_outage or self._serves_nobody:
+        if not role.is_group or self._config.strategy.allow_outage or self._is_initial_deployment:
             self._install(machine, name)
             return
 
@@ -275,7 +275,7 @@ class Controller:
                 self._install(machine, name)
                 return
             self._emit_waits(name, serving, role.quorum)
-            self._end_turn(machine, name, self._config.retry)
+            self._release_slot(machine, name, self._config.retry)
 
         self._query_all(role, on_state)
 
@@ -286,10 +286,10 @@ class Controller:
             self._sim.emit(BatchWaits(rollout.number, rollout.place, role, serving, majority))
 
     def _install(self, machine: str, role: str) -> None:
-        version, has_turn = self._database.wanted(machine, role), not self._stops_nothing(machine, role)
+        version, has_slot = self._database.wanted(machine, role), not self._stops_nothing(machine, role)
 
         def ended(reply: InstallEnded) -> None:
-            if has_turn:
+            if has_slot:
                 self._operators.vacate(machine, role, noop, is_back=True)
             note = NoteInstalled(machine, role, version, reply.error)
             self._log.propose(note, partial(noted, reply.error))
@@ -302,8 +302,8 @@ class Controller:
             advance(self._config.retry)
 
         def advance(pause_ns: int) -> None:
-            if has_turn:
-                self._end_turn(machine, role, pause_ns)
+            if has_slot:
+                self._release_slot(machine, role, pause_ns)
             else:
                 self._process.later(pause_ns, self._install_next, machine, self._sim.now)
 
@@ -312,24 +312,24 @@ class Controller:
                 order = Install(self._log.epoch, role, version)
                 self._process.endpoint.call(node_at(machine), order, _INSTALL_NS, ended, failed)
 
-        if has_turn:
+        if has_slot:
             self._operators.vacate(machine, role, install)
         else:
             install()
 
-    def _end_turn(self, machine: str, role: str, pause_ns: int) -> None:
+    def _release_slot(self, machine: str, role: str, pause_ns: int) -> None:
         """Release the machine's disruption budget slot; after a pause, upgrade its next outdated role."""
         self._budget.end(role, machine)
         self._process.later(pause_ns, self._install_next, machine, self._sim.now)
 
     @property
-    def _serves_nobody(self) -> bool:
+    def _is_initial_deployment(self) -> bool:
         """Whether this is the initial deployment, during which stopping a process affects no user."""
         rollout = self._database.rollout
         return rollout is not None and rollout.what == "deploy"
 
     def _max_concurrent(self, role: str) -> int | None:
-        return None if self._serves_nobody else max_concurrent(self._database.role(role), self._config.strategy)
+        return None if self._is_initial_deployment else max_concurrent(self._database.role(role), self._config.strategy)
 
     def _note_back(self, machine: str) -> None:
         if machine in self._database.away:
@@ -348,10 +348,10 @@ class Controller:
         elif all(machine in database.away or database.is_off(machine) for machine in rollout.ordered):
             self._batch_lost(rollout, place)
         else:
-            soak = Soak(self._testers(rollout), batch.soak_ns, self._config.node_timeout, self._sim.now)
+            soak = Soak(self._soaking_machines(rollout), batch.soak_ns, self._config.node_timeout, self._sim.now)
             self._process.later(min(_ALARMS_NS, batch.soak_ns), self._poll, rollout, place, soak, "")
 
-    def _testers(self, rollout: Rollout) -> tuple[str, ...]:
+    def _soaking_machines(self, rollout: Rollout) -> tuple[str, ...]:
         """The machines of the batch that are in service and have installed its version."""
         batch, database = rollout.batch, self._database
         installed = [machine for machine in rollout.ordered if database.installed(machine, batch.role) == batch.version]
@@ -371,7 +371,7 @@ class Controller:
         is_needed = partial(self._is_at_batch, rollout, place)
         if not is_needed():
             return
-        role, machines = rollout.batch.role, self._testers(rollout)
+        role, machines = rollout.batch.role, self._soaking_machines(rollout)
 
         def monitored(reply: AlarmsFiring) -> None:
             if not is_needed():
@@ -453,7 +453,7 @@ class Controller:
         """Pause, resume, roll back or stop the rollout; ``then`` gets the rejection reason, or an empty string."""
         rollout = self._database.rollout
         if rollout is None:
-            then("no rollout is under way")
+            then("no rollout is in progress")
             return
 
         def steered(rejection: str) -> None:

@@ -373,7 +373,7 @@ class Database:
             return known
         rejection = ""
         if self.rollout is not None:
-            rejection = f"rollout {self.rollout.number} is under way: wait for its end, or stop it"
+            rejection = f"rollout {self.rollout.number} is in progress: wait for its end, or stop it"
         elif not command.batches:
             rejection = "there is nothing to do: all modules have these versions"
         self._orders[command.order] = rejection

@@ -61,7 +61,7 @@ class VersionsAreInstalled(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self.care: Any = None
+        self.strategy: Any = None
         self.roles: dict[str, facts.RoleKnown] = {}
         #: The version of each process that has ever run, and since when it has that.
         self.running: dict[Process, str] = {}
@@ -82,7 +82,7 @@ class VersionsAreInstalled(Invariant):
         """Return the version that a process runs or last ran; empty if it has never run."""
         if process not in self.running:
             return ""
-        return self.running[process] or (self.care.version if self.care is not None else "")
+        return self.running[process] or (self.strategy.version if self.strategy is not None else "")
 
     def processes(self, modules: Any) -> list[Process]:
         """Return the Dayu-deployed processes of ``modules`` that have ever run, omitting offline machines."""
@@ -95,8 +95,8 @@ class VersionsAreInstalled(Invariant):
         return machines
 
     @on("dayu.care_taken")
-    def _careful(self, now_ns: int, fact: facts.CareTaken) -> None:
-        self.care = fact
+    def _on_strategy(self, now_ns: int, fact: facts.CareTaken) -> None:
+        self.strategy = fact
 
     @on("dayu.role_known")
     def _known(self, now_ns: int, fact: facts.RoleKnown) -> None:
@@ -165,7 +165,7 @@ class VersionsAreInstalled(Invariant):
             self.stopped.pop(process, None)
 
 
-class EnoughStayUp(Invariant):
+class DisruptionBudgetIsKept(Invariant):
     """DY2: a rollout respects the batch size limits and never breaks a replicated role's quorum."""
 
     id = "DY2"
@@ -197,7 +197,7 @@ class EnoughStayUp(Invariant):
             # A machine that timed out while its process was stopped is not waited for.
             and installed.away.get(machine, 0) <= stopped.notified_ns
         ]
-        maximum = role.at_once or (1 if role.is_group else max(1, int(len(machines) * installed.care.batch)))
+        maximum = role.at_once or (1 if role.is_group else max(1, int(len(machines) * installed.strategy.batch)))
         racks = dict.fromkeys(machine.partition("/")[0] for machine in at_once)
         if len(at_once) > maximum or len(racks) > 1:
             self.violate(now_ns, f"{' '.join(at_once)} are without {fact.role} at once, of at most {maximum} in one rack")
@@ -281,8 +281,8 @@ class GatesAreKept(Invariant):
         is_opened, self._is_opened = self._is_opened, False
         if before is None or is_opened or before.is_back != fact.is_back:
             return
-        care = self._installed.care
-        soak_ns = 0 if fact.is_back else care.canary_ns if before.is_canary else care.soak_ns
+        strategy = self._installed.strategy
+        soak_ns = 0 if fact.is_back else strategy.canary_ns if before.is_canary else strategy.soak_ns
         for machine in before.machines.split():
             process = (machine, before.role)
             if self._installed.is_excused(machine) or process not in self._installed.running:
@@ -295,7 +295,7 @@ class GatesAreKept(Invariant):
                 self.violate(now_ns, f"{text} when {machine} had run {before.version} for {ran_ns} ns, not {soak_ns}")
 
 
-class NeedsAreThere(Invariant):
+class VersionsAreCompatible(Invariant):
     """DY3: a rollout never breaks the version dependencies between modules."""
 
     id = "DY3"
@@ -376,7 +376,7 @@ class RolloutsLeaveOneVersion(Invariant):
             self._left |= versions
         for process in installed.processes(versions):
             self.evaluated += 1
-            wanted = self._left.get(_module(process[1]), installed.care.version)
+            wanted = self._left.get(_module(process[1]), installed.strategy.version)
             if installed.version(process) != wanted:
                 text = f"rollout {fact.rollout} is {fact.outcome}, and {process[1]} on {process[0]} runs"
                 self.violate(now_ns, f"{text} {installed.version(process)}, not {wanted}")
@@ -437,7 +437,9 @@ class RolloutsEnd(Invariant):
             return
         self.evaluated += 1
         if self._waits is None:
-            self.violate(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and nobody knows what it waits for")
+            self.violate(
+                now_ns, f"the rollout of {fact.start_ns} ns has not ended, and reports nothing that it waits for"
+            )
         machines = self._installed.machines(self._waits.role)
         healthy = [
             server
@@ -471,9 +473,9 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     installed = VersionsAreInstalled()
     safety: list[Invariant] = [
         installed,
-        EnoughStayUp(installed),
+        DisruptionBudgetIsKept(installed),
         GatesAreKept(installed),
-        NeedsAreThere(installed),
+        VersionsAreCompatible(installed),
         RolloutsLeaveOneVersion(installed),
     ]
     if context.core is None:

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
-from feitian_sim.dayu.config import CareConfig, PackageConfig
+from feitian_sim.dayu.config import PackageConfig, StrategyConfig
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, WORKER_ROLE
 from feitian_sim.kernel import record
 from feitian_sim.kernel.versions import version_numbers
@@ -101,7 +101,7 @@ def rollout_plan(
     installed: Mapping[str, str],
     roles: Sequence[Role],
     packages: Sequence[PackageConfig],
-    care: CareConfig,
+    strategy: StrategyConfig,
 ) -> tuple[Batch, ...]:
     """Return the ordered batches that upgrade modules to ``versions``.
 
@@ -121,7 +121,7 @@ def rollout_plan(
     goal = {**installed, **versions}
     new = [known[module, version] for module, version in versions.items()]
     _check_needs(new, goal)
-    _check_ways_back(new, [known.get((module, installed[module])) for module in versions], care)
+    _check_rollbacks(new, [known.get((module, installed[module])) for module in versions], strategy)
     # A canary is most informative on a machine that has no other important role.
     busy = frozenset(machine for role in roles if role.is_group for machine in role.machines)
     ordered = in_order([module for module in modules if module in versions], known, versions)
@@ -134,7 +134,7 @@ def rollout_plan(
                 role_batch
                 for role in roles
                 if role.module == module
-                for role_batch in role_batches(role, versions[module], care, busy)
+                for role_batch in role_batches(role, versions[module], strategy, busy)
             ),
         )
     )
@@ -190,9 +190,11 @@ def in_order(
     return ordered
 
 
-def max_concurrent(role: Role, care: CareConfig) -> int:
+def max_concurrent(role: Role, strategy: StrategyConfig) -> int:
     """Largest number of processes of a role that may be restarted at one time."""
-    return care.max_unavailable.get(role.name, 1 if role.is_group else max(1, int(len(role.machines) * care.batch)))
+    return strategy.max_unavailable.get(
+        role.name, 1 if role.is_group else max(1, int(len(role.machines) * strategy.batch))
+    )
 
 
 def rack_of(machine: str) -> str:
@@ -200,11 +202,13 @@ def rack_of(machine: str) -> str:
     return machine.partition("/")[0]
 
 
-def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[str] = frozenset()) -> Iterator[Batch]:
+def role_batches(
+    role: Role, version: str, strategy: StrategyConfig, busy: Collection[str] = frozenset()
+) -> Iterator[Batch]:
     """Yield the upgrade batches of one role. ``busy`` machines become canaries only as a last resort."""
-    count, at_once = len(role.machines), max_concurrent(role, care)
+    count, at_once = len(role.machines), max_concurrent(role, strategy)
     if role.is_group:
-        if count - at_once < role.quorum and not care.allow_outage:
+        if count - at_once < role.quorum and not strategy.allow_outage:
             needed = f"a majority is {role.quorum}" if role.has_log else "one must run"
             raise PlanRejected(
                 ("strategy", "max_unavailable", role.name),
@@ -213,27 +217,29 @@ def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[st
             )
         for first in range(0, count, at_once):
             is_first = first == 0
-            soak_ns = care.canary_duration if is_first and care.canary else care.soak
+            soak_ns = strategy.canary_duration if is_first and strategy.canary else strategy.soak
             yield Batch(role.name, version, role.machines, min(at_once, count - first), soak_ns, is_first)
         return
-    canary = tuple(sorted(role.machines, key=lambda machine: machine in busy)[: care.canary])
+    canary = tuple(sorted(role.machines, key=lambda machine: machine in busy)[: strategy.canary])
     rest = [machine for machine in role.machines if machine not in canary]
     if canary:
-        yield Batch(role.name, version, canary, len(canary), care.canary_duration, is_canary=True)
+        yield Batch(role.name, version, canary, len(canary), strategy.canary_duration, is_canary=True)
     racks: dict[str, list[str]] = {}
     for machine in rest:
         racks.setdefault(rack_of(machine), []).append(machine)
     for machines in racks.values():
         for first in range(0, len(machines), at_once):
             batch = tuple(machines[first : first + at_once])
-            yield Batch(role.name, version, batch, len(batch), care.soak)
+            yield Batch(role.name, version, batch, len(batch), strategy.soak)
 
 
-def _check_ways_back(packages: Sequence[PackageConfig], before: Sequence[PackageConfig | None], care: CareConfig) -> None:
+def _check_rollbacks(
+    packages: Sequence[PackageConfig], before: Sequence[PackageConfig | None], strategy: StrategyConfig
+) -> None:
     """Reject a plan that might have to undo an irreversible release, whether new or already installed."""
     for package, old in zip(packages, before, strict=True):
         name, version = package.module, package.version
-        if not package.can_roll_back and care.on_alarm == "rollback":
+        if not package.can_roll_back and strategy.on_alarm == "rollback":
             text = f"{name} {version} has no rollback, which a gate may need: set dayu.strategy.on_alarm to pause or stop"
             raise PlanRejected(("releases", name), text)
         if old is not None and not old.can_roll_back and version_numbers(version) < version_numbers(old.version):

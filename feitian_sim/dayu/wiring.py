@@ -176,10 +176,13 @@ class DayuCell:
                 self._sim.call_at(order.at, self.operator.query_leader, message, noop)
 
     def _emit_for_checkers(self) -> None:
-        sim, care = self._sim, self._config.strategy
-        sim.trace(CareTaken, self._config.version, care.canary_duration, care.soak, care.batch)
+        sim, strategy = self._sim, self._config.strategy
+        sim.trace(CareTaken, self._config.version, strategy.canary_duration, strategy.soak, strategy.batch)
         for role in self.roles:
-            keeps_majority, at_once = role.is_group and not care.allow_outage, care.max_unavailable.get(role.name, 0)
+            keeps_majority, at_once = (
+                role.is_group and not strategy.allow_outage,
+                strategy.max_unavailable.get(role.name, 0),
+            )
             sim.trace(RoleKnown, role.name, " ".join(role.machines), role.is_group, keeps_majority, at_once, role.has_log)
         for release in self._config.releases:
             for module, version in release.needs.items():

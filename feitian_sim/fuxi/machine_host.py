@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.fuxi.ports import APPLICATION_ROLE
-from feitian_sim.fuxi.process_table import MasterHere, Process, ProcessTable, WorkerProcess
+from feitian_sim.fuxi.process_table import LocalMaster, Process, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.fuxi.tubo.server import TuboServer
 from feitian_sim.fuxi.worker.runtime import WorkerRuntime
@@ -46,7 +46,7 @@ class MachineHost:
         machine.occupied.append(self._occupied)
         if machine.on_occupied is not None:
             self.table.observers.append(machine.on_occupied)
-        hosts = self.table.hosts = {MasterHere: self._applications, WorkerProcess: self.runtime.daemon}
+        hosts = self.table.hosts = {LocalMaster: self._applications, WorkerProcess: self.runtime.daemon}
         for kind, daemon in hosts.items():
             daemon.children = partial(self._children, kind)
 

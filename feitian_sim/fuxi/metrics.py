@@ -100,14 +100,14 @@ _RESOURCES = tuple(
     Metric(
         f"fuxi.{resource}_{name}_ratio",
         "ratio",
-        f"Share of the {resource} of all machines, also of those that are down, that is {words}: the time average "
+        f"Share of the {resource} of all machines, also of those that are down, that is {description}: the time average "
         f"after the warm-up (fuxi.usage: {column}_seconds over capacity_seconds).",
         partial(_share, resource, column),
         label=f"Fuxi {noun} {name}",
         category="level" if name == "requested" else "share",
     )
     for resource, noun in (("cpu", "CPU"), ("memory", "memory"))
-    for name, (column, words) in _LEVELS.items()
+    for name, (column, description) in _LEVELS.items()
 )
 
 METRICS: tuple[Metric, ...] = (

@@ -32,7 +32,7 @@ def _in_service(message: Any) -> str:
 
 SUBMIT = Need("create", _application)
 STOP = Need("delete", _application)
-ASK = Need("read", _application)
+READ_STATUS = Need("read", _application)
 #: What the FuxiMaster, Tubos, worker runtimes and application masters serve to modules.
 NOTIFY_MASTER = Need("call", _MASTERS)
 NOTIFY_TUBO = Need("call", _TUBOS)

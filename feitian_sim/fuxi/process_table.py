@@ -29,7 +29,7 @@ class Process:
 
     __slots__ = ("allowed_ns", "app", "number", "owner", "ready_ns", "reason", "requested_ns", "state", "unit")
 
-    def __init__(self, app: AppHere, unit: UnitHere, number: int, requested_ns: int) -> None:
+    def __init__(self, app: LocalApp, unit: LocalUnit, number: int, requested_ns: int) -> None:
         self.app = app
         self.unit = unit
         #: For a worker the application's number, for a master its attempt.
@@ -49,7 +49,7 @@ class WorkerProcess(Process):
 
     __slots__ = ("batch", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec", "started_ns")
 
-    def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, requested_ns: int) -> None:
+    def __init__(self, app: LocalApp, unit: LocalUnit, number: int, spec: WorkerSpec, requested_ns: int) -> None:
         super().__init__(app, unit, number, requested_ns)
         self.spec = spec
         self.fetched_ns = 0
@@ -66,12 +66,12 @@ class WorkerProcess(Process):
         self.kept: dict[Any, Result] = {}
 
 
-class MasterHere(Process):
+class LocalMaster(Process):
     """An application master's entry in a machine's process table."""
 
     __slots__ = ("address", "start")
 
-    def __init__(self, app: AppHere, unit: UnitHere, start: StartMaster, requested_ns: int) -> None:
+    def __init__(self, app: LocalApp, unit: LocalUnit, start: StartMaster, requested_ns: int) -> None:
         super().__init__(app, unit, start.attempt, requested_ns)
         self.start = start
         self.address = ""
@@ -95,10 +95,10 @@ def _add(amounts: defaultdict[int, int], vector: Vector, count: int) -> None:
 
 
 @dataclass(slots=True, eq=False)
-class UnitHere:
+class LocalUnit:
     """The process limit and process counts of one application's resource unit on this machine."""
 
-    app: AppHere
+    app: LocalApp
     number: int
     vector: Vector
     allowed: int = 0
@@ -173,7 +173,7 @@ class UnitHere:
 
 
 @dataclass(slots=True, eq=False)
-class AppHere:
+class LocalApp:
     """The processes and resource grants of one application on this machine."""
 
     name: str
@@ -183,15 +183,15 @@ class AppHere:
     #: The latest attempt of its master that has called this machine, and that master's address.
     attempt: int = 0
     address: str = ""
-    units: dict[int, UnitHere] = field(default_factory=dict)
+    units: dict[int, LocalUnit] = field(default_factory=dict)
     #: By number: the workers that exist or wait for an allowance.
     workers: dict[int, WorkerProcess] = field(default_factory=dict)
     #: Numbers that have been used: a late message starts no worker twice.
     past: dict[int, None] = field(default_factory=dict)
-    master: MasterHere | None = None
+    master: LocalMaster | None = None
     #: Whether all its processes are to end.
     ended: bool = False
-    #: Ended workers that its master does not know of yet: (unit, worker or -1, why, unused).
+    #: Ended workers that its master does not know of yet: (unit, worker or -1, reason, unused).
     gone: list[tuple[int, int, str, int]] = field(default_factory=list)
 
     @property
@@ -199,11 +199,11 @@ class AppHere:
         """Whether the application has no processes, grants or pending process starts on this machine."""
         return all(unit.is_idle for unit in self.units.values())
 
-    def unit(self, number: int, vector: Vector) -> UnitHere:
+    def unit(self, number: int, vector: Vector) -> LocalUnit:
         """Return the application's resource unit ``number``, creating it on first use."""
         known = self.units.get(number)
         if known is None:
-            known = self.units[number] = UnitHere(self, number, vector)
+            known = self.units[number] = LocalUnit(self, number, vector)
         return known
 
 
@@ -214,10 +214,10 @@ class ProcessTable:
     """All processes of applications on one machine."""
 
     def __init__(self) -> None:
-        self.apps: dict[str, AppHere] = {}
+        self.apps: dict[str, LocalApp] = {}
         # Applications that may be active here. The others keep little but used worker numbers, and they accumulate, so
         # searches skip them.
-        self._live: dict[AppHere, None] = {}
+        self._live: dict[LocalApp, None] = {}
         self._serial = 0
         #: The last FuxiMaster that has called this machine, and the last of its numbered allowances.
         self.epoch = 0
@@ -260,17 +260,17 @@ class ProcessTable:
                     process.owner.kill()
         self.on_change()
 
-    def app(self, name: str) -> AppHere:
+    def app(self, name: str) -> LocalApp:
         """Return the entry for application ``name``, creating it on first use."""
         known = self.apps.get(name)
         if known is None:
             self._serial += 1
-            known = self.apps[name] = AppHere(name, self._serial, self.counts)
+            known = self.apps[name] = LocalApp(name, self._serial, self.counts)
         self._live[known] = None
         return known
 
     @property
-    def live(self) -> list[AppHere]:
+    def live(self) -> list[LocalApp]:
         """All applications that are active here, and possibly some idle ones, in the order they became known."""
         return sorted(self._live, key=_by_serial)
 
@@ -279,12 +279,12 @@ class ProcessTable:
         """Whether no application is in :attr:`live`."""
         return not self._live
 
-    def rest(self, app: AppHere) -> None:
+    def rest(self, app: LocalApp) -> None:
         """Remove ``app`` from :attr:`live` if it is idle, so that searches skip it."""
         if app.is_idle:
             self._live.pop(app, None)
 
-    def forget_if_done(self, app: AppHere) -> None:
+    def forget_if_done(self, app: LocalApp) -> None:
         """Remove ``app`` if it has ended and has no processes or grants left on this machine."""
         if app.ended and not any(unit.allowed or unit.held for unit in app.units.values()):
             self.apps.pop(app.name, None)

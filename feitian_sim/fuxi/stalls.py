@@ -83,7 +83,7 @@ def _jobs(
 def _waits_of_jobs(tables: Tables) -> dict[str, str]:
     """Return the likely reason for waiting of each job whose master runs and requests no resources."""
     started = dict.fromkeys(tables.column("fuxi.job_started", "job").tolist(), "waiting for its workers to come up")
-    up = dict.fromkeys(tables.column("fuxi.app_started", "app").tolist(), "its master looks for its input")
+    up = dict.fromkeys(tables.column("fuxi.app_started", "app").tolist(), "its master is locating its input")
     return up | started
 
 

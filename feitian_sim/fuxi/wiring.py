@@ -97,7 +97,7 @@ class FuxiCell:
         WorkerIsolation(datacenter, nuwa.group, self.machines)
         self._start()
         sim.probes.append(sampling.sample)
-        sim.final_probes += (sampling.show_books, sampling.emit_open)
+        sim.final_probes += (sampling.emit_accounting, sampling.emit_open)
         context.at_inspection.append(self._emit_status)
 
     def _emit_status(self) -> None:
@@ -109,13 +109,13 @@ class FuxiCell:
             [
                 disabled_machine.name
                 for disabled_machine in known
-                if disabled_machine.reason == "marks" or self._is_ill_by_launches(disabled_machine)
+                if disabled_machine.reason == "marks" or self._has_launch_failures(disabled_machine)
             ]
         )
         drained = " ".join([drained_machine.name for drained_machine in known if drained_machine.drained])
         self._sim.emit(MachinesStatus(disabled, drained, config.disable.reenable_after, config.drain + config.grace))
 
-    def _is_ill_by_launches(self, machine: MachineState) -> bool:
+    def _has_launch_failures(self, machine: MachineState) -> bool:
         disks = self._datacenter.machine(machine.name).disks
         return machine.reason == "health" and all(disk.works and not disk.failed for disk in disks)
 

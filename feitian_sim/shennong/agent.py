@@ -164,7 +164,7 @@ class AgentServer:
         for address, samples in notes:
             self.process.endpoint.notify(address, samples)
 
-    def book(self, notes: Notes, cpu_ns: int) -> None:
+    def charge(self, notes: Notes, cpu_ns: int) -> None:
         """See :class:`~feitian_sim.shennong.rounds.Reporter`."""
         account = self.machine.account
         assert account is not None, "machines that are watched keep accounts"

@@ -22,7 +22,7 @@ from feitian_sim.shennong.alarms import Alarm
 from feitian_sim.shennong.config import AnalysisConfig
 from feitian_sim.shennong.diagnosis import Dependencies, diagnose
 from feitian_sim.shennong.facts import Diagnosed, FigureSeen
-from feitian_sim.shennong.messages import ASK, AskFigure, Event, FigureOverTime, Subscription, Wanted
+from feitian_sim.shennong.messages import MAY_QUERY, AskFigure, Event, FigureOverTime, Subscription, Wanted
 from feitian_sim.shennong.monitor import FIRED, PATH, from_bytes
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import ANALYSIS_PORT, ANALYSIS_ROLE
@@ -113,7 +113,7 @@ class AnalysisServer(Subscriber[Analysis]):
         wanted = tuple(Wanted(metric) for metric in config.metrics)
         #: What it subscribes to.
         self.subscriptions = (Subscription(SERVICE, process.address, config.period, wanted, ("alarm.*",)),)
-        self.serve(AskFigure, self._request, ASK)
+        self.serve(AskFigure, self._request, MAY_QUERY)
 
     def elected(self) -> None:
         """Load the firing alarms from Nuwa, then subscribe. The leader at time 0 skips this (see :meth:`start`)."""

@@ -41,7 +41,7 @@ class _Reach(IntEnum):
 
 
 #: The kind of part, and what has alarms when such a part is at fault.
-_WORDS = {
+_DESCRIPTIONS = {
     _Reach.ITSELF: ("", "this part itself"),
     _Reach.DISK: ("disk", "the disk and the processes that use it"),
     _Reach.MACHINE: ("machine", "the machine and what is on it"),
@@ -173,7 +173,7 @@ def _ratio(counts: Mapping[str, tuple[int, int]]) -> float:
 
 def _suspect(group: _Group, explained: int, total: int, counts: Mapping[str, tuple[int, int]]) -> Suspect:
     reach, part = group
-    kind, what = _WORDS[reach]
+    kind, what = _DESCRIPTIONS[reach]
     if reach is _Reach.ITSELF:
         sort = sort_of(part)
         kind = "process" if "@" in part else "role" if sort == part else sort

@@ -54,7 +54,7 @@ class SamplesCountOnce(Invariant):
         del self._open[note]
 
 
-class AlarmsRestOnSamples(Invariant):
+class AlarmsMatchSamples(Invariant):
     """SN2: an alarm is backed by fresh samples or their prolonged absence, and fires once until resolved."""
 
     id = "SN2"
@@ -156,7 +156,7 @@ class SubscriptionsOutliveTheMaster(Invariant):
             self.violate(now_ns, f"the agent of {fact.machine} does not follow {', '.join(lost)}, which was kept")
 
 
-class SilenceIsNoticed(Invariant):
+class DownMachinesAreDetected(Invariant):
     """SN4: missing-sample alarms eventually match the machines that are down."""
 
     id = "SN4"
@@ -259,11 +259,11 @@ class DashboardsAreFresh(AnsweredAgain):
 
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Shennong."""
-    safety: list[Invariant] = [SamplesCountOnce(), AlarmsRestOnSamples(), SubscriptionsOutliveTheMaster()]
+    safety: list[Invariant] = [SamplesCountOnce(), AlarmsMatchSamples(), SubscriptionsOutliveTheMaster()]
     if context.core is None:
         return safety
     return [
         *safety,
-        SilenceIsNoticed(context.config, context.recoverable),
+        DownMachinesAreDetected(context.config, context.recoverable),
         DashboardsAreFresh(context.config, context.recoverable),
     ]

@@ -10,7 +10,7 @@ _CELL = "shennong://cell"
 #: What the master, agents and subscribers serve to the platform's modules.
 MAY_NOTIFY = Need("call", f"{_CELL}/.modules")
 #: Permission to query the analysis service.
-ASK = Need("read", f"{_CELL}/figures")
+MAY_QUERY = Need("read", f"{_CELL}/figures")
 
 _HEADER_BYTES = 64
 #: Size of a sample on the wire: a value without its name, which follows from the subscription.

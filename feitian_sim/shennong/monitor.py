@@ -20,7 +20,7 @@ from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State
 from feitian_sim.shennong.client import notify
 from feitian_sim.shennong.facts import AlarmFired, AlarmResolved
-from feitian_sim.shennong.messages import ASK, AlarmsFiring, AskAlarms, Event, Subscription, Wanted
+from feitian_sim.shennong.messages import MAY_QUERY, AlarmsFiring, AskAlarms, Event, Subscription, Wanted
 from feitian_sim.shennong.metric_catalogue import subject_of
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import AGENT_ROLE, MONITOR_PORT, MONITOR_ROLE
@@ -83,7 +83,7 @@ def wanted_by(rule: Rule) -> tuple[Wanted, ...]:
     )
 
 
-class Watch:
+class MonitorTerm:
     """State of the elected monitor: rules by period, their samples, and the alarms."""
 
     def __init__(
@@ -109,7 +109,7 @@ class Watch:
         """Ignore the event: the monitor subscribes to none."""
 
 
-class MonitorServer(Subscriber[Watch]):
+class MonitorServer(Subscriber[MonitorTerm]):
     """One replica of the monitor service, across process restarts."""
 
     def __init__(
@@ -134,7 +134,7 @@ class MonitorServer(Subscriber[Watch]):
             name = f"{SERVICE}/{format_duration(period_ns)}"
             self._by_period.setdefault(name, []).append(rule)
             periods[name] = period_ns
-        self.serve(AskAlarms, self._report_alarms, ASK)
+        self.serve(AskAlarms, self._report_alarms, MAY_QUERY)
         #: What it subscribes to: one subscription for all rules of a period.
         self.subscriptions = tuple(
             Subscription(name, process.address, periods[name], tuple(dict.fromkeys(chain(*map(wanted_by, of_period)))))
@@ -158,19 +158,19 @@ class MonitorServer(Subscriber[Watch]):
         self.announce()
         self.subscribe(term, partial(self.evaluate_from_now, term))
 
-    def start(self, kept: Sequence[Alarm] = (), unreported: Sequence[Alarm] = ()) -> Watch:
+    def start(self, kept: Sequence[Alarm] = (), unreported: Sequence[Alarm] = ()) -> MonitorTerm:
         """Start monitoring. ``kept``: the alarms that fire already; ``unreported``: changes that must be sent again."""
         self._roster = self._roster_of(self.process.endpoint)
         tables = self.tables_for(self.subscriptions)
         evaluator = AlarmEvaluator(self._rules, kept=kept)
-        self.term = term = Watch(tables, self._by_period, evaluator, kept, unreported)
+        self.term = term = MonitorTerm(tables, self._by_period, evaluator, kept, unreported)
         for alarm in unreported:
             self._publish(term, alarm)
         return term
 
     # Evaluation
 
-    def evaluate_from_now(self, watch: Watch, table: SeriesTable) -> None:
+    def evaluate_from_now(self, watch: MonitorTerm, table: SeriesTable) -> None:
         """Schedule the next evaluation of the rules, for when the current period's samples have arrived.
 
         That is in the second half of the period's last sampling interval. Call this only once the agents are subscribed;
@@ -178,7 +178,7 @@ class MonitorServer(Subscriber[Watch]):
         """
         self.process.later(self.until_sampled_ns(table.subscription.period_ns), self._evaluate, watch, table)
 
-    def _evaluate(self, watch: Watch, table: SeriesTable) -> None:
+    def _evaluate(self, watch: MonitorTerm, table: SeriesTable) -> None:
         if self.term is not watch:
             return
         self.evaluate_from_now(watch, table)
@@ -193,13 +193,13 @@ class MonitorServer(Subscriber[Watch]):
         self.costs.cpu_ns += cpu_ns
         self.machine.cpu.submit(cpu_ns, self.process.owner, self._evaluated, watch, changed)
 
-    def _evaluated(self, watch: Watch, changed: Sequence[Alarm]) -> None:
+    def _evaluated(self, watch: MonitorTerm, changed: Sequence[Alarm]) -> None:
         if changed and self.term is watch:
             watch.unsaved += changed
             if not watch.is_writing:
                 self._save(watch)
 
-    def _save(self, watch: Watch) -> None:
+    def _save(self, watch: MonitorTerm) -> None:
         """Persist the alarm state changes in Nuwa, then report them."""
         watch.is_writing = True
         saved, watch.unsaved = watch.unsaved, []
@@ -223,7 +223,7 @@ class MonitorServer(Subscriber[Watch]):
 
         self._file.write(to_bytes(watch.firing.values(), watch.unreported), written)
 
-    def _publish(self, watch: Watch, alarm: Alarm) -> None:
+    def _publish(self, watch: MonitorTerm, alarm: Alarm) -> None:
         """Send a persisted alarm change to the local agent, which forwards it to subscribers."""
         self._facts.publish(alarm)
         # This name and number deduplicate the event, whichever monitor sends it.
@@ -231,12 +231,12 @@ class MonitorServer(Subscriber[Watch]):
         event = Event(FIRED if alarm.state == "firing" else RESOLVED, alarm.subject, alarm.rule, source, alarm.fired_ns)
         notify(self.process.endpoint, event, lambda: watch.unreported.pop(alarm, None))
 
-    def _report_alarms(self, watch: Watch, call: IncomingCall) -> None:
+    def _report_alarms(self, watch: MonitorTerm, call: IncomingCall) -> None:
         request: AskAlarms = call.message
         unmonitored = [machine for machine in request.machines if self._is_stale(watch, machine)]
         call.reply(AlarmsFiring(tuple(watch.firing.values()), tuple(unmonitored)))
 
-    def _is_stale(self, watch: Watch, machine: str) -> bool:
+    def _is_stale(self, watch: MonitorTerm, machine: str) -> bool:
         """Whether rules expect samples of a machine, and none has arrived recently."""
         (position,) = self.reporting.positions([machine])
         stale = [

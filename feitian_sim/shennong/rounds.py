@@ -46,7 +46,7 @@ class Reporter(Protocol):
         """Spend ``cpu_ns`` of CPU time on reading the metrics, then send the messages individually."""
         ...
 
-    def book(self, notes: Notes, cpu_ns: int) -> None:
+    def charge(self, notes: Notes, cpu_ns: int) -> None:
         """Charge the machine for the CPU time of reading metrics and for messages delivered in a batch."""
         ...
 
@@ -130,7 +130,7 @@ class Rounds:
             if way_ns < 0:
                 agent.send(notes, cpu_ns)
                 continue
-            agent.book(notes, cpu_ns)
+            agent.charge(notes, cpu_ns)
             lag_ns = max(lag_ns, cpu_ns + way_ns)
             for address, samples in notes:
                 batches.setdefault(address, []).append(samples)

@@ -62,7 +62,7 @@ def test_a_machine_that_hands_a_server_over_still_gets_its_other_versions():
 def test_one_rollout_at_a_time_and_each_order_once():
     database = _database(START)
     rejection = database.apply(2, BeginRollout("order 1", "upgrade", VERSIONS, BATCHES, 8))
-    assert rejection == "rollout 1 is under way: wait for its end, or stop it"
+    assert rejection == "rollout 1 is in progress: wait for its end, or stop it"
     assert database.apply(3, START) == ""
     assert database.rollouts == 1
     # The answer to an order stays the same when the order comes again.

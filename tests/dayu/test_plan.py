@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from feitian_sim.dayu.config import CareConfig, PackageConfig
+from feitian_sim.dayu.config import PackageConfig, StrategyConfig
 from feitian_sim.dayu.plan import (
     PACKAGE,
     Batch,
@@ -32,16 +32,16 @@ def _package(module: str, version: str = "1.1", **more: object) -> PackageConfig
     return PackageConfig.model_validate({"module": module, "version": version, **more})
 
 
-def _plan(*packages: PackageConfig, roles: tuple[Role, ...] = ROLES, **care: object) -> tuple[Batch, ...]:
+def _plan(*packages: PackageConfig, roles: tuple[Role, ...] = ROLES, **strategy: object) -> tuple[Batch, ...]:
     """The batches in which processes are restarted."""
     versions = {one.module: one.version for one in packages}
-    batches = rollout_plan(versions, INSTALLED, roles, packages, CareConfig.model_validate(care))
+    batches = rollout_plan(versions, INSTALLED, roles, packages, StrategyConfig.model_validate(strategy))
     return tuple(batch for batch in batches if not batch.role.endswith(PACKAGE))
 
 
-def _rejection_reason(*packages: PackageConfig, **care: object) -> tuple[tuple[str, ...], str]:
+def _rejection_reason(*packages: PackageConfig, **strategy: object) -> tuple[tuple[str, ...], str]:
     with pytest.raises(PlanRejected) as rejected:
-        _plan(*packages, **care)
+        _plan(*packages, **strategy)
     return rejected.value.key, str(rejected.value)
 
 
@@ -132,7 +132,7 @@ def test_batches_are_within_one_rack_and_below_the_share_and_leave_nobody_out(co
 def test_the_share_is_rounded_down_as_in_a_rolling_update():
     """Kubernetes rounds maxUnavailable down: of 10 replicas 25 % are 2, so that 8 stay available."""
     role = Role("pangu.chunkserver", tuple(f"r0/m{place}" for place in range(10)), is_group=False)
-    assert max_concurrent(role, CareConfig(batch=0.25)) == 2
+    assert max_concurrent(role, StrategyConfig(batch=0.25)) == 2
     batches = _plan(_package("pangu"), roles=(role,), batch=0.25, canary=0)
     assert [len(batch.machines) for batch in batches] == [2] * 5
 
@@ -152,7 +152,7 @@ def test_a_canary_lets_only_its_share_of_the_errors_through(canaries: int, share
 def test_what_is_not_in_the_database_is_rejected():
     assert "there is no module ots" in _rejection_reason(_package("ots"))[1]
     with pytest.raises(PlanRejected, match=r"no release 1\.2 of nuwa is in the database; there is 1\.1"):
-        rollout_plan({"nuwa": "1.2"}, INSTALLED, ROLES, [_package("nuwa")], CareConfig())
+        rollout_plan({"nuwa": "1.2"}, INSTALLED, ROLES, [_package("nuwa")], StrategyConfig())
 
 
 def test_a_release_without_a_rollback_needs_an_operator():

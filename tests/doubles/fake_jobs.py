@@ -31,15 +31,15 @@ class PlainJobCell:
         self.max_running = 0
 
     def client(self, machine: Machine, user: str) -> PlainJobClient:
-        """See JobTaker."""
+        """See JobAcceptor."""
         return PlainJobClient(self, user)
 
     def capacity_of(self, machine: Machine) -> Vector:
-        """See JobTaker."""
+        """See JobAcceptor."""
         return (24_000, 90 * GB, 0)
 
     def known_apps(self) -> dict[str, None]:
-        """See JobTaker."""
+        """See JobAcceptor."""
         return self.known
 
 

@@ -8,11 +8,11 @@ import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.fuxi.facts import MachineEnabled, UnitsGranted
-from feitian_sim.fuxi.invariants.resources import DisabledGetNothing
+from feitian_sim.fuxi.invariants.resources import NoGrantsOnDisabledMachines
 from feitian_sim.fuxi.trace_facts import DisabledCounted
 
 
-def _emit(invariant: DisabledGetNothing, *facts: Any) -> None:
+def _emit(invariant: NoGrantsOnDisabledMachines, *facts: Any) -> None:
     for fact in facts:
         invariant.subscriptions()[fact.kind](0, fact)
 
@@ -22,14 +22,14 @@ def _granted(machine: str, count: int = 1) -> UnitsGranted:
 
 
 def test_a_grant_on_a_disabled_machine_is_seen_and_what_is_taken_back_there_is_none():
-    invariant = DisabledGetNothing()
+    invariant = NoGrantsOnDisabledMachines()
     _emit(invariant, DisabledCounted(1, "m0 m1", 2), _granted("m2"), _granted("m1", -1))
     with pytest.raises(InvariantViolated, match="FX10"):
         _emit(invariant, _granted("m1"))
 
 
 def test_one_that_is_enabled_is_granted_before_it_is_counted():
-    invariant = DisabledGetNothing()
+    invariant = NoGrantsOnDisabledMachines()
     _emit(invariant, DisabledCounted(1, "m0 m1", 2), MachineEnabled("m1", "marks"), _granted("m1"))
     with pytest.raises(InvariantViolated, match="FX10"):
         _emit(invariant, _granted("m0"))
@@ -37,4 +37,4 @@ def test_one_that_is_enabled_is_granted_before_it_is_counted():
 
 def test_too_many_disabled_machines_are_seen():
     with pytest.raises(InvariantViolated, match="FX10"):
-        _emit(DisabledGetNothing(), DisabledCounted(1, "m0 m1 m2", 2))
+        _emit(NoGrantsOnDisabledMachines(), DisabledCounted(1, "m0 m1 m2", 2))

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.fuxi.invariants.packages import OnlyWhatOneHas, WholeBeforeUse
+from feitian_sim.fuxi.invariants.packages import OnlyStoredBlocksAreSent, PackageCompleteBeforeUse
 from feitian_sim.fuxi.trace_facts import PackageUnpacked, PackageUsed, PieceHandedOn, PieceStored
 from feitian_sim.hardware.facts import DiskDamaged, DiskFailed
 
@@ -18,8 +18,8 @@ USED = PackageUsed("m0", "job", 1, 7, "w")
 
 def _emit(*facts: Any) -> list[int]:
     """How often each of the two had something to judge."""
-    pieces = WholeBeforeUse()
-    invariants = [pieces, OnlyWhatOneHas(pieces)]
+    pieces = PackageCompleteBeforeUse()
+    invariants = [pieces, OnlyStoredBlocksAreSent(pieces)]
     for fact in facts:
         for invariant in invariants:
             if fact.kind in invariant.subscriptions():

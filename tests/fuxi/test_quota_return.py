@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.fuxi.invariants.quota_return import BorrowedIsGivenBack
+from feitian_sim.fuxi.invariants.quota_return import BorrowedQuotaIsReclaimed
 from feitian_sim.fuxi.trace_facts import Adjusted, GroupHolds, GroupStands, MachineFree, UnitWaits
 
 
@@ -15,7 +15,7 @@ class _Story:
     """Two machines of ten; green is sure of ten and uses four, blue is sure of ten and uses sixteen."""
 
     def __init__(self, **changes: Any) -> None:
-        self.invariant = BorrowedIsGivenBack()
+        self.invariant = BorrowedQuotaIsReclaimed()
         self._receives = self.invariant.subscriptions()
         self._now_ns = 0
         self.changes = changes

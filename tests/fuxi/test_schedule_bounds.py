@@ -11,7 +11,7 @@ from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.fuxi.facts import AppEnded
-from feitian_sim.fuxi.invariants.schedule_bounds import NoFasterThanItsChain, NoFasterThanTheMachines
+from feitian_sim.fuxi.invariants.schedule_bounds import CapacityBound, CriticalPathBound
 from feitian_sim.fuxi.job.facts import InstanceCommitted, InstanceDrawn, JobEnded, TaskPlanned
 from feitian_sim.fuxi.trace_facts import MachineOffered
 from feitian_sim.scenario import load
@@ -23,8 +23,8 @@ class _Story:
     """Facts of a cell with one machine of four cores and eight of something else."""
 
     def __init__(self) -> None:
-        self.chain = NoFasterThanItsChain()
-        self.machines = NoFasterThanTheMachines(self.chain)
+        self.chain = CriticalPathBound()
+        self.machines = CapacityBound(self.chain)
         self.notify(0, MachineOffered("r0/m0", "4,8"))
 
     def notify(self, now_ns: int, fact: Any) -> None:

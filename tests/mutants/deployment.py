@@ -58,12 +58,12 @@ def _the_dead_count(patch: Patch, hit: Hit) -> None:
     query_all = Controller._query_all
 
     def requested(self: Controller, role: Any, then: Any) -> None:
-        def record_contact(states: dict[str, ProcessState]) -> None:
+        def on_states(states: dict[str, ProcessState]) -> None:
             if not all(state.serves for state in states.values()):
                 hit()
             then({machine: replace(state, serves=True) for machine, state in states.items()})
 
-        query_all(self, role, record_contact)
+        query_all(self, role, on_states)
 
     patch.setattr(Controller, "_query_all", requested)
 

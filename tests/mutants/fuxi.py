@@ -14,7 +14,7 @@ from feitian_sim.fuxi.job.shuffle import _Pull
 from feitian_sim.fuxi.job.snapshot_file import SnapshotFile
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.machines import Machines
-from feitian_sim.fuxi.process_table import RUNNING, STARTING, Process, UnitHere, WorkerProcess
+from feitian_sim.fuxi.process_table import RUNNING, STARTING, LocalUnit, Process, WorkerProcess
 from feitian_sim.fuxi.scheduler.allocations import Accounting
 from feitian_sim.fuxi.scheduler.granting import Granting
 from feitian_sim.fuxi.scheduler.preemption import Preemption, _Plan
@@ -78,7 +78,7 @@ def _no_maximum(patch: Patch, hit: Hit) -> None:
 
 
 def _unused_in_silence(patch: Patch, hit: Hit) -> None:
-    def forgotten(self: Tubo, unit: UnitHere, count: int) -> None:
+    def forgotten(self: Tubo, unit: LocalUnit, count: int) -> None:
         if count > 0:
             hit()
             unit.allowed -= count
@@ -198,7 +198,7 @@ def _strangers_are_killed(patch: Patch, hit: Hit) -> None:
 def _started_without_leave(patch: Patch, hit: Hit) -> None:
     serve = Tubo._serve
 
-    def served(self: Tubo, unit: UnitHere, now_ns: int) -> None:
+    def served(self: Tubo, unit: LocalUnit, now_ns: int) -> None:
         serve(self, unit, now_ns)
         while unit.waiting and unit.number:
             hit()

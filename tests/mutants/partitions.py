@@ -10,7 +10,7 @@ from feitian_sim.fuxi.service.partition_assignment import PartitionAssignment
 from feitian_sim.fuxi.service.partition_log import Appended, PartitionLog
 from feitian_sim.fuxi.service.partition_server import PartitionServer
 from feitian_sim.fuxi.service.service_master import ServiceMaster
-from feitian_sim.fuxi.service.table import NOBODY, Partition
+from feitian_sim.fuxi.service.table import NO_WORKER, Partition
 from feitian_sim.kernel import Steps
 from tests.mutants.mutant import Hit, Mutant, Patch
 
@@ -96,7 +96,7 @@ def _recovered_twice(patch: Patch, hit: Hit) -> None:
             if row is not None and self.assignment.is_settled(number) and others:
                 hit()
                 # It knows of no owner but the dead one, so that nobody is told to let go.
-                self.assignment.durable[number] = replace(row, worker=NOBODY, machine="")
+                self.assignment.durable[number] = replace(row, worker=NO_WORKER, machine="")
                 self._assign(row, others[0], now_ns, "placed")
         check(self, now_ns)
 

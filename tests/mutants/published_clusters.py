@@ -118,9 +118,9 @@ def _silent_machine_is_never_lost(patch: Patch, hit: Hit) -> None:
     def check(self: Machines, now_ns: int) -> None:
         for index in self._detector.silent(now_ns):
             machine = self._context.machines[index]
-            if index in self.undelivered:
+            if index in self.unregistered:
                 hit()
-                del self.undelivered[index]
+                del self.unregistered[index]
             elif machine.standing != "lost":
                 self.lose(machine, now_ns)
 

@@ -12,7 +12,7 @@ from feitian_sim.dayu.operators import PlatformOperators
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.drains import Drains as FuxiDrains
-from feitian_sim.fuxi.master.machine_blacklist import Disabling
+from feitian_sim.fuxi.master.machine_blacklist import MachineBlacklist
 from feitian_sim.fuxi.master.machines import Machines
 from feitian_sim.fuxi.service.client import ServiceClient
 from feitian_sim.fuxi.service.partition_server import PartitionServer
@@ -54,7 +54,7 @@ MUTANTS = (
     _m(304, "a job waits for ever for the workers of a lost machine", "FX11", "fuxi",
        JobMaster.lost, "in self.pool.on(machine):", "in ():"),
     _m(305, "a disabled machine is never tried again", "FX10L", "disabled",
-       Disabling._stays, "now_ns - machine.disabled_ns < self._config.reenable_after", "True"),
+       MachineBlacklist._stays, "now_ns - machine.disabled_ns < self._config.reenable_after", "True"),
     # Drains
     _m(306, "a drain forgets the replicas whose move has failed", "OP1", "drains",
        Drains.start_round, "drain.round = deque(conditions.chunks.tolist())",

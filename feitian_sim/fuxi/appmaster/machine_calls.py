@@ -26,12 +26,12 @@ class MachineCalls:
         self._lost[machine] = self._lost.get(machine, 0) + 1
 
     def start(self, machine: str, spec: WorkerSpec, workers: Sequence[int]) -> None:
-        """Ask the Tubo on ``machine`` to start ``workers``."""
+        """Request the Tubo on ``machine`` to start ``workers``."""
         address = self._host.endpoint.address
         self._call(machine, tubo_at(machine), StartWorkers(self._app, self._attempt, address, spec, tuple(workers)))
 
     def stop(self, machine: str, workers: Sequence[int]) -> None:
-        """Ask the Tubo on ``machine`` to stop ``workers``."""
+        """Request the Tubo on ``machine`` to stop ``workers``."""
         self._call(machine, tubo_at(machine), StopWorkers(self._app, self._attempt, tuple(workers)))
 
     def query(self, machine: str, received: Callable[[WorkersAre], object]) -> None:

@@ -8,51 +8,51 @@ from feitian_sim.fuxi.invariants.disabled_machines import DisabledMachinesReturn
 from feitian_sim.fuxi.invariants.failovers import HealthyProcessesContinue
 from feitian_sim.fuxi.invariants.jobs import (
     BadMachinesAreAvoided,
+    CommitsAreDurable,
     CommittedOnce,
-    DoneStaysDone,
     InputsFirst,
     JobsEnd,
     OnlyFailuresCount,
 )
-from feitian_sim.fuxi.invariants.packages import OnlyWhatOneHas, WholeBeforeUse
+from feitian_sim.fuxi.invariants.packages import OnlyStoredBlocksAreSent, PackageCompleteBeforeUse
 from feitian_sim.fuxi.invariants.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
-from feitian_sim.fuxi.invariants.quota_return import BorrowedIsGivenBack
+from feitian_sim.fuxi.invariants.quota_return import BorrowedQuotaIsReclaimed
 from feitian_sim.fuxi.invariants.resources import (
-    BooksBalance,
-    DisabledGetNothing,
-    MachinesHoldWhatFits,
-    NothingFreeBesideWhoWaits,
+    AccountingBalances,
+    LowestPriorityIsPreempted,
+    NoGrantsOnDisabledMachines,
+    NoOvercommit,
     ProcessesAreWatched,
     QuotaIsKept,
-    TheLeastGoesFirst,
+    WorkConserving,
 )
-from feitian_sim.fuxi.invariants.schedule_bounds import NoFasterThanItsChain, NoFasterThanTheMachines
+from feitian_sim.fuxi.invariants.schedule_bounds import CapacityBound, CriticalPathBound
 from feitian_sim.fuxi.invariants.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
-from feitian_sim.fuxi.invariants.worker_stops import StoppedWorkersStayAway
+from feitian_sim.fuxi.invariants.worker_stops import StoppedWorkersNeverStart
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Fuxi."""
-    commits, chains, pieces = CommittedOnce(), NoFasterThanItsChain(), WholeBeforeUse()
+    commits, chains, pieces = CommittedOnce(), CriticalPathBound(), PackageCompleteBeforeUse()
     safety: list[Invariant] = [
-        MachinesHoldWhatFits(),
+        NoOvercommit(),
         QuotaIsKept(),
-        TheLeastGoesFirst(),
-        BooksBalance(context.config),
-        DisabledGetNothing(),
-        NothingFreeBesideWhoWaits(),
+        LowestPriorityIsPreempted(),
+        AccountingBalances(context.config),
+        NoGrantsOnDisabledMachines(),
+        WorkConserving(),
         ProcessesAreWatched(context.config),
         commits,
         InputsFirst(commits),
-        DoneStaysDone(commits),
+        CommitsAreDurable(commits),
         BadMachinesAreAvoided(),
         OnlyFailuresCount(),
-        StoppedWorkersStayAway(),
+        StoppedWorkersNeverStart(),
         chains,
-        NoFasterThanTheMachines(chains),
+        CapacityBound(chains),
         pieces,
-        OnlyWhatOneHas(pieces),
-        BorrowedIsGivenBack(),
+        OnlyStoredBlocksAreSent(pieces),
+        BorrowedQuotaIsReclaimed(),
         HealthyProcessesContinue(),
         OneOwner(),
         KeySpaceIsCovered(),

@@ -24,7 +24,7 @@ _NO_FAILURES = ("taken back", "revoked", "raced", "machine lost")
 Instance = tuple[int, int]
 
 
-class JobSeen:
+class ObservedJob:
     """The state of one job, reconstructed from its facts."""
 
     def __init__(self) -> None:
@@ -63,11 +63,11 @@ class CommittedOnce(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self.jobs: dict[str, JobSeen] = {}
+        self.jobs: dict[str, ObservedJob] = {}
 
     @on("fuxi.task_planned")
     def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
-        job = self.jobs.setdefault(fact.app, JobSeen())
+        job = self.jobs.setdefault(fact.app, ObservedJob())
         if fact.incarnation > job.incarnation:
             job.incarnation = fact.incarnation
             job.missing = {(task, instance): None for task, done in job.committed.items() for instance in done}
@@ -146,7 +146,7 @@ class InputsFirst(Invariant):
             self.violate(now_ns, f"{text} before task {before} was committed")
 
 
-class DoneStaysDone(Invariant):
+class CommitsAreDurable(Invariant):
     """FX6: committed work survives the death of any master."""
 
     id = "FX6"

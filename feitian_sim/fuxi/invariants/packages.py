@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 _FILES, _DECLARED = "fuxi-files", "fuxi-packages"
 
 
-class WholeBeforeUse(Invariant):
+class PackageCompleteBeforeUse(Invariant):
     """FX15: a worker starts only where its package is complete and unpacked; checked from disk contents."""
 
     id = "FX15"
@@ -72,7 +72,7 @@ class WholeBeforeUse(Invariant):
         self._unpacked = {key: None for key in self._unpacked if key[0] != disk}
 
 
-class OnlyWhatOneHas(Invariant):
+class OnlyStoredBlocksAreSent(Invariant):
     """FX16: a machine sends only package blocks that it stores; otherwise it would corrupt the receiver's copy."""
 
     id = "FX16"
@@ -82,7 +82,7 @@ class OnlyWhatOneHas(Invariant):
     claim = "a machine sends only pieces that are on its disks"
     remedy = "declare fuxi.packages, and give the tasks of a job one of them"
 
-    def __init__(self, kept: WholeBeforeUse) -> None:
+    def __init__(self, kept: PackageCompleteBeforeUse) -> None:
         super().__init__()
         self._kept = kept
 

@@ -28,13 +28,13 @@ class _Group:
         """The quota group's usage minus its minimum, per resource; a positive amount is borrowed."""
         return tuple(has - sure for has, sure in zip(self.stays, self.minimum, strict=True))
 
-    def is_owed(self, vector: Amounts) -> bool:
+    def is_within_minimum(self, vector: Amounts) -> bool:
         """Return whether the quota group would stay within its guaranteed minimum if granted ``vector`` more."""
         places = zip(vector, self.stays, self.claimed, self.minimum, strict=True)
         return all(not more or has + kept + more <= sure for more, has, kept, sure in places)
 
 
-class BorrowedIsGivenBack(Invariant):
+class BorrowedQuotaIsReclaimed(Invariant):
     """FX2g: a quota group below its minimum reclaims borrowed resources within one adjustment interval.
 
     The FuxiMaster preempts the borrowers and reserves the freed resources. It must do so if the request fits on some
@@ -84,7 +84,7 @@ class BorrowedIsGivenBack(Invariant):
         vector = vector_of(fact.vector)
         others = {name: group for name, group in self._groups.items() if name != fact.group and max(group.borrowed) > 0}
         room_is_made = fact.unclaimed <= 0
-        if not self._preempts or not others or not (room_is_made or self._groups[fact.group].is_owed(vector)):
+        if not self._preempts or not others or not (room_is_made or self._groups[fact.group].is_within_minimum(vector)):
             return
         self.evaluated += 1
         if room_is_made:

@@ -37,7 +37,7 @@ def vector_of(text: str) -> tuple[int, ...]:
     return tuple(map(int, text.split(","))) if text else ()
 
 
-class MachinesHoldWhatFits(Invariant):
+class NoOvercommit(Invariant):
     """FX1: no machine is overcommitted; checked from the processes that actually run."""
 
     id = "FX1"
@@ -99,7 +99,7 @@ class QuotaIsKept(Invariant):
                 self.violate(now_ns, f"{text}, of at most {maximum}")
 
 
-class TheLeastGoesFirst(Invariant):
+class LowestPriorityIsPreempted(Invariant):
     """FX3: a quota group's lowest-priority processes are preempted first; application masters never are."""
 
     id = "FX3"
@@ -123,7 +123,7 @@ class TheLeastGoesFirst(Invariant):
                 self.violate(now_ns, f"{text}, and {app}/{unit} of priority {priority} stays")
 
 
-class BooksBalance(Invariant):
+class AccountingBalances(Invariant):
     """FX9: resource accounting balances, and the FuxiMaster and the Tubos agree once the cell is quiescent."""
 
     id = "FX9"
@@ -167,7 +167,7 @@ class BooksBalance(Invariant):
             self.violate(now_ns, f"{text}, and its Tubo {fact.at_tubo}")
 
 
-class DisabledGetNothing(Invariant):
+class NoGrantsOnDisabledMachines(Invariant):
     """FX10: disabled machines receive no grants, and only a limited share of machines is disabled."""
 
     id = "FX10"
@@ -201,7 +201,7 @@ class DisabledGetNothing(Invariant):
                 self.violate(now_ns, f"{fact.app}/{fact.unit} was granted on {fact.machine}, which is disabled")
 
 
-class NothingFreeBesideWhoWaits(Invariant):
+class WorkConserving(Invariant):
     """FX11a: no request waits while an acceptable machine has room; checked after each periodic adjustment."""
 
     id = "FX11a"

@@ -67,7 +67,7 @@ class JobTimes:
         return tuple(map(sum, zip(*parts, strict=True)))
 
 
-class NoFasterThanItsChain(Invariant):
+class CriticalPathBound(Invariant):
     """FX13: a task starts after the tasks that it waits for, and ends after those that it reads as a stream."""
 
     id = "FX13"
@@ -126,7 +126,7 @@ class NoFasterThanItsChain(Invariant):
         self.jobs.pop(fact.app, None)
 
 
-class NoFasterThanTheMachines(Invariant):
+class CapacityBound(Invariant):
     """FX14: no set of jobs finishes faster than the total capacity of the machines allows.
 
     Whenever a job ends, the bound is checked for each window from a finished job's start until now, using the finished
@@ -139,7 +139,7 @@ class NoFasterThanTheMachines(Invariant):
     claim = "no set of jobs is complete before all machines together could have done its work"
     remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
-    def __init__(self, chains: NoFasterThanItsChain) -> None:
+    def __init__(self, chains: CriticalPathBound) -> None:
         super().__init__()
         self._chains = chains
         self._capacity: dict[str, tuple[int, ...]] = {}

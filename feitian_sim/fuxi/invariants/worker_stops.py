@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
 
 
-class StoppedWorkersStayAway(Invariant):
+class StoppedWorkersNeverStart(Invariant):
     """FX8s: a stopped worker never starts, even if its start command arrives after the stop command.
 
     A machine forgets its stop commands when it crashes.

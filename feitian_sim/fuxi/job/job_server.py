@@ -131,7 +131,7 @@ class JobServer(AppMasterServer):
 
     def _adopt(self, machine: str, reply: WorkersAre) -> None:
         core = self.core
-        assert core is not None, "machines are asked for the core"
+        assert core is not None, "machines are queried only once the core exists"
         core.adopt(self._place(machine), reply.workers, reply.kept, self._sim.now)
         if not core.is_held:
             self._act()

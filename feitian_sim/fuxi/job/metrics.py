@@ -413,13 +413,13 @@ JOB_METRICS: tuple[Metric, ...] = (
         Metric(
             f"fuxi.instance_{phase}_ratio",
             "ratio",
-            f"Share of the time on workers that instances spent {words}; over instances that ended, of tasks that ended "
+            f"Share of the time on workers that instances spent {description}; over instances that ended, of tasks that ended "
             "after the warm-up or had not ended (fuxi.task_phases).",
             partial(_phase, f"{phase}_s"),
             label=f"instance time in {phase} phase",
             category="share",
         )
-        for phase, words in _PARTS.items()
+        for phase, description in _PARTS.items()
     ),
     Metric(
         "fuxi.job_decision_s",

@@ -267,7 +267,7 @@ class TaskMaster:
 
     # Requests
 
-    def turn_away(self) -> list[int]:
+    def unusable_workers(self) -> list[int]:
         """Return the idle workers to stop because no waiting instance may run on them, and avoid their machines."""
         if not self.ready or not self.idle or not (len(self.waiting) or self.late):
             return []

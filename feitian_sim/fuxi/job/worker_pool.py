@@ -176,7 +176,7 @@ class WorkerPool:
         if task.ready and (len(task.waiting) or task.late):
             for name in list(task.idle):
                 self.feed(self.workers[name], now_ns)
-        for name in task.turn_away():
+        for name in task.unusable_workers():
             self.stop(self.workers[name])
         surplus = len(task.workers) - task.needed()
         for name in list(task.idle)[: max(0, surplus)]:

@@ -62,7 +62,7 @@ class ByKind:
         return {"anyOf": [*found.get("anyOf", [found]), own]}
 
 
-def spelt_out(value: Any) -> Any:
+def expand_shorthand(value: Any) -> Any:
     """Expand ``file.py:Class`` and ``{kind: file.py:Class, field: 1}`` to the full form of :class:`OwnJob`."""
     if isinstance(value, str) and is_reference(value):
         return {"kind": "own", "program": value}

@@ -36,7 +36,7 @@ class JobClient(Protocol):
         ...
 
 
-class JobTaker(Protocol):
+class JobAcceptor(Protocol):
     """A running Fuxi, which accepts jobs."""
 
     @property

@@ -21,7 +21,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, field_validator
 from feitian_sim.fuxi.job.description import JobDescription, SortConfig, checked_input_paths
 from feitian_sim.fuxi.job.job_file import read_job
 from feitian_sim.fuxi.job.mapreduce import MapReduceConfig, MapReduceMergeConfig
-from feitian_sim.fuxi.loads.custom_jobs import ByKind, OwnJob, spelt_out
+from feitian_sim.fuxi.loads.custom_jobs import ByKind, OwnJob, expand_shorthand
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Size, Stream, StrictModel, written
 from feitian_sim.kernel.portable_math import exp
 
@@ -199,7 +199,7 @@ def _per_s(bandwidth: int | None) -> str | None:
 
 def _kind(value: Any) -> Any:
     """Default a job's ``kind`` to ``dag``, and expand the shorthand for a user-defined class."""
-    return {"kind": "dag", **value} if isinstance(value, Mapping) and "kind" not in value else spelt_out(value)
+    return {"kind": "dag", **value} if isinstance(value, Mapping) and "kind" not in value else expand_shorthand(value)
 
 
 JobTemplate = Annotated[

@@ -15,7 +15,7 @@ from feitian_sim.fuxi.job.plan import JobPlan, plan_of
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.facts import JobRefused, JobStopAsked, LoadAccount, TraceDropped, TraceNoted, TraceRead
-from feitian_sim.fuxi.loads.job_client import JobClient, JobTaker
+from feitian_sim.fuxi.loads.job_client import JobAcceptor, JobClient
 from feitian_sim.fuxi.loads.job_templates import JobChoice, JobFile, PaperJob, SortJob
 from feitian_sim.fuxi.loads.trace_inputs import Inputs, inputs_of
 from feitian_sim.fuxi.loads.trace_plans import MachineSize, TraceArrival, arrivals_of
@@ -44,7 +44,7 @@ class Submissions:
     def __init__(self, context: LoadContext, name: str) -> None:
         self._sim: Simulation = context.sim
         self._name = name
-        self.cell: JobTaker = context.cell(FuxiCell)
+        self.cell: JobAcceptor = context.cell(FuxiCell)
         self._machines = context.datacenter.client_machines or context.datacenter.machines
         self._clients: dict[str, list[JobClient]] = {}
         self._count = 0

@@ -89,7 +89,7 @@ class Applications:
             return f"{message.app!r} is no name for an application: it must have letters and no slash"
         kind = self._kinds.get(message.kind)
         if kind is None:
-            return f"nobody here runs a {message.kind}: there are {', '.join(self._kinds) or 'no kinds'}"
+            return f"this cell cannot run a {message.kind}: there are {', '.join(self._kinds) or 'no kinds'}"
         try:
             self._context.scheduler.add_app(message.app, message.user, self._group_of(message))
         except AccessDenied as error:

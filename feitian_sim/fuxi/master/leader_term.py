@@ -1,6 +1,6 @@
 """One leadership term of a FuxiMaster; drives its state machine (:mod:`.master`) until it dies or is deposed.
 
-A request waits for one of a few threads and takes CPU time, unless its caller has timed out by then. Outgoing messages
+A request waits for one of a few threads and takes CPU time, unless its caller has timed out by then. StatusReports messages
 with the same simulated timestamp are batched into one per machine or application. Durable state is written before a
 request is answered.
 """
@@ -164,11 +164,11 @@ class LeaderTerm:
         if isinstance(message, AskStatus | AwaitDrain) and message.is_answered_later:
             # Without an answer its caller would take the FuxiMaster to be dead.
             left_ns = max(0, call.deadline_ns - self._sim.now - self._config.watch_margin)
-            self._owner.call_later(left_ns, self._hurry, ticket, message)
+            self._owner.call_later(left_ns, self._answer_before_timeout, ticket, message)
         self.run(self.core.handle(ticket, message, call.subject, self._sim.now))
         self._work()
 
-    def _hurry(self, ticket: int, message: AskStatus | AwaitDrain) -> None:
+    def _answer_before_timeout(self, ticket: int, message: AskStatus | AwaitDrain) -> None:
         if ticket in self._calls:
             self.run(self.core.answer_now(ticket, message))
 

@@ -17,7 +17,7 @@ from feitian_sim.fuxi.messages import BadMachine, ChangeMachines, Heard, Machine
 from feitian_sim.fuxi.trace_facts import DisabledCounted
 
 
-class Disabling:
+class MachineBlacklist:
     """The blacklist of one FuxiMaster."""
 
     def __init__(self, context: MasterContext) -> None:

@@ -26,7 +26,7 @@ class Machines:
         self._detector = detector
         self._last_seen_ns: dict[int, int] = {}
         #: Machines whose Tubo has not sent Hello to this FuxiMaster, and which were not declared lost.
-        self.undelivered: dict[int, None] = {machine.index: None for machine in context.machines}
+        self.unregistered: dict[int, None] = {machine.index: None for machine in context.machines}
 
     def adopt_all(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> None:
         """Mark all machines as registered. ``incarnations`` maps a machine to (Tubo incarnation, boot count)."""
@@ -37,7 +37,7 @@ class Machines:
             machine.standing = "up"
             context.emit(TuboHeard(machine.name, context.epoch))
             context.apply(context.scheduler.machine_up(index, machine.capacity), now_ns)
-        self.undelivered.clear()
+        self.unregistered.clear()
 
     def record_contact(self, index: int, at_ns: int) -> None:
         """Record a heartbeat or other message from a machine."""
@@ -54,7 +54,7 @@ class Machines:
             context.do(Reply(ticket, Welcome(context.epoch, self._known(message), machine.allow.settled)))
             return
         self.record_contact(machine.index, now_ns)
-        self.undelivered.pop(machine.index, None)
+        self.unregistered.pop(machine.index, None)
         rebooted = machine.standing == "up" and message.boot != machine.boot
         machine.incarnation, machine.boot = message.incarnation, message.boot
         machine.health = message.health
@@ -189,7 +189,7 @@ class Machines:
         """Mark machines as lost if they have been silent for too long."""
         for index in self._detector.silent(now_ns):
             machine = self._context.machines[index]
-            self.undelivered.pop(index, None)
+            self.unregistered.pop(index, None)
             if machine.standing != "lost":
                 self.lose(machine, now_ns)
 

@@ -21,7 +21,7 @@ from feitian_sim.fuxi.master.context import MasterContext
 from feitian_sim.fuxi.master.drains import Drains
 from feitian_sim.fuxi.master.effects import Effect, Reject, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord, DisabledRecord, EndRecord, HardRecord, Recovered
-from feitian_sim.fuxi.master.machine_blacklist import Disabling
+from feitian_sim.fuxi.master.machine_blacklist import MachineBlacklist
 from feitian_sim.fuxi.master.machines import Machines
 from feitian_sim.fuxi.master.resource_requests import ResourceRequests
 from feitian_sim.fuxi.messages import (
@@ -68,7 +68,7 @@ class Master:
         self.requests = ResourceRequests(self.context, self.applications)
         detector = FailureDetector(len(places), beat.timeout, beat.scan, now_ns)
         self.machines = Machines(self.context, self.applications, detector)
-        self.disabling = Disabling(self.context)
+        self.blacklist = MachineBlacklist(self.context)
         self.drains = Drains(self.context, self.applications)
         self._rebuilt_by_ns = now_ns + config.rebuild
         #: Whether its state is rebuilt as far as it will be: only then does it grant.
@@ -79,7 +79,7 @@ class Master:
         self.context.outcomes = {app: (ok, reason) for app, ok, reason in recovered.ended}
         for record in recovered.apps:
             self.applications.recover(record, now_ns)
-        self.disabling.recover(recovered.disabled)
+        self.blacklist.recover(recovered.disabled)
 
     # Inputs
 
@@ -100,7 +100,7 @@ class Master:
             case Beat():
                 self.machines.beat(ticket, message, now_ns)
             case Register() if (
-                not message.epoch and message.attempt > 1 and not self.settled and self.machines.undelivered
+                not message.epoch and message.attempt > 1 and not self.settled and self.machines.unregistered
             ):
                 # Only this answer lists the workers of earlier attempts, so it must be complete. The caller retries.
                 self.context.do(Reject(ticket, "not all machines have reported yet"))
@@ -118,11 +118,11 @@ class Master:
             case Stop():
                 self.applications.stop(ticket, message, now_ns)
             case BadMachine():
-                self.disabling.marked(ticket, message, now_ns)
+                self.blacklist.marked(ticket, message, now_ns)
             case AwaitDrain() if self.settled:
                 self.drains.wait(ticket, message)
             case ChangeMachines() if self.settled:
-                self.disabling.change(ticket, message, now_ns)
+                self.blacklist.change(ticket, message, now_ns)
             case AwaitDrain() | ChangeMachines():
                 self.context.do(Reject(ticket, NOT_SERVING))
             case _:
@@ -149,7 +149,7 @@ class Master:
             case EndRecord():
                 self.applications.end_kept(record, now_ns)
             case DisabledRecord():
-                self.disabling.kept(record, now_ns)
+                self.blacklist.kept(record, now_ns)
                 self.drains.sync(now_ns)
         return self.context.take()
 
@@ -211,7 +211,7 @@ class Master:
         if self.settled:
             self.applications.announce_term()
             self.context.apply(self.context.scheduler.wake(now_ns), now_ns)
-            self.disabling.check(now_ns)
+            self.blacklist.check(now_ns)
         return self.context.take()
 
     @property
@@ -251,7 +251,7 @@ class Master:
     # Rebuilding
 
     def _check_whether_rebuilt(self, now_ns: int) -> None:
-        waiting = self.machines.undelivered or any(
+        waiting = self.machines.unregistered or any(
             app.state in ("starting", "running") and not app.registered and app.address
             for app in self.context.apps.values()
         )
@@ -261,7 +261,7 @@ class Master:
     def _settle(self, now_ns: int) -> None:
         self.settled = self.applications.settled = True
         context = self.context
-        self.received_at_settling = len(context.machines) - len(self.machines.undelivered)
+        self.received_at_settling = len(context.machines) - len(self.machines.unregistered)
         for app in list(context.apps.values()):
             if app.state == "waiting":
                 self.applications.want_master(app, now_ns)

@@ -17,7 +17,7 @@ from feitian_sim.fuxi.master.hard_records import Recovered
 from feitian_sim.fuxi.master.hard_state import DescriptionStore, StateRecovery, Writer
 from feitian_sim.fuxi.master.leader_term import LeaderTerm
 from feitian_sim.fuxi.master.master import Master
-from feitian_sim.fuxi.permissions import ASK, CHANGE_MACHINES, NOTIFY_MASTER, STOP, SUBMIT
+from feitian_sim.fuxi.permissions import CHANGE_MACHINES, NOTIFY_MASTER, READ_STATUS, STOP, SUBMIT
 from feitian_sim.fuxi.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
@@ -33,7 +33,7 @@ ELECTION = "/fuxi/masters/"
 REQUESTS: dict[type, Need] = {
     messages.Submit: SUBMIT,
     messages.Stop: STOP,
-    messages.AskStatus: ASK,
+    messages.AskStatus: READ_STATUS,
     messages.ChangeMachines: CHANGE_MACHINES,
     messages.AwaitDrain: CHANGE_MACHINES,
     messages.Hello: NOTIFY_MASTER,

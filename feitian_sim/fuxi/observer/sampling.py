@@ -236,7 +236,7 @@ class Sampling:
             for wanted in shortages(term.core.context):
                 self._sim.emit(wanted)
 
-    def show_books(self) -> None:
+    def emit_accounting(self) -> None:
         """Emit the FuxiMaster's and the Tubos' grant counts at the end of the run, for checkers to compare."""
         term = self._active_master.term
         if term is None or not self._sim.facts.wants(MachineBooked):

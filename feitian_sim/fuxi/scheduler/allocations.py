@@ -333,7 +333,7 @@ class Accounting:
         self._releases(unit, count)
         unit.group.holding[unit.priority] -= count
 
-    def query(self, unit: Unit, machine: Machine, count: int) -> None:
+    def request_return(self, unit: Unit, machine: Machine, count: int) -> None:
         """Adjust by ``count`` the number of this unit's grants on ``machine`` that the application must return."""
         added(unit.requested, machine.index, count)
         self._releases(unit, count)
@@ -349,7 +349,7 @@ class Accounting:
         """
         expected = [(self.machines[index], count) for index, count in unit.requested.items()]
         for machine, count in expected:
-            self.query(unit, machine, -count)
+            self.request_return(unit, machine, -count)
             while machine.claims and min(machine.coming()) < 0:
                 self.claim(next(reversed(machine.claims)), machine, -1)
         return expected
@@ -364,7 +364,7 @@ class Accounting:
         unreported = min(count - reported, unit.held.get(index, 0))
         if unreported:
             if unit.requested and index in unit.requested:
-                self.query(unit, machine, -min(unreported, unit.requested[index]))
+                self.request_return(unit, machine, -min(unreported, unit.requested[index]))
             added(unit.held, index, -unreported)
             unit.group.holding[unit.priority] -= unreported
         went = reported + unreported

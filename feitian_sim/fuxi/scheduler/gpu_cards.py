@@ -77,14 +77,14 @@ class GpuDevices:
         ``ending`` maps a unit to a process count, and ``reserved`` maps a unit to (amount, count). If a reservation does
         not fit, the copy has nothing free, since that reservation is waiting for processes to exit.
         """
-        twin = GpuDevices()
-        twin.free = list(self.free)
-        twin._held = {unit: list(processes) for unit, processes in self._held.items()}
+        copy = GpuDevices()
+        copy.free = list(self.free)
+        copy._held = {unit: list(processes) for unit, processes in self._held.items()}
         for unit, count in ending.items():
-            twin.release(unit, count)
+            copy.release(unit, count)
         for unit, (amount, count) in reserved.items():
-            if twin.fit(amount) < count:
-                twin.free = [0] * len(self.free)
+            if copy.fit(amount) < count:
+                copy.free = [0] * len(self.free)
                 break
-            twin.take(unit, amount, count)
-        return twin
+            copy.take(unit, amount, count)
+        return copy

@@ -195,8 +195,8 @@ class Granting:
         if self._one_by_one:
             return 1
         if self._several_groups:
-            owed = unit.group.owed(unit.shape)
-            return owed if owed else None
+            guaranteed = unit.group.guaranteed(unit.shape)
+            return guaranteed if guaranteed else None
         return None
 
     def _grant_reserved(self, machine: Machine, moves: Moves) -> None:

@@ -93,7 +93,7 @@ class LocalityTree:
         """Return (request, locality level) for the next request to serve on ``machine``, or None."""
         free = machine.open_free()
         if self._several_groups:
-            found = self._best_for(machine, bit, free, self._owed)
+            found = self._best_for(machine, bit, free, self._within_minimum)
             if found is not None:
                 return found
         return self._best_for(machine, bit, free, self._allowed)
@@ -108,7 +108,7 @@ class LocalityTree:
         wait_queues = [
             wait_queue for wait_queue in self.cluster.wait_queues.values() if group is None or wait_queue.group is group
         ]
-        for limit in (self._owed, self._allowed) if self._several_groups else (self._allowed,):
+        for limit in (self._within_minimum, self._allowed) if self._several_groups else (self._allowed,):
             best: Unit | None = None
             first: _Standing | None = None
             for wait_queue in wait_queues:
@@ -124,8 +124,8 @@ class LocalityTree:
 
     def precedence(self, unit: Unit) -> tuple[object, ...]:
         """Return the sort key of a waiting request; the smallest key is served first."""
-        owed = not self._several_groups or unit.group.owed(unit.shape) > 0
-        return (not owed, *self._standing(unit, self.cluster.wait_queues[self._queue_key(unit)], CLUSTER))
+        guaranteed = not self._several_groups or unit.group.guaranteed(unit.shape) > 0
+        return (not guaranteed, *self._standing(unit, self.cluster.wait_queues[self._queue_key(unit)], CLUSTER))
 
     def waiting(self) -> Iterator[Unit]:
         """Yield all waiting resource requests."""
@@ -161,7 +161,7 @@ class LocalityTree:
         return (-unit.priority, level, key, unit.turn)
 
     @staticmethod
-    def _owed(group: Group, free: Sequence[int]) -> Sequence[int] | None:
+    def _within_minimum(group: Group, free: Sequence[int]) -> Sequence[int] | None:
         """Limit ``free`` to the group's unused guaranteed quota; return None if nothing remains."""
         within = [
             there if there < sure - used else sure - used

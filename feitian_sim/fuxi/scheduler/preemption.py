@@ -27,7 +27,7 @@ from feitian_sim.fuxi.scheduler.victim_choice import PreemptionPolicy, Victim
 
 _MASTER = 0
 #: Below all priorities: something is returning on the machine already.
-_NOBODY = -(1 << 62)
+_NO_VICTIM = -(1 << 62)
 #: Number of machines evaluated before the cheapest of them is chosen.
 _AT_A_TIME = 256
 
@@ -147,7 +147,7 @@ class Preemption:
             lowest: int | None = None
             for other in machine.units:
                 if other.returning and machine.index in other.returning:
-                    lowest = _NOBODY
+                    lowest = _NO_VICTIM
                     break
                 if (lowest is None or other.priority < lowest) and self._may_go(unit, other, reason):
                     lowest = other.priority

@@ -1,7 +1,7 @@
 """Quota groups: their guaranteed resources, borrowing limits and users.
 
 A group has a *minimum*: a share of the cluster that it is guaranteed on request. Other groups may borrow the unused part,
-each up to its own *maximum*. A waiting request within its group's minimum is *owed*: it is served first when resources
+each up to its own *maximum*. A waiting request within its group's minimum is *guaranteed*: it is served first when resources
 are freed, and if none are freed, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the
 whole cluster, so all can be met at once.
 """
@@ -109,7 +109,7 @@ class Group:
             return None
         return shape.fit([maximum - used for maximum, used in zip(self.maximum, self.used, strict=True)])
 
-    def owed(self, shape: Shape) -> int:
+    def guaranteed(self, shape: Shape) -> int:
         """Return how many more processes of ``shape`` fit within the group's guaranteed (minimum) quota."""
         return shape.fit([sure - used for sure, used in zip(self.minimum, self.used, strict=True)])
 

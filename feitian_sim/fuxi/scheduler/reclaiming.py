@@ -120,7 +120,7 @@ class _Reclaimable:
                 self._vain[kind] = self._vain.get(kind, 0) | bit
                 continue
             for giver, count in given.items():
-                self._accounting.query(giver, machine, count)
+                self._accounting.request_return(giver, machine, count)
                 self._moves.add(giver, machine.index, -count, "fairness")
                 if not _staying(giver, machine):
                     self._places[giver] &= ~bit

@@ -13,7 +13,7 @@ from typing import Any
 from feitian_sim.fuxi.config.services import ServiceClientConfig
 from feitian_sim.fuxi.ports import workers_at
 from feitian_sim.fuxi.service.messages import Answered, ReadRequest, Request
-from feitian_sim.fuxi.service.table import NOBODY, Routes, decoded
+from feitian_sim.fuxi.service.table import NO_WORKER, Routes, decoded
 from feitian_sim.fuxi.service.table_file import table_path
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import CallError, Endpoint
@@ -129,7 +129,7 @@ class ServiceClient:
             return
         row = routes.of(requested.key)
         requested.tries += 1
-        if row.worker == NOBODY:
+        if row.worker == NO_WORKER:
             self._again(requested)
             return
         now_ns = self._sim.now
@@ -189,5 +189,5 @@ class ServiceClient:
         late = [requested for requested in self._waiting if requested.until_ns <= now_ns]
         self._waiting = [requested for requested in self._waiting if requested.until_ns > now_ns]
         self._get()
-        for asked in late:
-            asked.done(None, asked.tries)
+        for requested in late:
+            requested.done(None, requested.tries)

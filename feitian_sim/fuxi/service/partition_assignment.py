@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from feitian_sim.fuxi.service.messages import Row
-from feitian_sim.fuxi.service.table import NOBODY, Partition, Table
+from feitian_sim.fuxi.service.table import NO_WORKER, Partition, Table
 
 
 class PartitionAssignment:
@@ -36,7 +36,7 @@ class PartitionAssignment:
         self.leaving: dict[int, int] = {}
         #: Partitions without an owner.
         self.free: dict[int, None] = {
-            free_partition.number: None for free_partition in table.partitions if free_partition.worker == NOBODY
+            free_partition.number: None for free_partition in table.partitions if free_partition.worker == NO_WORKER
         }
         for row in table.partitions:
             self._put(row)
@@ -61,7 +61,7 @@ class PartitionAssignment:
 
     def owners(self) -> Iterable[int]:
         """The workers that have partitions."""
-        return [worker for worker in self._of if worker != NOBODY]
+        return [worker for worker in self._of if worker != NO_WORKER]
 
     def of(self, worker: int) -> list[Partition]:
         """The partitions of a worker."""
@@ -91,7 +91,7 @@ class PartitionAssignment:
     def release(self, number: int) -> None:
         """Mark a partition as unowned after its former owner has released it."""
         self.leaving.pop(number, None)
-        self._put(replace(self.rows[number], worker=NOBODY, machine=""))
+        self._put(replace(self.rows[number], worker=NO_WORKER, machine=""))
         self.free[number] = None
         self.dirty = True
 
@@ -123,7 +123,7 @@ class PartitionAssignment:
         self.dirty = True
         return child
 
-    def grown_up(self, number: int) -> None:
+    def clear_parents(self, number: int) -> None:
         """Clear a partition's parents, because it no longer needs their files."""
         self._put(replace(self.rows[number], parents=()))
         self.dirty = True
@@ -183,5 +183,5 @@ class PartitionAssignment:
                     changed[row.worker] = None
                 if rows is before:
                     left |= dict.fromkeys(row.parents if other is not None else (number, *row.parents))
-        changed.pop(NOBODY, None)
+        changed.pop(NO_WORKER, None)
         return changed, [number for number in left if not self.is_named(number)]

@@ -318,7 +318,7 @@ class PartitionServer:
         if held is None or not self._in_lease():
             call.reply(NOT_HERE)
             return
-        self.partitions.query(held)
+        self.partitions.count_request(held)
         pending = _Pending(call, held, self._sim.now)
         held.in_flight[pending] = None
         self._queue.append(pending)

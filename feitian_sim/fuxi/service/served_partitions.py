@@ -81,7 +81,7 @@ class ServedPartitions:
         high = held.row.high
         return held if key < high or not high else None
 
-    def query(self, held: ServedPartition) -> None:
+    def count_request(self, held: ServedPartition) -> None:
         """Count a request."""
         held.requested += 1
         self._updates[held] = None

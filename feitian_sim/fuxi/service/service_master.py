@@ -19,7 +19,7 @@ from feitian_sim.fuxi.service.failures import Failures
 from feitian_sim.fuxi.service.hotspot import HotspotPolicy, Merge, Move, PartitionSight, Split, WorkerSight
 from feitian_sim.fuxi.service.messages import Holds, Renew, Renewed
 from feitian_sim.fuxi.service.partition_assignment import PartitionAssignment
-from feitian_sim.fuxi.service.table import NOBODY, Partition, Table
+from feitian_sim.fuxi.service.table import NO_WORKER, Partition, Table
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldOrder, Moved, WasMerged, WasSplit, Worker, WorkerPool
 from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
@@ -67,7 +67,7 @@ class ServiceMaster:
         self._settling: dict[int, int] = {}
         self._whole: dict[int, int] = {}
         # Whether the policy had nothing to do at the last check, and nothing has changed since.
-        self._is_fault_free = False
+        self._is_stable = False
 
     @property
     def is_over(self) -> bool:
@@ -205,7 +205,7 @@ class ServiceMaster:
         worker.ready = True
         worker.until_ns = max(worker.until_ns, now_ns + self._config.wait_ns)
         if not worker.serves:
-            self._is_fault_free = False
+            self._is_stable = False
             worker.serves = worker.dirty = True
         if worker.is_behind:
             worker.dirty = True
@@ -215,7 +215,7 @@ class ServiceMaster:
 
     def _loads(self, message: Renew) -> None:
         """Note the request rates and sizes of the worker's partitions; those without a report have not changed."""
-        self._is_fault_free = self._is_fault_free and not message.loads
+        self._is_stable = self._is_stable and not message.loads
         for load in message.loads:
             self.rates[load.partition] = load.requests * SECOND / message.span_ns
             self._sizes[load.partition] = load.size_bytes
@@ -239,7 +239,7 @@ class ServiceMaster:
                 self._hand_over(partition, now_ns, "lost")
         for partition, row in mine.items():
             if row.parents and has.get(partition) == row.token and partition not in holds.loading:
-                assignment.grown_up(partition)
+                assignment.clear_parents(partition)
         if worker.dirty or holds.number != worker.sent or holds.attempt != assignment.attempt:
             return
         for partition in [
@@ -273,7 +273,7 @@ class ServiceMaster:
     def _hand_over(self, partition: int, now_ns: int, reason: str) -> None:
         """Assign a released partition to its move target, or mark it as unowned if no target is available."""
         row = self.assignment.rows[partition]
-        target = self.pool.workers.get(self.assignment.leaving.get(partition, NOBODY))
+        target = self.pool.workers.get(self.assignment.leaving.get(partition, NO_WORKER))
         if target is not None and target in self._candidates(now_ns):
             self._assign(row, target, now_ns, reason)
         else:
@@ -343,7 +343,7 @@ class ServiceMaster:
         """Handle leases that have run out, and check for hot spots when it is time."""
         if now_ns >= self._check_ns:
             self._check_ns = now_ns + self._config.check_every
-            if not self.is_held and not self._is_fault_free and self._limits is not None:
+            if not self.is_held and not self._is_stable and self._limits is not None:
                 self._relieve(now_ns)
         self._settle(now_ns)
 
@@ -396,7 +396,7 @@ class ServiceMaster:
                 partitions.append(PartitionSight(row.number, row.worker, rate, size_bytes, can_split, following))
         workers = [WorkerSight(number, load[number], counts.get(number, 0)) for number in candidates]
         steps = self._policy.relieve(partitions, workers, self._limits)
-        self._is_fault_free = not (steps or self._settling or self._whole)
+        self._is_stable = not (steps or self._settling or self._whole)
         for step in steps:
             match step:
                 case Merge():
@@ -444,7 +444,7 @@ class ServiceMaster:
 
     def saved(self, now_ns: int) -> None:
         """The table is durable: notify the workers whose rows have changed."""
-        self._is_fault_free = False
+        self._is_stable = False
         changed, unneeded = self.assignment.saved()
         self.pool.effects.unneeded += unneeded
         for number in changed:

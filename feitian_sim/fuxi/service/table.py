@@ -12,7 +12,7 @@ from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-NOBODY = 0
+NO_WORKER = 0
 _KEY_BYTES = 8
 #: Largest size of a row beside its keys: four numbers, two parents and the name of a machine.
 _ROW_BYTES = 100
@@ -34,7 +34,7 @@ class Partition:
     number: int
     low: bytes
     high: bytes
-    worker: int = NOBODY
+    worker: int = NO_WORKER
     machine: str = ""
     token: int = 0
     parents: tuple[int, ...] = ()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.fuxi.config import TuboConfig
-from feitian_sim.fuxi.process_table import ProcessTable, UnitHere, WorkerProcess
+from feitian_sim.fuxi.process_table import LocalUnit, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.resources import MEMORY, PHYSICAL
 
 _MEMORY = PHYSICAL.index(MEMORY)
@@ -49,7 +49,7 @@ class Deadlines:
         self._over = [entry for entry in self._over if entry[0] > now_ns]
         return found
 
-    def of_unit(self, unit: UnitHere) -> None:
+    def of_unit(self, unit: LocalUnit) -> None:
         """Register an allocation's deadlines for revocations, waiting start requests and unused grants."""
         timeout_ns = self._config.allocation_timeout
         for due_ns, _ in unit.revoked:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.fuxi.process_table import AppHere, Process
+from feitian_sim.fuxi.process_table import LocalApp, Process
 from feitian_sim.kernel import record
 
 
@@ -21,14 +21,14 @@ class Kill:
 
 
 @record
-class TellApp:
+class NotifyApp:
     """Notify an application master of processes that have ended (``app.gone``)."""
 
-    app: AppHere
+    app: LocalApp
 
 
 @record
-class TakenIn:
+class AllowanceApplied:
     """The Tubo has applied a change in granted resources; for checkers."""
 
     app: str
@@ -36,4 +36,4 @@ class TakenIn:
     delta: int
 
 
-Effect = Start | Kill | TellApp | TakenIn
+Effect = Start | Kill | NotifyApp | AllowanceApplied

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from feitian_sim.fuxi.process_table import AppHere
+from feitian_sim.fuxi.process_table import LocalApp
 from feitian_sim.fuxi.trace_facts import EndUnheard
 from feitian_sim.fuxi.worker_messages import WorkersGone
 from feitian_sim.kuafu import CallError, Endpoint
 
-#: (unit, worker or -1, why, unused), as the process table keeps it.
+#: (unit, worker or -1, reason, unused), as the process table keeps it.
 _End = tuple[int, int, str, int]
 
 
@@ -22,7 +22,7 @@ class ExitNotifier:
         self._call_ns = call_ns
         self._retry_ns = retry_ns
         # The ends in each report that is not answered yet.
-        self._in_flight: dict[int, tuple[AppHere, list[_End]]] = {}
+        self._in_flight: dict[int, tuple[LocalApp, list[_End]]] = {}
         self._reports = 0
         endpoint.owner.on_death(self._keep_unanswered)
 
@@ -31,7 +31,7 @@ class ExitNotifier:
         for app, ends in self._in_flight.values():
             app.gone += ends
 
-    def notify(self, app: AppHere) -> None:
+    def notify(self, app: LocalApp) -> None:
         """Report all unreported worker exits to the application master, at its latest address."""
         if app.ended or not app.gone:
             return
@@ -45,7 +45,7 @@ class ExitNotifier:
             reason: Any = cause
             self._call(app, WorkersGone(app.name, self._machine, unit, workers, reason, unused), ends)
 
-    def _call(self, app: AppHere, message: WorkersGone, ends: list[_End]) -> None:
+    def _call(self, app: LocalApp, message: WorkersGone, ends: list[_End]) -> None:
         self._reports = number = self._reports + 1
 
         def answered(_: object) -> None:

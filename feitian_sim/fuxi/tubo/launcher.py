@@ -13,7 +13,7 @@ from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import ProcessEnded, ProcessStarted
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, FIRST_APPLICATION_PORT
-from feitian_sim.fuxi.process_table import GONE, STARTING, MasterHere, Process, ProcessTable, WorkerProcess
+from feitian_sim.fuxi.process_table import GONE, STARTING, LocalMaster, Process, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.trace_facts import PackageUsed
 from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.hardware import Machine
@@ -53,7 +53,7 @@ class Launcher:
     def start(self, process: Process) -> None:
         """Launch a process: from now on it holds its resources."""
         if process.owner is None:
-            kind = "master" if isinstance(process, MasterHere) else "worker"
+            kind = "master" if isinstance(process, LocalMaster) else "worker"
             name = f"fuxi.{kind} {process.app.name}/{process.number}@{self._machine.name}"
             self._table.own(process, self._sim.owner(name))
             if self._sim.facts.wants(ProcessStarted):
@@ -128,7 +128,7 @@ class Launcher:
 
 
 class MasterLauncher:
-    """Launches the application masters of one machine, each of which has a port of its own."""
+    """LaunchHistory the application masters of one machine, each of which has a port of its own."""
 
     def __init__(self, sim: Simulation, machine: Machine, parts: TuboContext) -> None:
         self._sim = sim
@@ -136,7 +136,7 @@ class MasterLauncher:
         self._parts = parts
         self._ports = 0
 
-    def start(self, process: MasterHere) -> None:
+    def start(self, process: LocalMaster) -> None:
         """Create an application master's endpoint and host, and start the code for its kind of application."""
         parts, machine, owner = self._parts, self._machine, process.owner
         assert owner is not None, process

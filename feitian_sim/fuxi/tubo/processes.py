@@ -15,16 +15,16 @@ from feitian_sim.fuxi.process_table import (
     RUNNING,
     STARTING,
     WAITING,
-    MasterHere,
+    LocalMaster,
+    LocalUnit,
     Process,
     ProcessTable,
-    UnitHere,
     WorkerProcess,
 )
 from feitian_sim.fuxi.tubo.deadlines import Deadlines
-from feitian_sim.fuxi.tubo.effects import Effect, Kill, Start, TellApp
-from feitian_sim.fuxi.tubo.health import Launches
-from feitian_sim.fuxi.tubo.status_reports import Outgoing
+from feitian_sim.fuxi.tubo.effects import Effect, Kill, NotifyApp, Start
+from feitian_sim.fuxi.tubo.health import LaunchHistory
+from feitian_sim.fuxi.tubo.status_reports import StatusReports
 
 #: Worker exits that their application did not request -> the reason with which their resources are reported free.
 _FREED = {
@@ -44,8 +44,8 @@ class Processes:
         self._config = config
         self._effects: list[Effect] = []
         #: Reports to the FuxiMaster.
-        self.updates = Outgoing(machine, incarnation, table.epoch)
-        self._launches = Launches()
+        self.updates = StatusReports(machine, incarnation, table.epoch)
+        self._launches = LaunchHistory()
         self.due = Deadlines(config)
 
     def _take(self) -> list[Effect]:
@@ -56,7 +56,7 @@ class Processes:
 
     # Starting and ending
 
-    def _serve(self, unit: UnitHere, now_ns: int) -> None:
+    def _serve(self, unit: LocalUnit, now_ns: int) -> None:
         """Start as many waiting processes of ``unit`` as its granted resources permit."""
         while unit.waiting and unit.held < unit.allowed + unit.returning:
             process = unit.waiting.popleft()
@@ -78,7 +78,7 @@ class Processes:
         process.state = RUNNING
         process.ready_ns = now_ns
         self._launches.ended(True)
-        if isinstance(process, MasterHere):
+        if isinstance(process, LocalMaster):
             self.updates.master_started(process)
         else:
             assert isinstance(process, WorkerProcess), process
@@ -151,7 +151,7 @@ class Processes:
         self.table.forget_if_done(process.app)
         self.table.rest(process.app)
 
-    def _return_unused(self, unit: UnitHere, count: int) -> None:
+    def _return_unused(self, unit: LocalUnit, count: int) -> None:
         """Return ``count`` unused resource grants to the FuxiMaster."""
         if count:
             unit.allowed -= count
@@ -163,7 +163,7 @@ class Processes:
         app = process.app
         if not app.ended:
             app.gone.append((process.unit.number, process.number, reason, 0))
-            self._effects.append(TellApp(app))
+            self._effects.append(NotifyApp(app))
 
     # Timers
 
@@ -179,7 +179,7 @@ class Processes:
         self.due.checked(self.table, now_ns)
         return self._take()
 
-    def _enforce(self, unit: UnitHere, now_ns: int) -> None:
+    def _enforce(self, unit: LocalUnit, now_ns: int) -> None:
         due = sum(count for due_ns, count in unit.revoked if due_ns <= now_ns)
         if not due:
             return
@@ -193,13 +193,13 @@ class Processes:
                 self._end_process(process, "revoked")
                 due -= 1
 
-    def _processes_of(self, unit: UnitHere) -> list[Process]:
+    def _processes_of(self, unit: LocalUnit) -> list[Process]:
         app = unit.app
         if unit.number == 0:
             return [app.master] if app.master is not None else []
         return [worker for worker in app.workers.values() if worker.unit is unit]
 
-    def _time_out(self, unit: UnitHere, now_ns: int) -> None:
+    def _time_out(self, unit: LocalUnit, now_ns: int) -> None:
         before_ns = now_ns - self._config.allocation_timeout
         while unit.waiting and unit.waiting[0].requested_ns <= before_ns:
             self._not_allowed(unit.waiting.popleft())
@@ -208,4 +208,4 @@ class Processes:
             self._return_unused(unit, count)
             if unit.number and count:
                 unit.app.gone.append((unit.number, -1, "not-allowed", count))
-                self._effects.append(TellApp(unit.app))
+                self._effects.append(NotifyApp(unit.app))

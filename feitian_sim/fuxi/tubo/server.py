@@ -20,8 +20,8 @@ from feitian_sim.fuxi.ports import TUBO_PORT, TUBO_ROLE
 from feitian_sim.fuxi.process_table import (
     ENDING,
     STARTING,
-    AppHere,
-    MasterHere,
+    LocalApp,
+    LocalMaster,
     Process,
     ProcessTable,
     WorkerProcess,
@@ -34,11 +34,11 @@ from feitian_sim.fuxi.trace_facts import (
     WorkerOrdered,
     amounts_of,
 )
-from feitian_sim.fuxi.tubo.effects import Effect, Kill, Start, TakenIn, TellApp
+from feitian_sim.fuxi.tubo.effects import AllowanceApplied, Effect, Kill, NotifyApp, Start
 from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.fuxi.tubo.exit_notifier import ExitNotifier
 from feitian_sim.fuxi.tubo.launcher import Launcher, MasterLauncher
-from feitian_sim.fuxi.tubo.status_reports import Outgoing
+from feitian_sim.fuxi.tubo.status_reports import StatusReports
 from feitian_sim.fuxi.tubo.tubo import Tubo
 from feitian_sim.fuxi.worker.runtime import WorkerRuntime
 from feitian_sim.fuxi.worker_messages import StartWorkers, StopWorkers
@@ -67,7 +67,7 @@ class TuboServer:
         #: Set before the first start.
         self.hearts: Heartbeats | None = None
         self._incarnation = 0
-        self._launches = MasterLauncher(sim, machine, parts)
+        self._master_launcher = MasterLauncher(sim, machine, parts)
         self._packages = PackageCache(parts.datacenter, machine, cache_settings(parts.config))
         self.process = ServerProcess(parts.kuafu, parts.identities, machine, TUBO_ROLE, TUBO_PORT)
         self.process.on_start.append(self._start)
@@ -83,7 +83,7 @@ class TuboServer:
         self._wakes_ns = 0
         self._pangu: PanguClient | None = None
         # Applications whose masters are to be notified of ended workers.
-        self._notifying: dict[str, AppHere] = {}
+        self._notifying: dict[str, LocalApp] = {}
         self._health = 100
         self.core = Tubo(machine.name, self._incarnation, parts.capacity_of(machine), self.table, config.tubo)
         self._packages.serve(process.endpoint, self._source() if parts.pangu is not None else None)
@@ -138,7 +138,7 @@ class TuboServer:
                 self._notifying[app.name] = app
         self._run(self.core.wake(now_ns))
         if there:
-            masters = sum(isinstance(process, MasterHere) for process in there)
+            masters = sum(isinstance(process, LocalMaster) for process in there)
             self._sim.emit(TuboAdopted(self.machine.name, len(there) - masters, masters))
 
     def _source(self) -> PanguSource:
@@ -204,9 +204,9 @@ class TuboServer:
                     self._launcher.start(effect.process)
                 case Kill():
                     self._launcher.kill(effect.process)
-                case TellApp():
+                case NotifyApp():
                     self._notifying[effect.app.name] = effect.app
-                case TakenIn():
+                case AllowanceApplied():
                     if self._sim.facts.wants(Allowed):
                         self._sim.emit(Allowed(self.machine.name, effect.app, effect.unit, effect.delta))
         due_ns = self.core.due.time_ns
@@ -240,8 +240,8 @@ class TuboServer:
     def _up(self, process: Process) -> None:
         if process.state != STARTING:
             return
-        if isinstance(process, MasterHere):
-            self._launches.start(process)
+        if isinstance(process, LocalMaster):
+            self._master_launcher.start(process)
         self._run(self.core.up(process, self._sim.now))
         if isinstance(process, WorkerProcess):
             if self._sim.facts.wants(WorkerReady):
@@ -346,7 +346,7 @@ class TuboServer:
         self._check_health()
 
     @property
-    def updates(self) -> Outgoing | None:
+    def updates(self) -> StatusReports | None:
         """The Tubo's pending reports to the FuxiMaster; None while the Tubo is down."""
         return self.core.updates if self.process.alive else None
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any, cast
 
 from feitian_sim.fuxi.messages import Freed, MasterProcess, News
-from feitian_sim.fuxi.process_table import MasterHere, Process, UnitHere
+from feitian_sim.fuxi.process_table import LocalMaster, LocalUnit, Process
 
 
-class Outgoing:
+class StatusReports:
     """The reports of one incarnation of a Tubo to one FuxiMaster."""
 
     def __init__(self, machine: str, incarnation: int, epoch: int) -> None:
@@ -35,12 +35,12 @@ class Outgoing:
         self._started.clear()
         self.in_flight = None
 
-    def freed(self, unit: UnitHere, count: int, reason: str) -> None:
+    def freed(self, unit: LocalUnit, count: int, reason: str) -> None:
         """Queue a report that the resources of ``count`` processes of ``unit`` are free."""
         key = (unit.app.name, unit.number, reason)
         self._freed[key] = self._freed.get(key, 0) + count
 
-    def master_started(self, process: MasterHere) -> None:
+    def master_started(self, process: LocalMaster) -> None:
         """Report that an application master runs."""
         self._started.append(MasterProcess(process.app.name, process.number, process.address))
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from feitian_sim.fuxi.config import TuboConfig
 from feitian_sim.fuxi.messages import Allow, Allowance, EndApp, EndMaster, Heard, Hello, StartMaster, Welcome
-from feitian_sim.fuxi.process_table import WAITING, AppHere, MasterHere, ProcessTable, UnitHere, WorkerProcess
+from feitian_sim.fuxi.process_table import WAITING, LocalApp, LocalMaster, LocalUnit, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.resources import Vector
-from feitian_sim.fuxi.tubo.effects import Effect, TakenIn
+from feitian_sim.fuxi.tubo.effects import AllowanceApplied, Effect
 from feitian_sim.fuxi.tubo.health import health
 from feitian_sim.fuxi.tubo.processes import Processes
 from feitian_sim.fuxi.worker_messages import StartWorkers, StopWorkers
@@ -96,7 +96,7 @@ class Tubo(Processes):
         app = self.table.app(change.app)
         unit = app.unit(change.unit, change.vector)
         unit.resize(change.vector)
-        self._effects.append(TakenIn(change.app, change.unit, change.delta))
+        self._effects.append(AllowanceApplied(change.app, change.unit, change.delta))
         if change.delta > 0:
             unit.allowed += change.delta
             if app.ended:
@@ -123,7 +123,7 @@ class Tubo(Processes):
             self._end_process(present, "replaced")
             return f"attempt {present.number} of {app.name} is being ended", self._take()
         unit = app.unit(0, message.vector)
-        app.master = MasterHere(app, unit, message, now_ns)
+        app.master = LocalMaster(app, unit, message, now_ns)
         unit.waiting.append(app.master)
         self._serve(unit, now_ns)
         return Heard(self.table.epoch), self._take()
@@ -144,7 +144,7 @@ class Tubo(Processes):
             self._end(app, now_ns)
         return Heard(self.table.epoch), self._take()
 
-    def _end(self, app: AppHere, now_ns: int) -> None:
+    def _end(self, app: LocalApp, now_ns: int) -> None:
         app.ended = True
         app.gone.clear()
         if app.master is not None:
@@ -201,7 +201,7 @@ class Tubo(Processes):
                 self._forgo(unit, count - given, now_ns)
         return Heard(self.table.epoch), self._take()
 
-    def _rejected(self, app: AppHere, attempt: int) -> str:
+    def _rejected(self, app: LocalApp, attempt: int) -> str:
         if app.ended:
             return f"{app.name} has ended"
         if attempt < app.attempt:
@@ -209,7 +209,7 @@ class Tubo(Processes):
         app.attempt = attempt
         return ""
 
-    def _forgo(self, unit: UnitHere, count: int, now_ns: int) -> None:
+    def _forgo(self, unit: LocalUnit, count: int, now_ns: int) -> None:
         """Mark ``count`` resource grants that have not arrived yet to be returned on arrival."""
         if count:
             unit.forgone += count

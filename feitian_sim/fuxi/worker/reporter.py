@@ -12,7 +12,7 @@ from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.messages import Heard
-from feitian_sim.fuxi.process_table import RUNNING, AppHere, WorkerProcess
+from feitian_sim.fuxi.process_table import RUNNING, LocalApp, WorkerProcess
 from feitian_sim.fuxi.worker_messages import Assign, Result, Results, WorkersReady
 from feitian_sim.kuafu import CallError, Endpoint
 
@@ -34,7 +34,7 @@ class Reporter:
     )  # fmt: skip
 
     def __init__(
-        self, endpoint: Endpoint, app: AppHere, config: FuxiConfig, take: Callable[[AppHere, Assign], object]
+        self, endpoint: Endpoint, app: LocalApp, config: FuxiConfig, take: Callable[[LocalApp, Assign], object]
     ) -> None:
         self._endpoint = endpoint
         self.app = app

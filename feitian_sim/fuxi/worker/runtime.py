@@ -18,7 +18,7 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.messages import Heard
 from feitian_sim.fuxi.permissions import NOTIFY_WORKERS
 from feitian_sim.fuxi.ports import WORKER_PORT, WORKER_ROLE
-from feitian_sim.fuxi.process_table import RUNNING, AppHere, ProcessTable, WorkerProcess
+from feitian_sim.fuxi.process_table import RUNNING, LocalApp, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.trace_facts import WorkBegun, WorkDone
 from feitian_sim.fuxi.worker.computing import Computing, WorkerCores
 from feitian_sim.fuxi.worker.reporter import Reporter
@@ -121,7 +121,7 @@ class WorkerRuntime:
 
     # From applications' masters
 
-    def _app_of(self, call: IncomingCall) -> AppHere | None:
+    def _app_of(self, call: IncomingCall) -> LocalApp | None:
         """Return the application that a call addresses, or fail the call and return None.
 
         The call fails if the application is unknown or has ended, or if a newer incarnation of its master has already
@@ -145,7 +145,7 @@ class WorkerRuntime:
         call.reply(Heard(self._table.epoch))
         self._take(app, call.message)
 
-    def _take(self, app: AppHere, message: Assign) -> None:
+    def _take(self, app: LocalApp, message: Assign) -> None:
         """Deliver the work in an Assign message to the workers."""
         app.address = message.address
         if message.forget:
@@ -229,7 +229,7 @@ class WorkerRuntime:
             if worker is not None and worker.batch is not None:
                 self._end_batch(worker)
 
-    def _drop_results(self, app: AppHere, pieces: tuple[Any, ...]) -> None:
+    def _drop_results(self, app: LocalApp, pieces: tuple[Any, ...]) -> None:
         for worker in app.workers.values():
             kept = worker.kept
             if kept:
@@ -264,7 +264,7 @@ class WorkerRuntime:
             self._reporters.pop(app.name).stop()
         call.reply(WorkersAre(app.name, self.machine.name, states, kept))
 
-    def _reporter_of(self, app: AppHere) -> Reporter:
+    def _reporter_of(self, app: LocalApp) -> Reporter:
         reporter = self._reporters.get(app.name)
         if reporter is None or reporter.app is not app:
             reporter = self._reporters[app.name] = Reporter(self.endpoint, app, self._config, self._take)

@@ -16,7 +16,7 @@ from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.client import PanguClient
 
-#: ``done(ok, why, output)``: called when the work has ended.
+#: ``done(ok, reason, output)``: called when the work has ended.
 Done = Callable[[bool, str, Any], object]
 
 
