@@ -165,18 +165,23 @@ class VersionsAreInstalled(Invariant):
             self.stopped.pop(process, None)
 
 
-class DisruptionBudgetIsKept(Invariant):
-    """DY2: a rollout respects the batch size limits and never breaks a replicated role's quorum."""
+class _RolloutInvariant(Invariant):
+    """Base class of the invariants that read the process versions from :class:`VersionsAreInstalled`."""
 
-    id = "DY2"
-    name = "dayu.disruption-budget"
     needs = _NEEDS
-    claim = "Dayu stops no more of a role at once than it may, all in one rack, and leaves every group its majority"
     remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__()
         self._installed = installed
+
+
+class DisruptionBudgetIsKept(_RolloutInvariant):
+    """DY2: a rollout respects the batch size limits and never breaks a replicated role's quorum."""
+
+    id = "DY2"
+    name = "dayu.disruption-budget"
+    claim = "Dayu stops no more of a role at once than it may, all in one rack, and leaves every group its majority"
 
     @on("dayu.process_stopped")
     def _stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
@@ -220,7 +225,7 @@ class DisruptionBudgetIsKept(Invariant):
             self.violate(now_ns, f"{text}: {majority} of {len(machines)} must run")
 
 
-class GatesAreKept(Invariant):
+class GatesAreKept(_RolloutInvariant):
     """DY5: a batch starts only after the previous batch has served for its whole soak time.
 
     A chunk server counts as serving once its report reaches a Pangu master.
@@ -228,13 +233,10 @@ class GatesAreKept(Invariant):
 
     id = "DY5"
     name = "dayu.gates-respected"
-    needs = _NEEDS
     claim = "a batch starts once, and only after the previous batch has run its version for the whole soak time"
-    remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
-        super().__init__()
-        self._installed = installed
+        super().__init__(installed)
         self._ordered: dict[tuple[int, int], facts.BatchOrdered] = {}
         # The machines of each batch that were offline at or after its start: it does not wait for their soak.
         self._away: dict[tuple[int, int], list[str]] = {}
@@ -295,18 +297,15 @@ class GatesAreKept(Invariant):
                 self.violate(now_ns, f"{text} when {machine} had run {before.version} for {ran_ns} ns, not {soak_ns}")
 
 
-class VersionsAreCompatible(Invariant):
+class VersionsAreCompatible(_RolloutInvariant):
     """DY3: a rollout never breaks the version dependencies between modules."""
 
     id = "DY3"
     name = "dayu.version-compatibility"
-    needs = _NEEDS
     claim = "no process is stopped for a version whose needs others do not meet, or that is too old for what others run"
-    remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
-        super().__init__()
-        self._installed = installed
+        super().__init__(installed)
         self._needs: list[facts.ReleaseNeeds] = []
 
     @on("dayu.release_needs")
@@ -344,20 +343,17 @@ class VersionsAreCompatible(Invariant):
                 self.violate(now_ns, f"{text} {installed.version(old[0])}: {reason}")
 
 
-class RolloutsLeaveOneVersion(Invariant):
+class RolloutsLeaveOneVersion(_RolloutInvariant):
     """DY3R: after a rollout, reachable machines run the new versions, or the old ones if it rolled back."""
 
     id = "DY3R"
     name = "dayu.versions-converge"
-    needs = _NEEDS
     claim = (
         "at the end of a rollout every machine that answers runs its versions; if it was rolled back, those from before"
     )
-    remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
-        super().__init__()
-        self._installed = installed
+        super().__init__(installed)
         #: The versions of modules that finished rollouts have left.
         self._left: dict[str, str] = {}
         self._started: dict[int, dict[str, str]] = {}
@@ -382,24 +378,21 @@ class RolloutsLeaveOneVersion(Invariant):
                 self.violate(now_ns, f"{text} {installed.version(process)}, not {wanted}")
 
 
-class RolloutsEnd(Invariant):
+class RolloutsEnd(_RolloutInvariant):
     """DY1: rollouts eventually finish, and every healthy machine reaches its desired versions."""
 
     id = "DY1"
     name = "dayu.rollouts-finish"
-    needs = _NEEDS
     claim = "with a healthy core, rollouts end or wait for a majority, and machines run their desired versions"
-    remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, installed: VersionsAreInstalled, recoverable: Recoverable) -> None:
-        super().__init__()
+        super().__init__(installed)
         self._recoverable = recoverable
         assert config.liveness is not None
         self._core = config.liveness.core
         self._from_ns = config.liveness.after
         self._bound_ns = config.converge
-        self._installed = installed
         self._ordered: dict[Process, tuple[int, str]] = {}
         self._waits: Any = None
         # Whether the source of packages is in the core. Without it a machine that has missed one cannot get it.
@@ -437,9 +430,7 @@ class RolloutsEnd(Invariant):
             return
         self.evaluated += 1
         if self._waits is None:
-            self.violate(
-                now_ns, f"the rollout of {fact.start_ns} ns has not ended, and reports nothing that it waits for"
-            )
+            self.violate(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and reports no reason to wait")
         machines = self._installed.machines(self._waits.role)
         healthy = [
             server

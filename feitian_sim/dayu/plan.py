@@ -192,9 +192,8 @@ def in_order(
 
 def max_concurrent(role: Role, strategy: StrategyConfig) -> int:
     """Largest number of processes of a role that may be restarted at one time."""
-    return strategy.max_unavailable.get(
-        role.name, 1 if role.is_group else max(1, int(len(role.machines) * strategy.batch))
-    )
+    default = 1 if role.is_group else max(1, int(len(role.machines) * strategy.batch))
+    return strategy.max_unavailable.get(role.name, default)
 
 
 def rack_of(machine: str) -> str:

@@ -179,10 +179,8 @@ class DayuCell:
         sim, strategy = self._sim, self._config.strategy
         sim.trace(CareTaken, self._config.version, strategy.canary_duration, strategy.soak, strategy.batch)
         for role in self.roles:
-            keeps_majority, at_once = (
-                role.is_group and not strategy.allow_outage,
-                strategy.max_unavailable.get(role.name, 0),
-            )
+            keeps_majority = role.is_group and not strategy.allow_outage
+            at_once = strategy.max_unavailable.get(role.name, 0)
             sim.trace(RoleKnown, role.name, " ".join(role.machines), role.is_group, keeps_majority, at_once, role.has_log)
         for release in self._config.releases:
             for module, version in release.needs.items():

@@ -413,8 +413,8 @@ JOB_METRICS: tuple[Metric, ...] = (
         Metric(
             f"fuxi.instance_{phase}_ratio",
             "ratio",
-            f"Share of the time on workers that instances spent {description}; over instances that ended, of tasks that ended "
-            "after the warm-up or had not ended (fuxi.task_phases).",
+            f"Share of the time on workers that instances spent {description}; over instances that ended, of tasks that "
+            "ended after the warm-up or had not ended (fuxi.task_phases).",
             partial(_phase, f"{phase}_s"),
             label=f"instance time in {phase} phase",
             category="share",

@@ -1,6 +1,6 @@
 """One leadership term of a FuxiMaster; drives its state machine (:mod:`.master`) until it dies or is deposed.
 
-A request waits for one of a few threads and takes CPU time, unless its caller has timed out by then. StatusReports messages
+A request waits for one of a few threads and takes CPU time, unless its caller has timed out by then. Outgoing messages
 with the same simulated timestamp are batched into one per machine or application. Durable state is written before a
 request is answered.
 """

@@ -1,8 +1,8 @@
 """Quota groups: their guaranteed resources, borrowing limits and users.
 
 A group has a *minimum*: a share of the cluster that it is guaranteed on request. Other groups may borrow the unused part,
-each up to its own *maximum*. A waiting request within its group's minimum is *guaranteed*: it is served first when resources
-are freed, and if none are freed, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the
+each up to its own *maximum*. A waiting request within its group's minimum is served first when resources are
+freed, and if none are freed, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the
 whole cluster, so all can be met at once.
 """
 

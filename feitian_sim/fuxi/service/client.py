@@ -8,6 +8,7 @@ consists of callbacks only: a request costs its messages and a few calls.
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import Any
 
 from feitian_sim.fuxi.config.services import ServiceClientConfig
@@ -30,32 +31,21 @@ _TIMEOUT_NS = 30 * SECOND
 _DOUBLINGS = 62
 
 
+@dataclass(slots=True, eq=False)
 class _PendingRequest:
     """A client request that has not completed yet."""
 
-    __slots__ = ("advance", "again", "body", "done", "key", "size_bytes", "tries", "until_ns", "write")
-
-    def __init__(
-        self,
-        key: bytes,
-        write: bool,
-        body: Any,
-        size_bytes: int,
-        until_ns: int,
-        done: Done,
-        again: Callable[[_PendingRequest], object],
-    ) -> None:
-        self.key = key
-        self.write = write
-        self.body = body
-        self.size_bytes = size_bytes
-        self.until_ns = until_ns
-        self.done = done
-        #: Called when the worker does not have the key, or did not answer.
-        self.again = again
-        self.tries = 0
-        #: Called when the table has been read for which the request waits.
-        self.advance: Callable[[_PendingRequest], object]
+    key: bytes
+    write: bool
+    body: Any
+    size_bytes: int
+    until_ns: int
+    done: Done
+    #: Called when the worker does not have the key, or did not answer.
+    again: Callable[[_PendingRequest], object]
+    tries: int = 0
+    #: Called when the table has been read for which the request waits.
+    advance: Callable[[_PendingRequest], object] = field(init=False, repr=False)
 
     def answered(self, reply: Answered) -> None:
         """Complete the request with the worker's reply, or retry it if the worker does not serve the key."""

@@ -1,6 +1,6 @@
 """The health score that a Tubo computes for its machine, from 0 (unusable) to 100.
 
-The score is the lower of two percentages: working disks, and successful recent launches. LaunchHistory count only if there are
+The score is the lower of two percentages: working disks, and successful recent launches. Launches count only if there are
 at least three. A disabled machine launches nothing, so its Tubo clears the launch history after a while.
 """
 
