@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
@@ -28,7 +29,7 @@ class Process:
 
     __slots__ = ("allowed_ns", "app", "number", "owner", "ready_ns", "reason", "requested_ns", "state", "unit")
 
-    def __init__(self, app: AppHere, unit: UnitHere, number: int, requested_ns: int) -> None:
+    def __init__(self, app: LocalApp, unit: LocalUnit, number: int, requested_ns: int) -> None:
         self.app = app
         self.unit = unit
         #: For a worker the application's number, for a master its attempt.
@@ -48,7 +49,7 @@ class WorkerProcess(Process):
 
     __slots__ = ("batch", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec", "started_ns")
 
-    def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, requested_ns: int) -> None:
+    def __init__(self, app: LocalApp, unit: LocalUnit, number: int, spec: WorkerSpec, requested_ns: int) -> None:
         super().__init__(app, unit, number, requested_ns)
         self.spec = spec
         self.fetched_ns = 0
@@ -65,12 +66,12 @@ class WorkerProcess(Process):
         self.kept: dict[Any, Result] = {}
 
 
-class MasterHere(Process):
+class LocalMaster(Process):
     """An application master's entry in a machine's process table."""
 
     __slots__ = ("address", "start")
 
-    def __init__(self, app: AppHere, unit: UnitHere, start: StartMaster, requested_ns: int) -> None:
+    def __init__(self, app: LocalApp, unit: LocalUnit, start: StartMaster, requested_ns: int) -> None:
         super().__init__(app, unit, start.attempt, requested_ns)
         self.start = start
         self.address = ""
@@ -93,32 +94,27 @@ def _add(amounts: defaultdict[int, int], vector: Vector, count: int) -> None:
         amounts[dimension] += amount * count
 
 
-class UnitHere:
+@dataclass(slots=True, eq=False)
+class LocalUnit:
     """The process limit and process counts of one application's resource unit on this machine."""
 
-    __slots__ = (
-        "allowed", "app", "ending", "forgone", "forgone_until_ns", "held", "number", "returning", "revoked", "unused_ns",
-        "vector", "waiting",
-    )  # fmt: skip
-
-    def __init__(self, app: AppHere, number: int, vector: Vector) -> None:
-        self.app = app
-        self.number = number
-        self.vector = vector
-        self.allowed = 0
-        self.held = 0
-        #: How many of ``held`` are being ended.
-        self.ending = 0
-        self.returning = 0
-        #: How many of ``returning`` are to be killed, and when: (time, count), in order of time.
-        self.revoked: deque[tuple[int, int]] = deque()
-        #: Processes that wait for an allowance.
-        self.waiting: deque[Process] = deque()
-        #: Since when an allowance has been unused; -1 if none is.
-        self.unused_ns = -1
-        #: Future allowances that the application has already given back.
-        self.forgone = 0
-        self.forgone_until_ns = 0
+    app: LocalApp
+    number: int
+    vector: Vector
+    allowed: int = 0
+    held: int = 0
+    #: How many of ``held`` are being ended.
+    ending: int = 0
+    returning: int = 0
+    #: How many of ``returning`` are to be killed, and when: (time, count), in order of time.
+    revoked: deque[tuple[int, int]] = field(default_factory=deque)
+    #: Processes that wait for an allowance.
+    waiting: deque[Process] = field(default_factory=deque)
+    #: Since when an allowance has been unused; -1 if none is.
+    unused_ns: int = -1
+    #: Future allowances that the application has already given back.
+    forgone: int = 0
+    forgone_until_ns: int = 0
 
     @property
     def unused(self) -> int:
@@ -176,40 +172,38 @@ class UnitHere:
             self.revoked.popleft()
 
 
-class AppHere:
+@dataclass(slots=True, eq=False)
+class LocalApp:
     """The processes and resource grants of one application on this machine."""
 
-    __slots__ = ("address", "attempt", "counts", "ended", "gone", "master", "name", "past", "serial", "units", "workers")
-
-    def __init__(self, name: str, serial: int, counts: ProcessCounts) -> None:
-        self.name = name
-        self.counts = counts
-        #: Its number among the applications that this machine knows, in order.
-        self.serial = serial
-        #: The latest attempt of its master that has called this machine, and that master's address.
-        self.attempt = 0
-        self.address = ""
-        self.units: dict[int, UnitHere] = {}
-        #: By number: the workers that exist or wait for an allowance.
-        self.workers: dict[int, WorkerProcess] = {}
-        #: Numbers that have been used: a late message starts no worker twice.
-        self.past: dict[int, None] = {}
-        self.master: MasterHere | None = None
-        #: Whether all its processes are to end.
-        self.ended = False
-        #: Ended workers that its master does not know of yet: (unit, worker or -1, why, unused).
-        self.gone: list[tuple[int, int, str, int]] = []
+    name: str
+    #: Its number among the applications that this machine knows, in order.
+    serial: int
+    counts: ProcessCounts
+    #: The latest attempt of its master that has called this machine, and that master's address.
+    attempt: int = 0
+    address: str = ""
+    units: dict[int, LocalUnit] = field(default_factory=dict)
+    #: By number: the workers that exist or wait for an allowance.
+    workers: dict[int, WorkerProcess] = field(default_factory=dict)
+    #: Numbers that have been used: a late message starts no worker twice.
+    past: dict[int, None] = field(default_factory=dict)
+    master: LocalMaster | None = None
+    #: Whether all its processes are to end.
+    ended: bool = False
+    #: Ended workers that its master does not know of yet: (unit, worker or -1, reason, unused).
+    gone: list[tuple[int, int, str, int]] = field(default_factory=list)
 
     @property
     def is_idle(self) -> bool:
         """Whether the application has no processes, grants or pending process starts on this machine."""
         return all(unit.is_idle for unit in self.units.values())
 
-    def unit(self, number: int, vector: Vector) -> UnitHere:
+    def unit(self, number: int, vector: Vector) -> LocalUnit:
         """Return the application's resource unit ``number``, creating it on first use."""
         known = self.units.get(number)
         if known is None:
-            known = self.units[number] = UnitHere(self, number, vector)
+            known = self.units[number] = LocalUnit(self, number, vector)
         return known
 
 
@@ -220,10 +214,10 @@ class ProcessTable:
     """All processes of applications on one machine."""
 
     def __init__(self) -> None:
-        self.apps: dict[str, AppHere] = {}
+        self.apps: dict[str, LocalApp] = {}
         # Applications that may be active here. The others keep little but used worker numbers, and they accumulate, so
         # searches skip them.
-        self._live: dict[AppHere, None] = {}
+        self._live: dict[LocalApp, None] = {}
         self._serial = 0
         #: The last FuxiMaster that has called this machine, and the last of its numbered allowances.
         self.epoch = 0
@@ -266,17 +260,17 @@ class ProcessTable:
                     process.owner.kill()
         self.on_change()
 
-    def app(self, name: str) -> AppHere:
+    def app(self, name: str) -> LocalApp:
         """Return the entry for application ``name``, creating it on first use."""
         known = self.apps.get(name)
         if known is None:
             self._serial += 1
-            known = self.apps[name] = AppHere(name, self._serial, self.counts)
+            known = self.apps[name] = LocalApp(name, self._serial, self.counts)
         self._live[known] = None
         return known
 
     @property
-    def live(self) -> list[AppHere]:
+    def live(self) -> list[LocalApp]:
         """All applications that are active here, and possibly some idle ones, in the order they became known."""
         return sorted(self._live, key=_by_serial)
 
@@ -285,12 +279,12 @@ class ProcessTable:
         """Whether no application is in :attr:`live`."""
         return not self._live
 
-    def rest(self, app: AppHere) -> None:
+    def rest(self, app: LocalApp) -> None:
         """Remove ``app`` from :attr:`live` if it is idle, so that searches skip it."""
         if app.is_idle:
             self._live.pop(app, None)
 
-    def forget_if_done(self, app: AppHere) -> None:
+    def forget_if_done(self, app: LocalApp) -> None:
         """Remove ``app`` if it has ended and has no processes or grants left on this machine."""
         if app.ended and not any(unit.allowed or unit.held for unit in app.units.values()):
             self.apps.pop(app.name, None)

@@ -164,11 +164,11 @@ class LeaderTerm:
         if isinstance(message, AskStatus | AwaitDrain) and message.is_answered_later:
             # Without an answer its caller would take the FuxiMaster to be dead.
             left_ns = max(0, call.deadline_ns - self._sim.now - self._config.watch_margin)
-            self._owner.call_later(left_ns, self._hurry, ticket, message)
+            self._owner.call_later(left_ns, self._answer_before_timeout, ticket, message)
         self.run(self.core.handle(ticket, message, call.subject, self._sim.now))
         self._work()
 
-    def _hurry(self, ticket: int, message: AskStatus | AwaitDrain) -> None:
+    def _answer_before_timeout(self, ticket: int, message: AskStatus | AwaitDrain) -> None:
         if ticket in self._calls:
             self.run(self.core.answer_now(ticket, message))
 
@@ -289,6 +289,6 @@ class LeaderTerm:
 
     def elide(self, index: int, elided: bool) -> None:
         """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
-        self.core.elide(index, elided)
+        self.core.machines.elide(index, elided)
         if not elided:
             self._arm_wake()

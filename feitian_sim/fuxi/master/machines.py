@@ -26,7 +26,7 @@ class Machines:
         self._detector = detector
         self._last_seen_ns: dict[int, int] = {}
         #: Machines whose Tubo has not sent Hello to this FuxiMaster, and which were not declared lost.
-        self.undelivered: dict[int, None] = {machine.index: None for machine in context.machines}
+        self.unregistered: dict[int, None] = {machine.index: None for machine in context.machines}
 
     def adopt_all(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> None:
         """Mark all machines as registered. ``incarnations`` maps a machine to (Tubo incarnation, boot count)."""
@@ -37,9 +37,9 @@ class Machines:
             machine.standing = "up"
             context.emit(TuboHeard(machine.name, context.epoch))
             context.apply(context.scheduler.machine_up(index, machine.capacity), now_ns)
-        self.undelivered.clear()
+        self.unregistered.clear()
 
-    def subscribe(self, index: int, at_ns: int) -> None:
+    def record_contact(self, index: int, at_ns: int) -> None:
         """Record a heartbeat or other message from a machine."""
         self._last_seen_ns[index] = at_ns
         self._detector.record_contact(index, at_ns)
@@ -53,8 +53,8 @@ class Machines:
         if message.incarnation < machine.incarnation or self._is_stale(machine, message):
             context.do(Reply(ticket, Welcome(context.epoch, self._known(message), machine.allow.settled)))
             return
-        self.subscribe(machine.index, now_ns)
-        self.undelivered.pop(machine.index, None)
+        self.record_contact(machine.index, now_ns)
+        self.unregistered.pop(machine.index, None)
         rebooted = machine.standing == "up" and message.boot != machine.boot
         machine.incarnation, machine.boot = message.incarnation, message.boot
         machine.health = message.health
@@ -157,7 +157,7 @@ class Machines:
         machine = context.machines[context.index[message.machine]]
         known = self._is_known(machine, message.incarnation)
         if known:
-            self.subscribe(machine.index, now_ns)
+            self.record_contact(machine.index, now_ns)
             machine.health = message.health
         context.do(Reply(ticket, Heard(context.epoch, resync=not known)))
 
@@ -170,7 +170,7 @@ class Machines:
             context.do(Reply(ticket, Heard(context.epoch, resync=True)))
             return
         context.do(Reply(ticket, Heard(context.epoch)))
-        self.subscribe(machine.index, now_ns)
+        self.record_contact(machine.index, now_ns)
         if message.seq <= machine.received:
             return
         machine.received = message.seq
@@ -189,7 +189,7 @@ class Machines:
         """Mark machines as lost if they have been silent for too long."""
         for index in self._detector.silent(now_ns):
             machine = self._context.machines[index]
-            self.undelivered.pop(index, None)
+            self.unregistered.pop(index, None)
             if machine.standing != "lost":
                 self.lose(machine, now_ns)
 

@@ -8,7 +8,7 @@ its process has exited.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 from feitian_sim.fuxi.resources import ONE_GPU, Vector
@@ -47,21 +47,19 @@ class Move:
     since_ns: int = 0
 
 
+@dataclass(slots=True, eq=False)
 class App:
     """The scheduler's record of an application: its user, its quota group, and its resource units by number."""
 
-    __slots__ = ("ended", "group", "name", "order", "party", "submitted_ns", "units", "user")
-
-    def __init__(self, name: str, user: str, group: Group, party: Party, submitted_ns: int, order: int) -> None:
-        self.name = name
-        self.user = user
-        self.group = group
-        #: The party whose share the fairness policy compares.
-        self.party = party
-        self.submitted_ns = submitted_ns
-        self.order = order
-        self.units: dict[int, Unit] = {}
-        self.ended = False
+    name: str
+    user: str
+    group: Group
+    #: The party whose share the fairness policy compares.
+    party: Party
+    submitted_ns: int
+    order: int
+    units: dict[int, Unit] = field(default_factory=dict)
+    ended: bool = False
 
 
 class Unit:
@@ -335,7 +333,7 @@ class Accounting:
         self._releases(unit, count)
         unit.group.holding[unit.priority] -= count
 
-    def query(self, unit: Unit, machine: Machine, count: int) -> None:
+    def request_return(self, unit: Unit, machine: Machine, count: int) -> None:
         """Adjust by ``count`` the number of this unit's grants on ``machine`` that the application must return."""
         added(unit.requested, machine.index, count)
         self._releases(unit, count)
@@ -351,7 +349,7 @@ class Accounting:
         """
         expected = [(self.machines[index], count) for index, count in unit.requested.items()]
         for machine, count in expected:
-            self.query(unit, machine, -count)
+            self.request_return(unit, machine, -count)
             while machine.claims and min(machine.coming()) < 0:
                 self.claim(next(reversed(machine.claims)), machine, -1)
         return expected
@@ -366,7 +364,7 @@ class Accounting:
         unreported = min(count - reported, unit.held.get(index, 0))
         if unreported:
             if unit.requested and index in unit.requested:
-                self.query(unit, machine, -min(unreported, unit.requested[index]))
+                self.request_return(unit, machine, -min(unreported, unit.requested[index]))
             added(unit.held, index, -unreported)
             unit.group.holding[unit.priority] -= unreported
         went = reported + unreported

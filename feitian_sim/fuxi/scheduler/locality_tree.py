@@ -10,6 +10,7 @@ without scanning all of them.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
 
 from feitian_sim.fuxi.scheduler.allocations import Machine, Unit
 from feitian_sim.fuxi.scheduler.fairness import FairnessPolicy, Party
@@ -22,15 +23,13 @@ MACHINE, RACK, CLUSTER = 0, 1, 2
 _Standing = tuple[int, int, float, tuple[int, int, int, int]]
 
 
+@dataclass(slots=True, eq=False)
 class Queue:
     """The resource requests that wait for one machine, one rack or the whole cluster."""
 
-    __slots__ = ("level", "node", "wait_queues")
-
-    def __init__(self, node: int, level: int) -> None:
-        self.node = node
-        self.level = level
-        self.wait_queues: dict[tuple[Group, Party | None], WaitQueue] = {}
+    node: int
+    level: int
+    wait_queues: dict[tuple[Group, Party | None], WaitQueue] = field(default_factory=dict)
 
 
 class LocalityTree:
@@ -94,7 +93,7 @@ class LocalityTree:
         """Return (request, locality level) for the next request to serve on ``machine``, or None."""
         free = machine.open_free()
         if self._several_groups:
-            found = self._best_for(machine, bit, free, self._owed)
+            found = self._best_for(machine, bit, free, self._within_minimum)
             if found is not None:
                 return found
         return self._best_for(machine, bit, free, self._allowed)
@@ -109,7 +108,7 @@ class LocalityTree:
         wait_queues = [
             wait_queue for wait_queue in self.cluster.wait_queues.values() if group is None or wait_queue.group is group
         ]
-        for limit in (self._owed, self._allowed) if self._several_groups else (self._allowed,):
+        for limit in (self._within_minimum, self._allowed) if self._several_groups else (self._allowed,):
             best: Unit | None = None
             first: _Standing | None = None
             for wait_queue in wait_queues:
@@ -125,8 +124,8 @@ class LocalityTree:
 
     def precedence(self, unit: Unit) -> tuple[object, ...]:
         """Return the sort key of a waiting request; the smallest key is served first."""
-        owed = not self._several_groups or unit.group.owed(unit.shape) > 0
-        return (not owed, *self._standing(unit, self.cluster.wait_queues[self._queue_key(unit)], CLUSTER))
+        guaranteed = not self._several_groups or unit.group.guaranteed(unit.shape) > 0
+        return (not guaranteed, *self._standing(unit, self.cluster.wait_queues[self._queue_key(unit)], CLUSTER))
 
     def waiting(self) -> Iterator[Unit]:
         """Yield all waiting resource requests."""
@@ -162,7 +161,7 @@ class LocalityTree:
         return (-unit.priority, level, key, unit.turn)
 
     @staticmethod
-    def _owed(group: Group, free: Sequence[int]) -> Sequence[int] | None:
+    def _within_minimum(group: Group, free: Sequence[int]) -> Sequence[int] | None:
         """Limit ``free`` to the group's unused guaranteed quota; return None if nothing remains."""
         within = [
             there if there < sure - used else sure - used

@@ -1,8 +1,8 @@
 """Quota groups: their guaranteed resources, borrowing limits and users.
 
 A group has a *minimum*: a share of the cluster that it is guaranteed on request. Other groups may borrow the unused part,
-each up to its own *maximum*. A waiting request within its group's minimum is *owed*: it is served first when resources
-are freed, and if none are freed, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the
+each up to its own *maximum*. A waiting request within its group's minimum is served first when resources are
+freed, and if none are freed, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the
 whole cluster, so all can be met at once.
 """
 
@@ -13,7 +13,6 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.free_index import Shape
 from feitian_sim.kernel import Ratio, SimulatedError, StrictModel
 
@@ -110,7 +109,7 @@ class Group:
             return None
         return shape.fit([maximum - used for maximum, used in zip(self.maximum, self.used, strict=True)])
 
-    def owed(self, shape: Shape) -> int:
+    def guaranteed(self, shape: Shape) -> int:
         """Return how many more processes of ``shape`` fit within the group's guaranteed (minimum) quota."""
         return shape.fit([sure - used for sure, used in zip(self.minimum, self.used, strict=True)])
 
@@ -153,8 +152,3 @@ def add(amounts: list[int], shape: Shape, count: int) -> None:
     """Add the resources of ``count`` processes of ``shape`` to ``amounts``; a negative count subtracts."""
     for dimension, amount in shape.needs:
         amounts[dimension] += amount * count
-
-
-def vector_of(amounts: Sequence[int]) -> Vector:
-    """Return ``amounts`` as an immutable vector."""
-    return tuple(amounts)

@@ -8,12 +8,13 @@ consists of callbacks only: a request costs its messages and a few calls.
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import Any
 
 from feitian_sim.fuxi.config.services import ServiceClientConfig
 from feitian_sim.fuxi.ports import workers_at
 from feitian_sim.fuxi.service.messages import Answered, ReadRequest, Request
-from feitian_sim.fuxi.service.table import NOBODY, Routes, decoded
+from feitian_sim.fuxi.service.table import NO_WORKER, Routes, decoded
 from feitian_sim.fuxi.service.table_file import table_path
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import CallError, Endpoint
@@ -30,32 +31,21 @@ _TIMEOUT_NS = 30 * SECOND
 _DOUBLINGS = 62
 
 
+@dataclass(slots=True, eq=False)
 class _PendingRequest:
     """A client request that has not completed yet."""
 
-    __slots__ = ("advance", "again", "body", "done", "key", "size_bytes", "tries", "until_ns", "write")
-
-    def __init__(
-        self,
-        key: bytes,
-        write: bool,
-        body: Any,
-        size_bytes: int,
-        until_ns: int,
-        done: Done,
-        again: Callable[[_PendingRequest], object],
-    ) -> None:
-        self.key = key
-        self.write = write
-        self.body = body
-        self.size_bytes = size_bytes
-        self.until_ns = until_ns
-        self.done = done
-        #: Called when the worker does not have the key, or did not answer.
-        self.again = again
-        self.tries = 0
-        #: Called when the table has been read for which the request waits.
-        self.advance: Callable[[_PendingRequest], object]
+    key: bytes
+    write: bool
+    body: Any
+    size_bytes: int
+    until_ns: int
+    done: Done
+    #: Called when the worker does not have the key, or did not answer.
+    again: Callable[[_PendingRequest], object]
+    tries: int = 0
+    #: Called when the table has been read for which the request waits.
+    advance: Callable[[_PendingRequest], object] = field(init=False, repr=False)
 
     def answered(self, reply: Answered) -> None:
         """Complete the request with the worker's reply, or retry it if the worker does not serve the key."""
@@ -129,7 +119,7 @@ class ServiceClient:
             return
         row = routes.of(requested.key)
         requested.tries += 1
-        if row.worker == NOBODY:
+        if row.worker == NO_WORKER:
             self._again(requested)
             return
         now_ns = self._sim.now
@@ -189,5 +179,5 @@ class ServiceClient:
         late = [requested for requested in self._waiting if requested.until_ns <= now_ns]
         self._waiting = [requested for requested in self._waiting if requested.until_ns > now_ns]
         self._get()
-        for asked in late:
-            asked.done(None, asked.tries)
+        for requested in late:
+            requested.done(None, requested.tries)

@@ -14,7 +14,7 @@ _FEWEST = 3
 BEST = 100
 
 
-class Launches:
+class LaunchHistory:
     """The outcomes of the last launches on a machine."""
 
     __slots__ = ("_last",)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, cast
 
 from feitian_sim.fuxi.messages import Freed, MasterProcess, News
-from feitian_sim.fuxi.process_table import MasterHere, Process, UnitHere
+from feitian_sim.fuxi.process_table import LocalMaster, LocalUnit, Process
 
 
-class Outgoing:
+class StatusReports:
     """The reports of one incarnation of a Tubo to one FuxiMaster."""
 
     def __init__(self, machine: str, incarnation: int, epoch: int) -> None:
@@ -35,12 +35,12 @@ class Outgoing:
         self._started.clear()
         self.in_flight = None
 
-    def freed(self, unit: UnitHere, count: int, reason: str) -> None:
+    def freed(self, unit: LocalUnit, count: int, reason: str) -> None:
         """Queue a report that the resources of ``count`` processes of ``unit`` are free."""
         key = (unit.app.name, unit.number, reason)
         self._freed[key] = self._freed.get(key, 0) + count
 
-    def master_started(self, process: MasterHere) -> None:
+    def master_started(self, process: LocalMaster) -> None:
         """Report that an application master runs."""
         self._started.append(MasterProcess(process.app.name, process.number, process.address))
 
@@ -61,8 +61,8 @@ class Outgoing:
         """The message to send now, the same until it is answered; None when there is nothing to report."""
         if self.in_flight is None and self.pending:
             self.seq += 1
-            freed: Any = tuple(
-                Freed(app, unit, count, _reason(reason)) for (app, unit, reason), count in self._freed.items()
+            freed = tuple(
+                Freed(app, unit, count, cast(Any, reason)) for (app, unit, reason), count in self._freed.items()
             )
             ended, started = tuple(self._ended), tuple(self._started)
             self._freed, self._ended, self._started = {}, [], []
@@ -77,11 +77,7 @@ class Outgoing:
             )
         return self.in_flight
 
-    def record_contact(self, message: News) -> None:
+    def acknowledge(self, message: News) -> None:
         """Clear the in-flight message once it has been acknowledged."""
         if message is self.in_flight:
             self.in_flight = None
-
-
-def _reason(reason: str) -> Any:
-    return reason
