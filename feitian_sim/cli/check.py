@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -14,7 +12,7 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
-from feitian_sim.cli.progress import bar_or_lines
+from feitian_sim.cli.progress import progress_listener
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.coverage import Coverage
@@ -33,7 +31,7 @@ _LINES = 8
 class _Checked:
     """Result of checking one scenario: the seed search, its minimized failures, and nondeterministic seeds."""
 
-    arena: TrialGenerator
+    generator: TrialGenerator
     found: Hunt
     kept: list[Kept]
     leaks: list[str]
@@ -109,13 +107,15 @@ def check_command(
         if len(generators) > 1 and not as_json:
             click.echo(f"\n{generator.loaded.path}" if results else generator.loaded.path)
         with interruptible():
-            with _shown(quiet) as reported:
+            with progress_listener(quiet, _describe) as reported:
                 try:
                     found = hunt(
                         generator, first, seeds, jobs, reported, None if keep_going else _SHRUNK, coverage=coverage
                     )
                 except KeyboardInterrupt as error:
-                    _print_interrupted(getattr(error, "found", None))
+                    partial: Hunt | None = getattr(error, "found", None)
+                    for finding in partial.failed if partial is not None else ():
+                        click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
                     raise
             leaks = _leaks(generator, first, min(double, seeds), found)
             results.append(_Checked(generator, found, [] if no_shrink else _kept(generator, found, output), leaks))
@@ -141,8 +141,8 @@ def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None
     from feitian_sim.experiments.check.coverage import Coverage
 
     coverage = Coverage()
-    for one in results:
-        coverage.join(one.found.coverage)
+    for checked in results:
+        coverage.join(checked.found.coverage)
     if as_json:
         documents = [_document(checked) for checked in results]
         whole = documents[0] if len(documents) == 1 else {"schema_version": 1, "checks": documents}
@@ -151,7 +151,7 @@ def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None
     if with_coverage:
         _print_coverage(coverage)
     if len(results) > 1:
-        failed = ", ".join(str(checked.arena.loaded.path) for checked in results if checked.failed)
+        failed = ", ".join(str(checked.generator.loaded.path) for checked in results if checked.failed)
         click.echo(
             f"\n{len(results)} checks, {sum(checked.found.seeds for checked in results):,} seeds; "
             f"failed: {failed or 'none'}"
@@ -222,7 +222,7 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
     from feitian_sim.scenario.invariants import known_invariants
 
-    generator, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
+    generator, found, kept, leaks = checked.generator, checked.found, checked.kept, checked.leaks
     path = generator.loaded.path
     for saved in kept:
         shrunk = saved.shrunk
@@ -277,7 +277,7 @@ def _document(checked: _Checked) -> dict[str, Any]:
     from feitian_sim.experiments.check.seed_search import remedies
     from feitian_sim.experiments.results.manifest import total_digest
 
-    generator, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
+    generator, found, kept, leaks = checked.generator, checked.found, checked.kept, checked.leaks
     paths = {saved.finding.seed: (str(saved.path), saved) for saved in kept}
     failed = []
     for finding in found.failed:
@@ -310,22 +310,8 @@ def _document(checked: _Checked) -> dict[str, Any]:
     }
 
 
-def _print_interrupted(found: Hunt | None) -> None:
-    for finding in found.failed if found is not None else ():
-        click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
-
-
-@contextmanager
-def _shown(quiet: bool) -> Iterator[Callable[[SearchProgress], None] | None]:
-    with bar_or_lines(quiet) as show:
-        if show is None:
-            yield None
-        else:
-            yield lambda reported: show(reported.done / reported.seeds, _format(reported), reported.elapsed_s)
-
-
-def _format(reported: SearchProgress) -> str:
+def _describe(reported: SearchProgress) -> tuple[float, str]:
     left_s = reported.elapsed_s * (reported.seeds - reported.done) / max(reported.done, 1)
     left = f", {quantity(max(left_s, 1.0), 's')} left" if reported.done < reported.seeds else ""
     failed = f", {reported.failed} failed" if reported.failed else ""
-    return f"{reported.done} of {reported.seeds} seeds{failed}{left}"
+    return reported.done / reported.seeds, f"{reported.done} of {reported.seeds} seeds{failed}{left}"

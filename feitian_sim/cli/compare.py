@@ -14,8 +14,17 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table
-from feitian_sim.cli.progress import run_progress_listener
+from feitian_sim.cli.progress import study_progress
 from feitian_sim.cli.summary import shown_path
+from feitian_sim.cli.sweep import (
+    engine_options,
+    exit_code,
+    print_dry_run,
+    print_problems,
+    print_warnings,
+    study_document,
+    sweep_figures,
+)
 from feitian_sim.cli.untrusted_input import print_message, reading_results
 
 if TYPE_CHECKING:
@@ -43,10 +52,7 @@ _GAP = 3
 @click.option("--precision", metavar="SHARE", help="Add runs until the interval is this share of the mean: 5%.")
 @click.option("--of", "precise", metavar="METRIC", help="Metric for --precision. Default: the first that varies.")
 @click.option("--max-runs", type=click.IntRange(2), default=200, show_default=True, help="Max runs with --precision.")
-@click.option("-j", "--jobs", type=click.IntRange(1, 1024), default=1, show_default=True, help="Number of processes.")
-@click.option("--engine", type=click.Choice(["local", "dask"]), default="local", show_default=True,
-              help="What runs the simulations.")  # fmt: skip
-@click.option("--scheduler", metavar="ADDRESS", help="Dask scheduler: tcp://host:8786. Default: new local workers.")
+@engine_options
 @click.option("--dry-run", is_flag=True, help="Only show what would be run, and how long it would take.")
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("results"), show_default=True,
               metavar="DIR", help="Folder for the results folder.")  # fmt: skip
@@ -88,7 +94,6 @@ def _compare_file(
     jobs: int, engine: str, scheduler: str | None, dry_run: bool, output: Path, data: Path | None, no_figures: bool,
     quiet: bool,
 ) -> ExitCode:  # fmt: skip
-    from feitian_sim.cli.sweep import dry_run_of, sweep_figures, warn_of
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.runs.executors import engine_of
     from feitian_sim.experiments.studies.compare import RUNS, Precision, compare
@@ -101,26 +106,19 @@ def _compare_file(
         render=None if no_figures else sweep_figures,
     )  # fmt: skip
     if dry_run:
-        return dry_run_of(path, options, jobs, min_runs=RUNS)
-    warn_of(path, options)
+        return print_dry_run(path, options, jobs, min_runs=RUNS)
+    print_warnings(path, options)
     wanted = None if precision is None else Precision(_share(precision), precise, max_runs)
-    with interruptible(), run_progress_listener(quiet) as listener:
+    with interruptible(), study_progress(quiet) as listener:
         done = compare(path, options, baseline, wanted, listener)
     return answer_compared(done, metrics, as_json)
 
 
 def answer_compared(done: Compared, metrics: tuple[str, ...], as_json: bool) -> ExitCode:
     """Print the results of a comparison."""
-    from feitian_sim.cli.sweep import print_broken, print_run_warnings
-
-    print_run_warnings(done.swept)
-    print_broken(done.swept)
-    for failed in done.swept.failed:
-        print_message(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}")
+    print_problems(done.swept)
     _print(done.comparison, done, metrics, as_json)
-    if done.swept.failed:
-        return ExitCode.SOME_FAILED
-    return ExitCode.DONE if done.swept.held else ExitCode.FAILED
+    return exit_code(done.swept)
 
 
 def _share(text: str) -> float:
@@ -196,23 +194,4 @@ def _document(comparison: Comparison, done: Compared | None) -> dict[str, Any]:
     from feitian_sim.scenario.metrics import library
 
     document = comparison.document(definitions_of(tuple(library())))
-    if done is None:
-        return document
-    swept = done.swept
-    return {
-        **document,
-        "scenario": swept.name,
-        "seed": swept.seed,
-        "digest": swept.digest,
-        "failed": [
-            {"axes": dict(failed_run.point.values), "run": failed_run.run, "reason": failed_run.reason}
-            for failed_run in swept.failed
-        ],
-        "broken": [
-            {"axes": dict(failure.point.values), "run": failure.run, "expectation": failure.expectation}
-            | ({"expected": True} if failure.declared else {})
-            for failure in swept.broken
-        ],
-        "directory": str(swept.directory),
-        "figures": [str(path) for path in swept.figures],
-    }
+    return document if done is None else document | study_document(done.swept)

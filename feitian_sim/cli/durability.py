@@ -9,6 +9,7 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
+from feitian_sim.cli.run import draw
 from feitian_sim.cli.summary import shown_path
 
 #: Maximum number of variants side by side; more are split into several tables.
@@ -54,18 +55,12 @@ def durability_command(
     overrides, axes = split_axes((*settings, *varied, *named))
     options = Options(overrides, axes, seed, runs, target, (data,) if data else ())
     with interruptible():
-        document, directory = study(file, options, output, None if no_figures else _render, _Steps(quiet).notify)
+        document, directory = study(file, options, output, None if no_figures else draw, _Steps(quiet).notify)
     if as_json:
         print_json({**document, "directory": str(directory)})
     else:
         _print(document, directory)
     return _exit_code(document, as_json)
-
-
-def _render(folder: Path) -> list[Path]:
-    from feitian_sim.report import report
-
-    return report(folder)
 
 
 class _Steps:

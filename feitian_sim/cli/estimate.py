@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from feitian_sim.cli.output import number, print_json, print_table, quantity
+from feitian_sim.cli.output import print_json, print_table, quantity
 
 
 @click.command("estimate", short_help="Estimate run time and memory roughly.")
@@ -36,10 +36,10 @@ def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], d
     print_table(
         ("what", "rough estimate"),
         [
-            ("machines", number(found.machines)),
-            ("chunks", number(found.chunks)),
-            ("repairs in a run", number(found.repairs)),
-            ("runs", number(found.runs)),
+            ("machines", quantity(found.machines)),
+            ("chunks", quantity(found.chunks)),
+            ("repairs in a run", quantity(found.repairs)),
+            ("runs", quantity(found.runs)),
             ("CPU time", quantity(found.cpu_seconds, "s")),
             *([("with all points of its sweep", all_points)] if points > 1 else []),
             ("memory", quantity(found.memory_bytes, "bytes")),

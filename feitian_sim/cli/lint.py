@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json
 from feitian_sim.cli.trust_option import trust_option
+
+if TYPE_CHECKING:
+    from feitian_sim.runtime.lint import Problem
 
 _FILE = click.Path(path_type=Path)
 _TRUST_HELP = "Execute the Python code that the scenario names, to check its classes and their options."
@@ -23,7 +27,7 @@ def lint_command(files: tuple[Path, ...], as_json: bool) -> ExitCode:
 
     Python code that a scenario names (file.py:Class) is not executed without --trust; a note marks each such class.
     """
-    from feitian_sim.runtime.lint import Problem, ScenarioProblems
+    from feitian_sim.runtime.lint import ScenarioProblems
     from feitian_sim.scenario import load
 
     problems: list[tuple[str, Problem]] = []
@@ -50,10 +54,7 @@ def _counted(count: int, noun: str) -> str:
     return f"{count} {noun}{'' if count == 1 else 's'}"
 
 
-def _row(level: str, problem: object) -> dict[str, object]:
-    from feitian_sim.runtime.lint import Problem
-
-    assert isinstance(problem, Problem)
+def _row(level: str, problem: Problem) -> dict[str, object]:
     place = problem.position
     return {
         "level": level,

@@ -37,6 +37,7 @@ def print_table(
     """
     from rich import box
     from rich.console import Console
+    from rich.markup import escape
     from rich.table import Table
 
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
@@ -44,7 +45,7 @@ def print_table(
         justify: Literal["right", "left"] = "right" if number in right else "left"
         table.add_column(column, justify=justify, no_wrap=not fold, overflow="fold" if fold else "ellipsis")
     for row in rows:
-        table.add_row(*(_escaped(cell) for cell in row))
+        table.add_row(*map(escape, row))
     # A pipe has no width: lines that a script will read are never folded.
     width = None if sys.stdout.isatty() else 200
     console = Console(highlight=False, width=width, color_system=None, file=io.StringIO())
@@ -54,21 +55,7 @@ def print_table(
         click.echo(line.rstrip())
 
 
-def _escaped(cell: str) -> str:
-    from rich.markup import escape
-
-    return escape(cell)
-
-
-def number(value: float | None) -> str:
-    """Call :func:`~feitian_sim.kernel.number_format.format_number`, importing it lazily.
-
-    The lazy import keeps ``--help`` from loading numpy.
-    """
-    return quantity(value, "")
-
-
-def quantity(value: float | None, unit: str) -> str:
+def quantity(value: float | None, unit: str = "") -> str:
     """Call :func:`~feitian_sim.kernel.number_format.format_quantity`, importing it lazily.
 
     The lazy import keeps ``--help`` from loading numpy.

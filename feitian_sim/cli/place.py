@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import number, print_json, print_table, quantity
+from feitian_sim.cli.output import print_json, print_table, quantity
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.studies.place import Placed
@@ -112,30 +112,30 @@ def _rows(surveys: list[Survey], failures: int | None) -> list[tuple[str, ...]]:
     rows = [
         row("with full disks (estimated)"),
         row("  cost per usable TB and year, USD", _cost),
-        row("  usable TB", lambda survey: number(_short(survey.usable_tb))),
+        row("  usable TB", lambda survey: quantity(_short(survey.usable_tb))),
         row("  usable share of raw capacity", lambda survey: _percent(survey.usable_ratio)),
         row("  fill when a server is full", lambda survey: _percent(survey.max_fill_ratio)),
         row("at the fill of the dataset", lambda survey: _percent(survey.fill_ratio)),
-        row("  chunks", lambda survey: number(survey.chunks)),
+        row("  chunks", lambda survey: quantity(survey.chunks)),
     ]
     sizes = {risk.failures for risk in first.bursts[:4]} | ({failures} if failures else set())
     for size in sorted(sizes):
         rows.append(burst_row(f"  P(any loss), {size} {'server fails' if size == 1 else 'servers fail'}", size, _chance))
         if size == failures:
             rows += [
-                burst_row("    expected chunks lost", size, lambda risk: number(_short(risk.expected_chunks))),
-                burst_row("    chunks lost, if any", size, lambda risk: number(_short(risk.chunks_per_incident))),
+                burst_row("    expected chunks lost", size, lambda risk: quantity(_short(risk.expected_chunks))),
+                burst_row("    chunks lost, if any", size, lambda risk: quantity(_short(risk.chunks_per_incident))),
             ]
     return [
         *rows,
         row("  P(any loss), one rack", lambda survey: _percent(survey.rack_lost.any_loss_ratio)),
         row("  P(any loss), two racks", lambda survey: _percent(survey.two_racks_lost.any_loss_ratio)),
-        row("  copysets", lambda survey: number(survey.copysets)),
+        row("  copysets", lambda survey: quantity(survey.copysets)),
         row("  scatter width, mean (min to max)", lambda survey: _width(survey.scatter_width)),
-        row("  fill of servers, min p10 p50 p90 max", lambda survey: _five(survey.servers)),
+        row("  fill of servers, min p10 p50 p90 max", lambda survey: _spread(survey.servers, deciles=True)),
         row("    standard deviation", lambda survey: _percent(survey.servers.sd)),
-        row("  fill of racks, min p50 max", lambda survey: _three(survey.racks)),
-        row("  fill of power domains, min p50 max", lambda survey: _three(survey.power_domains)),
+        row("  fill of racks, min p50 max", lambda survey: _spread(survey.racks)),
+        row("  fill of power domains, min p50 max", lambda survey: _spread(survey.power_domains)),
         row("at any fill"),
         row("  chunks or stripes on distinct racks", lambda survey: quantity(survey.rack_apart_ratio, "ratio")),
         row(f"  moved if {first.grown.servers} servers join (optimum)", lambda survey: _moved(survey.grown)),
@@ -153,13 +153,9 @@ def _moved(movement: Movement) -> str:
     return f"{_percent(movement.moved_ratio)} ({_percent(movement.optimum_ratio)})"
 
 
-def _five(spread: Spread) -> str:
-    shown = (spread.minimum, spread.p10, spread.p50, spread.p90, spread.maximum)
-    return " ".join(f"{100 * share:.3g}" for share in shown) + " %"
-
-
-def _three(spread: Spread) -> str:
-    return " ".join(f"{100 * share:.3g}" for share in (spread.minimum, spread.p50, spread.maximum)) + " %"
+def _spread(spread: Spread, *, deciles: bool = False) -> str:
+    middle = (spread.p10, spread.p50, spread.p90) if deciles else (spread.p50,)
+    return " ".join(f"{100 * share:.3g}" for share in (spread.minimum, *middle, spread.maximum)) + " %"
 
 
 def _width(width: tuple[float, int, int]) -> str:

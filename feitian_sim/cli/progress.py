@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from contextlib import AbstractContextManager, contextmanager
+from time import monotonic
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
@@ -17,72 +18,52 @@ if TYPE_CHECKING:
 
 #: Shortest time between two lines without a terminal, so that logs of CI systems stay short.
 _LINE_EVERY_S = 15.0
+_P = TypeVar("_P")
 
 
 @contextmanager
-def shown_progress(quiet: bool) -> Iterator[Listener | None]:
-    """A listener that shows progress while the block runs."""
-    if quiet:
-        yield None
-    elif sys.stderr.isatty():
-        with _bar() as (bar, task):
-            yield lambda progress: bar.update(
-                task, completed=progress.done_ratio, description=_format(progress), refresh=True
-            )
-    else:
-        yield _Lines().notify
+def progress_listener(
+    quiet: bool, describe: Callable[[_P], tuple[float, str]], every_s: float = _LINE_EVERY_S
+) -> Iterator[Callable[[_P], None] | None]:
+    """Yield a listener that shows progress while the block runs, or None with ``quiet``.
 
-
-@contextmanager
-def run_progress_listener(quiet: bool) -> Iterator[Callable[[StudyProgress], None] | None]:
-    """Yield a listener that shows a sweep's finished runs: a bar on a terminal, otherwise a line per run."""
-    if quiet:
-        yield None
-    elif sys.stderr.isatty():
-        with _bar() as (bar, task):
-            yield lambda reported: bar.update(
-                task, completed=reported.done / reported.runs, description=_format_runs(reported), refresh=True
-            )
-    else:
-        yield lambda reported: click.echo(_format_runs(reported), err=True)
-
-
-@contextmanager
-def bar_or_lines(quiet: bool) -> Iterator[Callable[[float, str, float], None] | None]:
-    """Yield a progress callback that takes the fraction done, a label and the elapsed seconds.
-
-    It draws a bar on a terminal and prints lines otherwise. With ``quiet``, None is yielded instead.
+    ``describe`` returns the fraction done and a label. Without a terminal, lines are at least ``every_s`` apart.
     """
+    last_s = monotonic()
+
+    def print_line(progress: _P) -> None:
+        nonlocal last_s
+        if monotonic() - last_s >= every_s:
+            last_s = monotonic()
+            share, label = describe(progress)
+            click.echo(f"{share:4.0%}  {label}" if every_s else label, err=True)
+
+    def update_bar(progress: _P) -> None:
+        share, label = describe(progress)
+        bar.update(task, completed=share, description=label, refresh=True)
+
     if quiet:
         yield None
     elif sys.stderr.isatty():
         with _bar() as (bar, task):
-            yield lambda share, words, _: bar.update(task, completed=share, description=words, refresh=True)
+            yield update_bar
     else:
-        last_s = [0.0]
-
-        def line(share: float, text: str, elapsed_s: float) -> None:
-            if elapsed_s - last_s[0] >= _LINE_EVERY_S:
-                last_s[0] = elapsed_s
-                click.echo(f"{share:4.0%}  {text}", err=True)
-
-        yield line
+        yield print_line
 
 
-def _format_runs(reported: StudyProgress) -> str:
+def shown_progress(quiet: bool) -> AbstractContextManager[Listener | None]:
+    """Show the simulated time of a run."""
+    return progress_listener(quiet, _describe_run)
+
+
+def study_progress(quiet: bool) -> AbstractContextManager[Callable[[StudyProgress], None] | None]:
+    """Show the finished runs of a sweep or comparison; without a terminal, print a line per run."""
+    return progress_listener(quiet, _describe_study, every_s=0)
+
+
+def _describe_study(reported: StudyProgress) -> tuple[float, str]:
     left = f", {quantity(max(reported.left_s, 1.0), 's')} left" if reported.done < reported.runs else ""
-    return f"{reported.done} of {reported.runs} runs{left}"
-
-
-class _Lines:
-    def __init__(self) -> None:
-        self._last_s = 0.0
-
-    def notify(self, progress: Progress) -> None:
-        if progress.elapsed_s - self._last_s < _LINE_EVERY_S:
-            return
-        self._last_s = progress.elapsed_s
-        click.echo(f"{progress.done_ratio:4.0%}  {_format(progress)}", err=True)
+    return reported.done / reported.runs, f"{reported.done} of {reported.runs} runs{left}"
 
 
 @contextmanager
@@ -96,10 +77,10 @@ def _bar() -> Iterator[Any]:
         yield bar, bar.add_task("", total=1.0)
 
 
-def _format(progress: Progress) -> str:
+def _describe_run(progress: Progress) -> tuple[float, str]:
     run = f"run {progress.run + 1} of {progress.runs}, " if progress.runs > 1 else ""
     left = "" if progress.remaining_s is None else f", {quantity(max(progress.remaining_s, 1.0), 's')} left"
-    return (
+    return progress.done_ratio, (
         f"{run}{quantity(progress.sim_s, 's')} of {quantity(progress.duration_s, 's')} simulated, "
         f"{progress.events_per_s:,.0f} events/s{left}"
     )

@@ -8,17 +8,15 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json, print_table, quantity
-from feitian_sim.cli.progress import run_progress_listener
+from feitian_sim.cli.progress import study_progress
+from feitian_sim.cli.sweep import answer, engine_options, sweep_figures
 from feitian_sim.cli.trust_option import trust_option
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
 @click.command("resume", cls=ResultsCommand, short_help="Continue a sweep or a comparison that was stopped.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
-@click.option("-j", "--jobs", type=click.IntRange(1, 1024), default=1, show_default=True, help="Number of processes.")
-@click.option("--engine", type=click.Choice(["local", "dask"]), default="local", show_default=True,
-              help="What runs the simulations.")  # fmt: skip
-@click.option("--scheduler", metavar="ADDRESS", help="Dask scheduler: tcp://host:8786. Default: new local workers.")
+@engine_options
 @click.option("--no-figures", is_flag=True, help="Draw no figures.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
@@ -50,13 +48,12 @@ def resume_command(
 def _resumed(
     directory: Path, jobs: int, engine: str, scheduler: str | None, no_figures: bool, as_json: bool, quiet: bool
 ) -> ExitCode:
-    from feitian_sim.cli.sweep import answer, sweep_figures
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.runs.executors import engine_of
     from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume
 
     options = SweepOptions(engine=engine_of(engine, jobs, scheduler), render=None if no_figures else sweep_figures)
-    with interruptible(), run_progress_listener(quiet) as listener:
+    with interruptible(), study_progress(quiet) as listener:
         done = resume(directory, options, listener)
     if done.study.kind == "compare":
         from feitian_sim.cli.compare import answer_compared

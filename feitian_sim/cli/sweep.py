@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -11,7 +11,7 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import MAX_LINES, print_json, print_table, quantity
-from feitian_sim.cli.progress import run_progress_listener
+from feitian_sim.cli.progress import study_progress
 from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
@@ -30,21 +30,26 @@ _WIDTH = 100
 _PILOT_POINTS = 8
 
 
+def engine_options(command: Callable[..., ExitCode]) -> Callable[..., ExitCode]:
+    """Add the options that select where the runs of a study are executed."""
+    jobs = click.option(
+        "-j", "--jobs", type=click.IntRange(1, 1024), default=1, show_default=True, help="Number of processes."
+    )
+    engine = click.option("--engine", type=click.Choice(["local", "dask"]), default="local", show_default=True,
+                          help="What runs the simulations.")  # fmt: skip
+    scheduler = click.option(
+        "--scheduler", metavar="ADDRESS", help="Dask scheduler: tcp://host:8786. Default: new local workers."
+    )
+    return jobs(engine(scheduler(command)))
+
+
 @click.command("sweep", short_help="Run a scenario at all combinations of the values on its axes.")
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option("--set", "settings", multiple=True, metavar="KEY=A,B,...",
               help="An axis: pangu.placement=random,copyset; or set one key. Repeatable.")  # fmt: skip
 @click.option("--seed", type=click.IntRange(0, 2**63 - 1), help="Random seed, instead of the file's.")
 @click.option("--runs", type=click.IntRange(1, 100_000), help="Runs at each point, instead of the file's.")
-@click.option("-j", "--jobs", type=click.IntRange(1, 1024), default=1, show_default=True, help="Number of processes.")
-@click.option(
-    "--engine",
-    type=click.Choice(["local", "dask"]),
-    default="local",
-    show_default=True,
-    help="What runs the simulations.",
-)
-@click.option("--scheduler", metavar="ADDRESS", help="Dask scheduler: tcp://host:8786. Default: new local workers.")
+@engine_options
 @click.option("--dry-run", is_flag=True, help="Only show what would be run, and how long it would take.")
 @click.option("--keep-going/--fail-fast", default=True, show_default=True, help="What to do when a run fails.")
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("results"), show_default=True,
@@ -80,53 +85,47 @@ def sweep_command(
         render=None if no_figures else sweep_figures,
     )
     if dry_run:
-        return dry_run_of(file, options, jobs)
-    warn_of(file, options)
-    with interruptible(), run_progress_listener(quiet) as listener:
+        return print_dry_run(file, options, jobs)
+    print_warnings(file, options)
+    with interruptible(), study_progress(quiet) as listener:
         done = sweep(file, options, listener)
     return answer(done, as_json)
 
 
 def answer(done: Swept, as_json: bool) -> ExitCode:
     """Print the results of a sweep."""
-    for failed in done.failed:
-        print_message(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}")
-    print_run_warnings(done)
-    print_broken(done)
+    print_problems(done)
     if as_json:
         print_json(_document(done))
     else:
         _print(done)
+    return exit_code(done)
+
+
+def exit_code(done: Swept) -> ExitCode:
+    """Return the exit code of a sweep or comparison."""
     if done.failed:
         return ExitCode.SOME_FAILED
     return ExitCode.DONE if done.held else ExitCode.FAILED
 
 
-def print_broken(done: Swept) -> None:
-    """Print the expectations that did not hold, to standard error."""
-    runs: dict[tuple[str, str, str], list[int]] = {}
-    for broken in done.broken:
-        status = "did not hold" if broken.declared is None else "failed as expected"
-        runs.setdefault((status, " ".join(broken.point.overrides), broken.expectation), []).append(broken.run)
-    for (status, label, expectation), numbers in runs.items():
-        print_message(f"{status}: {label} {_which(numbers)}: {expectation}")
-
-
-def _which(runs: list[int]) -> str:
-    return f"run {runs[0]}" if len(runs) == 1 else f"{len(runs)} runs"
-
-
-def print_run_warnings(done: Swept) -> None:
-    """Print the warnings of a sweep's runs, merging duplicates within each parameter combination."""
-    runs: dict[tuple[str, str], list[int]] = {}
+def print_problems(done: Swept) -> None:
+    """Print failed runs, warnings and missed expectations to stderr, merging duplicates within each point."""
+    for failed in done.failed:
+        print_message(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}")
+    runs: dict[tuple[str, Point, str], list[int]] = {}
     for point, record in done.records:
         for warning in record.warnings:
-            runs.setdefault((" ".join(point.overrides), warning), []).append(record.run)
-    for (label, warning), numbers in runs.items():
-        print_message(f"warning: {label} {_which(numbers)}: {warning}")
+            runs.setdefault(("warning", point, warning), []).append(record.run)
+    for broken in done.broken:
+        status = "did not hold" if broken.declared is None else "failed as expected"
+        runs.setdefault((status, broken.point, broken.expectation), []).append(broken.run)
+    for (status, point, text), numbers in runs.items():
+        which = f"run {numbers[0]}" if len(numbers) == 1 else f"{len(numbers)} runs"
+        print_message(f"{status}: {' '.join(point.overrides)} {which}: {text}")
 
 
-def warn_of(file: Path, options: SweepOptions) -> None:
+def print_warnings(file: Path, options: SweepOptions) -> None:
     """Print the configuration warnings for all parameter combinations of a sweep before it runs."""
     from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
@@ -139,8 +138,8 @@ def warn_of(file: Path, options: SweepOptions) -> None:
     for point in points_of(axes_of(base, options.axes)):
         loaded = load(file, (*options.overrides, *point.overrides), options.seed, options.runs, data)
         reported.update(dict.fromkeys(str(warning) for warning in loaded.warnings))
-    for words in reported:
-        print_message(f"warning: {words}")
+    for warning in reported:
+        print_message(f"warning: {warning}")
 
 
 def sweep_figures(folder: Path) -> list[Path]:
@@ -153,7 +152,7 @@ def sweep_figures(folder: Path) -> list[Path]:
     return paths
 
 
-def dry_run_of(file: Path, options: SweepOptions, jobs: int, min_runs: int = 1) -> ExitCode:
+def print_dry_run(file: Path, options: SweepOptions, jobs: int, min_runs: int = 1) -> ExitCode:
     """Print the planned runs and their estimated cost, without running the sweep.
 
     ``min_runs`` is the number of runs per point if neither the file nor the command line sets it.
@@ -188,30 +187,13 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, min_runs: int = 1) 
     return ExitCode.DONE
 
 
-def _document(done: Swept) -> dict[str, Any]:
-    from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
-    from feitian_sim.experiments.results.summary import expectation_row
-    from feitian_sim.experiments.studies.sweep import verdicts_of
-
+def study_document(done: Swept) -> dict[str, Any]:
+    """Return the JSON entries that sweeps and comparisons have in common."""
     return {
-        "schema_version": SCHEMA_VERSION,
         "scenario": done.name,
         "seed": done.seed,
         "digest": done.digest,
-        "axes": list(done.axes),
-        "points": [
-            {"axes": dict(point.values), "run": record.run, "digest": record.digest, "metrics": record.metrics}
-            for point, record in done.records
-        ],
-        "failed": [
-            {"axes": dict(failed_run.point.values), "run": failed_run.run, "reason": failed_run.reason}
-            for failed_run in done.failed
-        ],
-        "expectations": [
-            {"axes": dict(point.values), **expectation_row(verdict)}
-            for point, verdicts in verdicts_of(done.study, done.found).items()
-            for verdict in verdicts
-        ],
+        "failed": [failure.document() for failure in done.failed],
         "broken": [
             {"axes": dict(failure.point.values), "run": failure.run, "expectation": failure.expectation}
             | ({"expected": True} if failure.declared else {})
@@ -219,6 +201,27 @@ def _document(done: Swept) -> dict[str, Any]:
         ],
         "directory": str(done.directory),
         "figures": [str(path) for path in done.figures],
+    }
+
+
+def _document(done: Swept) -> dict[str, Any]:
+    from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
+    from feitian_sim.experiments.results.summary import expectation_row
+    from feitian_sim.experiments.studies.sweep import verdicts_of
+
+    return {
+        "schema_version": SCHEMA_VERSION,
+        **study_document(done),
+        "axes": list(done.axes),
+        "points": [
+            {"axes": dict(point.values), "run": record.run, "digest": record.digest, "metrics": record.metrics}
+            for point, record in done.records
+        ],
+        "expectations": [
+            {"axes": dict(point.values), **expectation_row(verdict)}
+            for point, verdicts in verdicts_of(done.study, done.found).items()
+            for verdict in verdicts
+        ],
     }
 
 

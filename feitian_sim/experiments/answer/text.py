@@ -33,9 +33,9 @@ def verdict_sentence(verdicts: Sequence[Verdict]) -> tuple[str, str]:
     """The overall verdict as a word, and how many expectations were met."""
     if not verdicts:
         return "Verdict", "none: the scenario has no `expect:`"
-    words = [verdict_word(verdict) for verdict in verdicts]
-    overall = next(word for word in ("FAILED", "UNKNOWN", "PASS") if word in words)
-    return overall, f"{words.count('PASS')} of {len(words)} expectations met"
+    statuses = [verdict_word(verdict) for verdict in verdicts]
+    overall = next(word for word in ("FAILED", "UNKNOWN", "PASS") if word in statuses)
+    return overall, f"{statuses.count('PASS')} of {len(statuses)} expectations met"
 
 
 def found_text(verdict: Verdict) -> str:

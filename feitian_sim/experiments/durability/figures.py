@@ -24,7 +24,7 @@ class Figure:
     """A metric: its name in files, its label in tables, its unit and its definition."""
 
     name: str
-    words: str
+    label: str
     unit: str
     definition: str
 

@@ -22,7 +22,7 @@ from feitian_sim.experiments.results.confinement import text_file, write_file
 from feitian_sim.experiments.results.store import building, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs, recorded_dirs
 from feitian_sim.experiments.results.summary import write_json
-from feitian_sim.experiments.runs.run import copy_own_classes
+from feitian_sim.experiments.runs.run import copy_own_classes, write_manifest
 from feitian_sim.experiments.studies.study import Axes, Point, axes_of, points_of
 from feitian_sim.kernel import ScenarioError, SimulatedError
 from feitian_sim.pangu.durability.estimates import Amount
@@ -87,7 +87,7 @@ def assessed(path: Path, options: Options, notify: Callable[[str], None] = lambd
         "digest": blake2b(numbers.encode(), digest_size=16).hexdigest(),
         "axes": {key: list(values) for key, values in axes.items()},
         "metrics": [
-            {"name": metric.name, "words": metric.words, "unit": metric.unit, "definition": metric.definition}
+            {"name": metric.name, "words": metric.label, "unit": metric.unit, "definition": metric.definition}
             for metric in FIGURES
         ],
         "variants": done,
@@ -116,7 +116,7 @@ def _variants(path: Path, options: Options) -> tuple[Loaded, Axes, list[tuple[Po
 
 def _variant(loaded: Loaded, label: str, target: float | None, notify: Callable[[str], None]) -> dict[str, Any]:
     try:
-        assessment = Assessment(loaded, lambda words: notify(f"{label}: {words}"))
+        assessment = Assessment(loaded, lambda step: notify(f"{label}: {step}"))
         verdict = assessment.verdict()
     except (ScenarioError, SimulatedError):
         raise
@@ -206,16 +206,15 @@ def study(
             _write_csv(folder.path / "summary.csv", document)
             if render is not None:
                 render(folder.path)
-            written = manifest.document(
-                status="finished", started=started, records=(), name=base.scenario.name, seed=base.scenario.seed,
-                runs=base.scenario.runs, axes=document["axes"], config_hash=base.config_hash, inputs=dict(base.inputs),
-                scenario_file=str(path.absolute()), base_dir=str(base.base_dir.absolute()),
-                data_dirs=[str(data_dir.absolute()) for data_dir in options.data],
-            )  # fmt: skip
             stored = base.resolved_data()
-            written["resolved_overrides"] = [resolved_overrides(stored, loaded.scenario) for _, loaded in variants]
-            written |= {"digest": document["digest"], "files": manifest.file_hashes(folder.path)}
-            write_json(folder.path / "manifest.json", written)
+            extra = {
+                "digest": document["digest"],
+                "axes": document["axes"],
+                "scenario_file": str(path.absolute()),
+                "data_dirs": [str(data_dir.absolute()) for data_dir in options.data],
+                "resolved_overrides": [resolved_overrides(stored, loaded.scenario) for _, loaded in variants],
+            }
+            write_manifest(folder.path, base, "finished", started, [], extra)
         return document, folder.commit()
 
 

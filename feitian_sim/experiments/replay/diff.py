@@ -73,6 +73,7 @@ def diff(first: str | Path, second: str | Path, listener: Listener | None = None
             f"{sides[0].directory} has the scenario {sides[0].name!r}, but {sides[1].directory} has {sides[1].name!r}: "
             "only runs of one scenario can be compared event by event; `feitian compare DIR DIR` compares metrics"
         )
+    directories = sides[0].directory, sides[1].directory
     pairs = list(zip(*(_journals(side) for side in sides), strict=False))
     for number, stored in enumerate(pairs):
         window = window_of(stored[0].checkpoints, stored[1].checkpoints)
@@ -81,12 +82,8 @@ def diff(first: str | Path, second: str | Path, listener: Listener | None = None
         read = tuple(_lines(side, number, events, window, listener) for side, events in zip(sides, stored, strict=True))
         divergence = located(window, (read[0], read[1]), (stored[0].facts, stored[1].facts))
         fact = first_fact(stored[0].facts, stored[1].facts)
-        return Diff(sides[0].name, _directories(sides), len(pairs), number, divergence, fact, tuple(_remarks(sides)))
-    return Diff(sides[0].name, _directories(sides), len(pairs), None, None, None, tuple(_remarks(sides)))
-
-
-def _directories(sides: tuple[Results, Results]) -> tuple[Path, Path]:
-    return sides[0].directory, sides[1].directory
+        return Diff(sides[0].name, directories, len(pairs), number, divergence, fact, tuple(_remarks(sides)))
+    return Diff(sides[0].name, directories, len(pairs), None, None, None, tuple(_remarks(sides)))
 
 
 def _journals(results: Results) -> list[StoredEvents]:
@@ -130,10 +127,10 @@ def _configuration(side: Results) -> tuple[list[str], Any]:
 
 def _remarks(sides: tuple[Results, Results]) -> list[str]:
     found = []
-    for key, words in _REPORTED:
+    for key, label in _REPORTED:
         values = [side.manifest.get(key) for side in sides]
         if values[0] != values[1]:
-            found.append(f"the {words} differ: {values[0]} and {values[1]}")
+            found.append(f"the {label} differ: {values[0]} and {values[1]}")
     if _configuration(sides[0]) != _configuration(sides[1]):
         hashes = [side.manifest["config_hash"] for side in sides]
         found.append(f"the configurations differ: {hashes[0]} and {hashes[1]}")

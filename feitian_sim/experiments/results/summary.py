@@ -65,7 +65,9 @@ class Summary:
             "seed": self.seed,
             "runs": self.runs,
             "digest": self.digest,
-            "metrics": [metric_row(estimate) | _definition(estimate, definitions) for estimate in self.metrics],
+            "metrics": [
+                metric_row(estimate) | {"definition": definitions.get(estimate.name, "")} for estimate in self.metrics
+            ],
             "expectations": [expectation_row(verdict) for verdict in self.verdicts],
             "warnings": list(warnings),
         }
@@ -154,10 +156,6 @@ def expectation_row(verdict: Verdict) -> dict[str, Any]:
         "runs_failed": verdict.runs_failed,
         "runs": verdict.runs,
     }
-
-
-def _definition(estimate: Estimate, definitions: Mapping[str, str]) -> dict[str, str]:
-    return {"definition": definitions.get(estimate.name, "")}
 
 
 def plain(value: float) -> float | int | None:

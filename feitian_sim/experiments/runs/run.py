@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import monotonic
+from typing import Any
 
 from feitian_sim.experiments.answer.answer import Answer, answer_of
 from feitian_sim.experiments.results import summary as summaries
@@ -225,32 +226,40 @@ def _keep(
     error.add_note(f"{len(records)} of {loaded.scenario.runs} runs were finished and are kept in {kept}")
 
 
-def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, status: str) -> None:
+def write_manifest(
+    folder: Path, loaded: Loaded, status: str, started: StartInfo, records: list[RunRecord], extra: Mapping[str, Any]
+) -> None:
+    """Write the manifest, with the hashes of the files now in ``folder``; ``extra`` adds or replaces entries."""
     scenario = loaded.scenario
     about = {
         "name": scenario.name,
         "config_hash": loaded.config_hash,
         "inputs": dict(loaded.inputs),
         "scenario_file": str(loaded.path),
-        "fault_lines": list(loaded.fault_lines),
         "base_dir": str(loaded.base_dir.absolute()),
         "data_dirs": [str(path.absolute()) for path in loaded.data_dirs if path.is_dir()],
         "seed": scenario.seed,
         "runs": scenario.runs,
         "sim_duration_s": scenario.duration / SECOND,
-        "calibrated": list(scenario.calibrated),
+    }
+    manifest = document(status=status, started=started, records=records, **about)
+    write_json(folder / "manifest.json", {**manifest, **extra, "files": file_hashes(folder)})
+
+
+def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, status: str) -> None:
+    extra = {
+        "fault_lines": list(loaded.fault_lines),
+        "calibrated": list(loaded.scenario.calibrated),
         "warnings": _warnings(loaded, records),
     }
-    written = document(status=status, started=started, records=records, **about)
-    written["files"] = file_hashes(folder.path)
-    write_json(folder.path / "manifest.json", written)
+    write_manifest(folder.path, loaded, status, started, records, extra)
 
 
 def _warnings(loaded: Loaded, records: list[RunRecord]) -> tuple[str, ...]:
     """Warnings about the scenario before it ran, and about its runs."""
     before = tuple(str(problem) for problem in loaded.warnings)
     of_runs = [(f"run {record.run}: " if len(records) > 1 else "", record.warnings) for record in records]
-    return before + tuple(f"{which}{words}" for which, found in of_runs for words in found)
+    return before + tuple(f"{which}{warning}" for which, found in of_runs for warning in found)
 
 
 def _summary(loaded: Loaded, records: list[RunRecord]) -> Summary:

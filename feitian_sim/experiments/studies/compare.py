@@ -6,18 +6,14 @@ interval is narrow enough for every variant; finished runs are kept.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
 
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord, StartInfo
 from feitian_sim.experiments.results.reader import BASE, Results
-from feitian_sim.experiments.results.store import Building
 from feitian_sim.experiments.runs.run_folder import read_record
-from feitian_sim.experiments.runs.task import Outcome
 from feitian_sim.experiments.studies.comparison import Comparison, comparison_of
 from feitian_sim.experiments.studies.paired import runs_needed
 from feitian_sim.experiments.studies.study import Study, study_of
@@ -91,15 +87,8 @@ def compare(
             study = study.with_runs(more)
             study.write_plan(folder.path)
             outcomes = execute(study, folder, options, started, listener)
-        return completed(study, folder, outcomes, started, options)
-
-
-def completed(
-    study: Study, folder: Building, outcomes: dict[int, Outcome], started: StartInfo, options: SweepOptions
-) -> Compared:
-    """Write the results over all runs."""
-    swept = complete(study, folder, outcomes, started, options.render)
-    return Compared(swept, compared(study, swept.found))
+        swept = complete(study, folder, outcomes, started, options.render)
+        return Compared(swept, compared(study, swept.found))
 
 
 def _more_runs(study: Study, found: Found, precision: Precision) -> int:
@@ -145,20 +134,19 @@ def compare_results(directories: Sequence[Path]) -> Comparison:
         records += [(label, record) for record in found if record is not None]
     if len({result.seed for result in results}) > 1:
         # Runs of different seeds are independent and are not paired.
-        records = [(label, _renumbered(record, 10**6 * labels.index(label))) for label, record in records]
+        records = [(label, replace(record, run=record.run + 10**6 * labels.index(label))) for label, record in records]
     comparison = comparison_of(records, labels, labels[0], summaries.units_of(tuple(library())))
     return replace(comparison, verdicts={label: _verdicts(result) for label, result in zip(labels, results, strict=True)})
 
 
 def _verdicts(results: Results) -> list[summaries.Verdict]:
     """The expectations of a stored result, as they were evaluated when it ran."""
-    rows = json.loads((results.directory / "summary.json").read_text(encoding="utf-8"))["expectations"]
     return [
         summaries.Verdict(
             row["text"], row["metric"], row["ok"], summaries.measured(row), row["unit"], row["runs_held"],
             row["runs_failed"], row["runs"],
         )
-        for row in rows
+        for row in results.expectations
     ]  # fmt: skip
 
 
@@ -170,8 +158,3 @@ def _labels(results: Sequence[Results]) -> list[str]:
     if len(dict.fromkeys(folders)) == len(folders):
         return folders
     return [str(result.directory) for result in results]
-
-
-def _renumbered(record: RunRecord, by: int) -> RunRecord:
-    fields: dict[str, Any] = {name: getattr(record, name) for name in RunRecord.__slots__}
-    return RunRecord(**{**fields, "run": record.run + by})

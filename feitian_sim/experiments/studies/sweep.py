@@ -20,23 +20,16 @@ from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
-from feitian_sim.experiments.results.manifest import (
-    SCHEMA_VERSION,
-    RunRecord,
-    StartInfo,
-    document,
-    file_hashes,
-    total_digest,
-)
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, StartInfo, total_digest
 from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import Engine, HereEngine
-from feitian_sim.experiments.runs.run import copy_own_classes
+from feitian_sim.experiments.runs.run import copy_own_classes, write_manifest
 from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinished
 from feitian_sim.experiments.runs.task import Outcome
 from feitian_sim.experiments.studies.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.studies.study import PLAN, Axes, Point, Study, planned, said, study_of
-from feitian_sim.kernel import SECOND, EnvironmentFailure
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
@@ -81,6 +74,10 @@ class Failed:
     point: Point
     run: int
     reason: str
+
+    def document(self) -> dict[str, Any]:
+        """Serialize the failure for JSON."""
+        return {"axes": dict(self.point.values), "run": self.run, "reason": self.reason}
 
 
 @dataclass(frozen=True, slots=True)
@@ -342,27 +339,20 @@ def _write(
             keep_drawings(folder, summary)
         write_json(folder.path / "summary.json", summary)
         if study.kind == "compare" and records:
-            _write_comparison(folder.path, compared(study, found), summaries.definitions_of(metrics))
+            comparison = compared(study, found)
+            write_json(folder.path / "comparison.json", comparison.document(summaries.definitions_of(metrics)))
+            comparison.write_csv(folder.path / "comparison.csv")
         figures = render(folder.path) if render else []
         about = {
-            "name": base.scenario.name,
-            "config_hash": base.config_hash,
-            "inputs": dict(base.inputs),
             "scenario_file": str(study.origin),
             "base_dir": str(study.origin.parent),
-            "data_dirs": [str(path.absolute()) for path in base.data_dirs if path.is_dir()],
-            "seed": base.scenario.seed,
-            "runs": base.scenario.runs,
             "axes": {key: list(given) for key, given in axes.items()},
             "resolved_overrides": [list(settings) for settings in study.resolved_overrides],
             "cpu_seconds_of_points": [
                 {**dict(point.values), "cpu_seconds": record.cpu_seconds} for point, record in records
             ],
-            "sim_duration_s": base.scenario.duration / SECOND,
         }
-        written = document(status=status, started=started, records=[record for _, record in records], **about)
-        written["files"] = file_hashes(folder.path)
-        write_json(folder.path / "manifest.json", written)
+        write_manifest(folder.path, base, status, started, [record for _, record in records], about)
     return figures
 
 
@@ -421,11 +411,6 @@ def _published(study: Study) -> dict[str, Reference]:
     return found
 
 
-def _write_comparison(folder: Path, comparison: Comparison, definitions: Mapping[str, str]) -> None:
-    write_json(folder / "comparison.json", comparison.document(definitions))
-    comparison.write_csv(folder / "comparison.csv")
-
-
 def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any]:
     base, axes = study.base, study.axes
     return {
@@ -448,7 +433,5 @@ def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any
             }
             for point, records in found.by_point.items()
         ],
-        "failed": [
-            {"axes": dict(failure.point.values), "run": failure.run, "reason": failure.reason} for failure in found.failed
-        ],
+        "failed": [failure.document() for failure in found.failed],
     }
