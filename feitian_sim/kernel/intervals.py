@@ -38,19 +38,23 @@ def longest_pause(served_s: Column, start_s: Column, end_s: Column, has_failed: 
     ``end_s`` is infinity for those in flight at the end of the run. An outage starts with the first request that waits or
     fails. The result is a lower bound if the service had not recovered by the end, and None if there was no request.
     """
-    edges_s = np.concatenate([[tables.warmup_s], served_s[served_s >= tables.warmup_s], [math.inf]])
     if not np.any(end_s >= tables.warmup_s):
         return None
-    gaps_s, longest = np.diff(np.minimum(edges_s, tables.duration_s)), 0.0
-    for gap in np.argsort(-gaps_s, kind="stable").tolist():
-        if gaps_s[gap] <= longest:
-            break
-        from_s, to_s = float(edges_s[gap]), float(edges_s[gap + 1])
-        # A request that succeeded within the gap was served before it: only its response was in flight.
-        waiting = (start_s < to_s) & (end_s > from_s) & (has_failed | (end_s >= to_s))
-        if waiting.any():
-            until_s = min(to_s, float(end_s[waiting].max()), tables.duration_s)
-            pause_s = until_s - max(from_s, float(start_s[waiting].min()))
-            if pause_s > longest:
-                longest = pause_s if math.isfinite(to_s) else AtLeast(pause_s)
-    return longest
+    served_s = served_s[served_s >= tables.warmup_s]
+    from_s, to_s = np.append(tables.warmup_s, served_s), np.append(served_s, math.inf)
+    # A request that succeeded within a gap was served before it: only its response was in flight.
+    first_s = np.minimum(
+        _first_start_s(start_s, end_s, to_s),
+        _first_start_s(start_s[has_failed], end_s[has_failed], np.nextafter(from_s, math.inf)),
+    )
+    last_s = min(tables.duration_s, np.max(end_s[has_failed | np.isinf(end_s)], initial=0.0))
+    pauses_s = np.append(served_s, last_s) - np.maximum(from_s, first_s)
+    closed_s, open_s = float(np.max(pauses_s[:-1], initial=0.0)), float(pauses_s[-1])
+    return AtLeast(open_s) if open_s > closed_s else closed_s
+
+
+def _first_start_s(start_s: Column, end_s: Column, times_s: Column) -> Column:
+    """For each of ``times_s``, return the earliest start of the requests that end then or later, or infinity."""
+    order = np.argsort(end_s)
+    earliest_s = np.minimum.accumulate(np.append(start_s[order], math.inf)[::-1])[::-1]
+    return earliest_s[np.searchsorted(end_s[order], times_s)]

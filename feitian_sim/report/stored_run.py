@@ -13,7 +13,7 @@ import numpy as np
 
 from feitian_sim.experiments.replay.why import chosen
 from feitian_sim.experiments.results.confinement import confined
-from feitian_sim.experiments.results.fact_lookup import FactLookup, LoadRequests
+from feitian_sim.experiments.results.fact_lookup import FactLookup, RequestRows
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
@@ -102,7 +102,7 @@ class StoredRun:
         return zip(*(column.tolist() for column in self.columns(kind, *names)), strict=True)
 
     @cached_property
-    def requests(self) -> list[LoadRequests]:
+    def requests(self) -> list[RequestRows]:
         """The ended requests of each workload."""
         return FactLookup(self.made.folder).requests()
 

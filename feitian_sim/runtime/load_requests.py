@@ -6,13 +6,14 @@ one list, which includes both answered and unanswered requests.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
 
 import numpy as np
 
 from feitian_sim.kernel import Unfinished
-from feitian_sim.kernel.metric import AtLeast, Column, Durations, Floats, Tables
+from feitian_sim.kernel.intervals import longest_pause
+from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.
@@ -43,7 +44,7 @@ def _load_of(owner: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class LoadRequests:
-    """The workload requests after the warm-up, as parallel arrays. Times are in seconds."""
+    """Workload requests as parallel arrays. Times are in seconds."""
 
     tables: Tables
     #: The facts of the requests that ended. These requests come first in the arrays.
@@ -58,7 +59,9 @@ class LoadRequests:
     failed: Column
     in_flight: Column
     #: The minimum time after which a request in flight is overdue.
-    min_overdue_s: float
+    min_overdue_s: float = 0.0
+    #: Whether :meth:`latency` includes failed requests. The metrics of some systems measure only successful ones.
+    includes_failures: bool = True
 
     @classmethod
     def of(
@@ -71,7 +74,7 @@ class LoadRequests:
         op_column: str = "op",
         is_setup: Callable[[str, str], bool] | None = None,
     ) -> LoadRequests | None:
-        """Collect the requests whose completion is reported by facts of ``kind``, or return None if there are none.
+        """Collect the requests after the warm-up that end with facts of ``kind``, or return None if there are none.
 
         The facts must have the columns ``load``, ``start_s`` and ``error``. ``is_failure(code)`` returns whether an error
         is the service's fault. Requests without a load are internal to the platform and are excluded, as are requests for
@@ -106,6 +109,42 @@ class LoadRequests:
             parts.append(_part(dropped["load"], "", dropped["time_s"], dropped["time_s"], True, False))
         load, op, start_s, end_s, failed, in_flight = (np.concatenate(columns) for columns in zip(*parts, strict=True))
         return cls(tables, ended, load, op, start_s, end_s, failed, in_flight, min_overdue_s)
+
+    @classmethod
+    def of_any_kind(cls, tables: Tables, load: str, kinds: Iterable[str]) -> LoadRequests | None:
+        """Collect one load's requests in the whole run from facts of ``kinds``, or return None if there are none.
+
+        This serves systems that declare no ``Subsystem.requests``. Every error counts as a failure.
+        """
+        parts = []
+        for columns in map(tables.columns, kinds):
+            if "ok" in columns or "error" in columns:
+                own = loads_of(columns) == load
+                failed = ~columns["ok"] if "ok" in columns else columns["error"] != ""
+                parts.append(_part(columns["start_s"][own], columns["time_s"][own], failed[own], False))
+        if dropped := rows(tables.columns("workloads.dropped"), load=load):
+            times_s = dropped["time_s"][np.char.endswith(dropped["reason"].astype(str), "in flight")]
+            parts.append(_part(times_s, times_s, True, False))
+        if unfinished := rows(tables.columns("run.unfinished"), load=load):
+            own = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
+            parts.append(
+                _part(np.repeat(unfinished["start_s"][own], unfinished["count"][own]), tables.duration_s, False, True)
+            )
+        if not any(len(part[0]) for part in parts):
+            return None
+        start_s, end_s, failed, in_flight = map(np.concatenate, zip(*parts, strict=True))
+        _, loads, op = _part(start_s, load, "")
+        return cls(tables, {}, loads, op, start_s, end_s, failed, in_flight, includes_failures=False)
+
+    def of_load(self, load: str) -> LoadRequests:
+        """Return the requests of one load, without their facts."""
+        own, names = self.load == load, ("load", "op", "start_s", "end_s", "failed", "in_flight")
+        return replace(self, facts={}, **{name: getattr(self, name)[own] for name in names})
+
+    @property
+    def open_end_s(self) -> Floats:
+        """The end of each request, with infinity for those in flight."""
+        return np.where(self.in_flight, np.inf, self.end_s)
 
     @property
     def answered(self) -> Column:
@@ -157,6 +196,7 @@ class LoadRequests:
         A failed request never got its answer, so its latency is a lower bound. It counts as at least as slow as the
         slowest answered request among those chosen, so that failing fast does not improve latency.
         """
+        chosen = chosen if self.includes_failures else chosen & ~self.failed
         if not chosen.any():
             return None
         lasted_s = self.end_s - self.start_s
@@ -190,33 +230,23 @@ class LoadRequests:
         return max(0.0, 1 - down_s / total_s)
 
     def longest_pause_s(self) -> float:
-        """Return the longest time that a workload had requests outstanding without receiving any answer.
-
-        A pause starts only when a request is outstanding. The result is a lower bound if the longest pause had not ended.
-        """
-        closed_s = open_s = 0.0
-        answered = self.answered
-        for load in self._loads():
-            starts_s = np.sort(np.maximum(self.start_s[load], self.tables.warmup_s))
-            answers_s = np.sort(self.end_s[load & answered])
-            # For each answer, and for the last end: when the wait for it started.
-            ends_s = np.append(answers_s, np.max(self.end_s[load]))
-            previous_s = np.append(-np.inf, answers_s)
-            over = np.searchsorted(answers_s, previous_s, side="right")
-            over += np.searchsorted(np.sort(self.end_s[load & ~answered]), previous_s, side="left")
-            # With n requests over, the start number n + 1 is the first at which one more is outstanding.
-            pauses_s = ends_s - np.maximum(previous_s, np.append(starts_s, np.inf)[over])
-            closed_s = max(closed_s, float(np.max(pauses_s[:-1], initial=0.0)))
-            open_s = max(open_s, float(pauses_s[-1]))
-        return AtLeast(open_s) if open_s > closed_s else closed_s
+        """Return the longest time that a workload had requests outstanding without receiving any answer."""
+        answered, end_s = self.answered, self.open_end_s
+        pauses_s = (
+            longest_pause(
+                np.sort(end_s[load & answered]), self.start_s[load], end_s[load], self.failed[load], self.tables
+            )
+            for load in self._loads()
+        )
+        return max((pause_s for pause_s in pauses_s if pause_s is not None), default=0.0)
 
     def _loads(self) -> Iterator[Column]:
         return (self.load == load for load in dict.fromkeys(self.load.tolist()))
 
 
-def _part(load: Column, *others: object) -> list[Column]:
-    """Return ``load`` and ``others`` as columns of equal length, broadcasting single values."""
-    return [load, *(np.broadcast_to(np.asarray(column), load.shape) for column in others)]
+def _part(first: Column, *others: object) -> list[Column]:
+    """Return ``first`` and ``others`` as columns of equal length, broadcasting single values."""
+    return [first, *(np.broadcast_to(np.asarray(column), first.shape) for column in others)]
 
 
 def measured(

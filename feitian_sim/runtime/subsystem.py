@@ -175,6 +175,8 @@ class Subsystem:
     stalled: Reference | None = None
     #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.runtime.incident.Incident`.
     timeline: Reference | None = None
+    #: Collects the :class:`~feitian_sim.runtime.load_requests.LoadRequests` of a run, for its metrics and the summary.
+    requests: Reference | None = None
     #: Whether it runs wherever the subsystems that it needs run, also when the scenario does not name it.
     automatic: bool = False
     #: Whether the cell's operator has the permission ``admin`` on all its resources.

@@ -15,10 +15,12 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.cli.summary import print_footer, print_summary
 from feitian_sim.experiments.answer.answer import Headline, default_headlines
-from feitian_sim.experiments.answer.requests import Requests
+from feitian_sim.experiments.answer.requests import requests_of, window_stats
 from feitian_sim.experiments.answer.timeline import Link
 from feitian_sim.experiments.runs.run import Options, run
-from feitian_sim.kernel.metric import AtLeast, Metric
+from feitian_sim.kernel.metric import AtLeast, Metric, Tables
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from tests.load_requests import requests_at
 
 INCIDENT = """
 name: incident
@@ -139,14 +141,30 @@ def test_headlines_leave_out_idle_subsystems_and_keep_zero_losses_after_an_incid
 
 def test_a_request_that_spans_the_fault_belongs_to_the_incident() -> None:
     """The fault is at 10 s. One request ends before it, one spans it, one fails, and one never ends."""
-    failed = np.array([False, False, True, False])
-    requests = Requests(np.array([0.0, 9.0, 11.0, 12.0]), np.array([1.0, 14.0, 12.0, np.inf]), failed, run_end_s=30.0)
-    before, during = requests.within(0.0, 10.0, ended_only=True), requests.within(10.0, 20.0)
+    requests = requests_at([0.0, 9.0, 11.0, 12.0], [1.0, 14.0, 12.0, np.inf], [False, False, True, False], run_s=30.0)
+    before, during = window_stats(requests, 0.0, 10.0, ended_only=True), window_stats(requests, 10.0, 20.0)
     assert before is not None
     assert during is not None
     assert (before.rate_per_s, before.errors, before.max_s) == (0.1, 0, 1.0)
     assert (during.rate_per_s, during.errors, during.open, during.max_s) == (0.1, 1, 1, 18.0)
     assert isinstance(during.latency("max_s"), AtLeast)
+
+
+def test_the_table_of_loads_treats_failures_as_the_metrics_of_the_service_do() -> None:
+    """NoSuchKey is an answer. A request that fails fast counts as at least as slow as the slowest answer."""
+    facts = {
+        "load": np.full(3, "web"),
+        "op": np.full(3, "get"),
+        "start_s": np.array([0.0, 1.0, 2.0]),
+        "time_s": np.array([0.5, 1.25, 2.125]),
+        "error": np.array(["", "NoSuchKey", "InternalError"]),
+    }
+    tables = Tables(lambda kind: facts if kind == "oss.operation" else {}, duration_s=3.0)
+    requests = requests_of(tables, "web", ["oss.operation"], SUBSYSTEMS)
+    assert requests is not None
+    stats = window_stats(requests, 0.0, 3.0)
+    assert stats is not None
+    assert (stats.succeeded, stats.errors, stats.p50_s) == (2, 1, 0.5)
 
 
 def test_an_overloaded_load_says_so_and_passes_no_latency_limit(

@@ -5,9 +5,10 @@ from __future__ import annotations
 import numpy as np
 from test_incident_phases import started, tables
 
-from feitian_sim.experiments.answer.requests import Requests
 from feitian_sim.experiments.answer.timeline import Link, incident_window, spans_layers, timeline
 from feitian_sim.kernel.metric import Column
+from feitian_sim.runtime.load_requests import LoadRequests
+from tests.load_requests import requests_at
 
 
 def _facts(**columns: list[object]) -> dict[str, Column]:
@@ -21,8 +22,8 @@ def _located(**served_s: float) -> dict[str, Column]:
     return _facts(time_s=[*times_s], database=[*served_s] * 2, epoch=[*epochs], host=["r0/m0"] * 2 * count)
 
 
-def _requests(start_s: list[float], end_s: list[float], failed: list[bool]) -> dict[str, Requests]:
-    return {"web": Requests(np.array(start_s), np.array(end_s), np.array(failed), run_end_s=100.0)}
+def _requests(start_s: list[float], end_s: list[float], failed: list[bool]) -> dict[str, LoadRequests]:
+    return {"web": requests_at(start_s, end_s, failed, run_s=100.0)}
 
 
 def test_each_layer_has_its_span_since_the_first_fault() -> None:

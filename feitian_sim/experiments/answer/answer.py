@@ -10,7 +10,7 @@ from typing import Any
 from pydantic import TypeAdapter
 
 from feitian_sim.experiments.answer.goals import main_values, value_names
-from feitian_sim.experiments.answer.requests import WindowStats, requests_of
+from feitian_sim.experiments.answer.requests import WindowStats, requests_of, window_stats
 from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
 from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.experiments.results.fact_lookup import FactLookup
@@ -76,7 +76,10 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
     """Compute the key findings from the first run's folder and facts, and the metric values of all runs."""
     scenario = loaded.scenario
     ended = FactLookup(run_folder).requests()
-    requests = {name: requests_of(tables, name, ended) for name in load_names(scenario.load)}
+    requests = {
+        name: requests_of(tables, name, [entry.kind for entry in ended if entry.load == name], scenario.subsystems)
+        for name in load_names(scenario.load)
+    }
     links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.subsystems)
     window = incident_window(tables, links)
     loads = []
@@ -84,10 +87,12 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
         if found is None:
             loads.append(LoadResult(name, None, None, has_requests=False))
         elif window is None:
-            loads.append(LoadResult(name, None, found.within(tables.warmup_s, tables.duration_s)))
+            loads.append(LoadResult(name, None, window_stats(found, tables.warmup_s, tables.duration_s)))
         else:
             from_s = tables.warmup_s if tables.warmup_s < window[0] else 0.0
-            loads.append(LoadResult(name, found.within(from_s, window[0], ended_only=True), found.within(*window)))
+            loads.append(
+                LoadResult(name, window_stats(found, from_s, window[0], ended_only=True), window_stats(found, *window))
+            )
     headlines = default_headlines(declared(scenario.subsystems), values, after_incident=bool(links))
     names = value_names(scenario.show, loaded.metrics) or headlines
     return Answer(

@@ -13,11 +13,11 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
-from feitian_sim.experiments.answer.requests import Requests
 from feitian_sim.experiments.results.rollout_history import rollouts_of
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.runtime.incident import Incident, Span, counted, first_time, last_time, overall_span, waves
+from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -44,7 +44,7 @@ _Layer = Callable[[Incident], Iterator[Span]]
 
 
 def timeline(
-    run: Tables, requests: Mapping[str, Requests], subsystems: Sequence[Subsystem] = SUBSYSTEMS
+    run: Tables, requests: Mapping[str, LoadRequests], subsystems: Sequence[Subsystem] = SUBSYSTEMS
 ) -> tuple[Link, ...]:
     """Return the incident's trigger, followed by its effects ordered by layer and time.
 
@@ -197,21 +197,22 @@ def _fuxi(incident: Incident) -> Iterator[Span]:
             yield "reruns", float(ended["started_s"][rerun].min()), float(ended["time_s"][rerun].max()), cause
 
 
-def _users(incident: Incident, loads: Mapping[str, Requests]) -> Iterator[Span]:
+def _users(incident: Incident, loads: Mapping[str, LoadRequests]) -> Iterator[Span]:
     for load, requests in loads.items():
         yield from _load(incident, load, requests)
 
 
-def _load(incident: Incident, load: str, requests: Requests) -> Iterator[Span]:
+def _load(incident: Incident, load: str, requests: LoadRequests) -> Iterator[Span]:
     """Yield the time spans in which a load's requests failed, or were much slower than before the incident."""
-    start_s, end_s, since = requests.start_s, requests.end_s, requests.end_s >= incident.start_s
+    start_s, end_s, since = requests.start_s, requests.open_end_s, requests.open_end_s >= incident.start_s
     failed = since & requests.failed
     yield from waves(f"{load}: errors", start_s[failed], end_s[failed], lambda n: f"{counted(n, 'request')} failed")
     settled_s = incident.run.warmup_s if incident.run.warmup_s < incident.start_s else 0.0
-    usual_s = requests.latency_s[~since & ~requests.failed & (start_s >= settled_s)]
+    latency_s = requests.end_s - start_s
+    usual_s = latency_s[~since & ~requests.failed & (start_s >= settled_s)]
     if len(usual_s):
         limit_s = max(_SLOW * float(np.quantile(usual_s, 0.99)), float(usual_s.max()))
-        slow = since & ~requests.failed & (requests.latency_s > limit_s)
+        slow = since & ~requests.failed & (latency_s > limit_s)
         cause = f"took over {format_seconds(limit_s)}"
         yield from waves(f"{load}: slow", start_s[slow], end_s[slow], lambda n: f"{counted(n, 'request')} {cause}")
 

@@ -27,7 +27,7 @@ class RecordedFact(NamedTuple):
     row: int
 
 
-class LoadRequests(NamedTuple):
+class RequestRows(NamedTuple):
     """The finished requests of one load, as row indices into the table of the fact ``kind``."""
 
     load: str
@@ -70,13 +70,13 @@ class FactLookup:
         there = "; ".join(f"{entry.rows[0]} to {entry.rows[-1]} of load {entry.load} ({entry.kind})" for entry in named)
         raise ScenarioError(f"request {name} did not happen; the run has requests {there}")
 
-    def requests(self) -> list[LoadRequests]:
+    def requests(self) -> list[RequestRows]:
         """The requests of each load."""
         found = []
         for kind, names in self._kinds.items():
             if has_requests(kind, names):
                 loads = loads_of(self._columns(kind))
-                found += [LoadRequests(load, kind, np.flatnonzero(loads == load)) for load in sorted(set(loads)) if load]
+                found += [RequestRows(load, kind, np.flatnonzero(loads == load)) for load in sorted(set(loads)) if load]
         return found
 
     def examples(self) -> list[tuple[str, str]]:
@@ -120,8 +120,12 @@ class FactLookup:
             rows = np.flatnonzero(texts == name)
             if len(rows):
                 row = int(rows[-1])
-                one = float(columns["time_s"][row]), not names.isdisjoint(("ran_s", "start_s")), RecordedFact(kind, row)
-                latest = one if latest is None else max(latest, one)
+                candidate = (
+                    float(columns["time_s"][row]),
+                    not names.isdisjoint(("ran_s", "start_s")),
+                    RecordedFact(kind, row),
+                )
+                latest = candidate if latest is None else max(latest, candidate)
         if latest is None:
             there = f"; the run has {shortened([str(value) for value in sorted(known)], 8)}" if known else ""
             raise ScenarioError(f"nothing happened to {field} {name}{there}")

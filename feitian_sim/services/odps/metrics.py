@@ -13,7 +13,7 @@ from feitian_sim.services.odps.errors import FAILED, TIMEOUT
 _STATEMENT, _STARTED, _PROJECTS = "odps.statement", "odps.query_begun", "odps.projects"
 
 
-def _statements(tables: Tables) -> LoadRequests | None:
+def load_requests(tables: Tables) -> LoadRequests | None:
     """The statements of loads, without those that only create a table."""
     columns = (tables.column("odps.setup_statement", name).tolist() for name in ("load", "name"))
     setup = dict.fromkeys(zip(*columns, strict=True))
@@ -27,7 +27,7 @@ def _statements(tables: Tables) -> LoadRequests | None:
     )
 
 
-_measured = partial(measured, _statements)
+_measured = partial(measured, load_requests)
 
 
 def _latency(statements: LoadRequests) -> Durations | None:
@@ -35,7 +35,7 @@ def _latency(statements: LoadRequests) -> Durations | None:
 
 
 def _failed(tables: Tables) -> Measured:
-    found, statements = tables.settled(_STATEMENT), _statements(tables)
+    found, statements = tables.settled(_STATEMENT), load_requests(tables)
     if not found and statements is None:
         return None
     dropped = 0 if statements is None else np.count_nonzero(statements.op == "")

@@ -38,6 +38,7 @@ ODPS = Subsystem(
     invalid_requests="feitian_sim.services.odps.loads.invalid_requests:OdpsTenant",
     error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.services.odps.messages:error_codes_in",
+    requests="feitian_sim.services.odps.metrics:load_requests",
     build="feitian_sim.services.odps.wiring:OdpsCell",
     invariants="feitian_sim.services.odps.invariants:invariants",
 )

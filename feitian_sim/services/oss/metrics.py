@@ -30,13 +30,14 @@ _ANSWERS = ("", NO_SUCH_KEY, NOT_MODIFIED)
 _SETUP = ("create-bucket", "set-versioning", "delete-bucket")
 
 
-def _requests(tables: Tables) -> LoadRequests | None:
+def load_requests(tables: Tables) -> LoadRequests | None:
+    """The requests of loads to OSS."""
     return LoadRequests.of(
         tables, _OPERATION, lambda code: code in _FAILURES, min_overdue_s=1.0, is_setup=lambda _, op: op in _SETUP
     )
 
 
-_measured = partial(measured, _requests)
+_measured = partial(measured, load_requests)
 
 
 def _regular(requests: LoadRequests) -> int:

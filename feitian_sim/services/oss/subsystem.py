@@ -26,6 +26,7 @@ OSS = Subsystem(
     preload="feitian_sim.services.oss.loads.preload:preload_options",
     error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.services.oss.messages:error_codes_in",
+    requests="feitian_sim.services.oss.metrics:load_requests",
     build="feitian_sim.services.oss.wiring:OssCell",
     invariants="feitian_sim.services.oss.invariants:invariants",
 )

@@ -27,6 +27,7 @@ OTS = Subsystem(
     error_codes=(CONDITION_FAILED, ELSEWHERE),
     error_codes_in="feitian_sim.services.ots.messages:error_codes_in",
     timeline=metrics.incident_spans,
+    requests="feitian_sim.services.ots.loads.metrics:load_requests",
     build="feitian_sim.services.ots.wiring:OtsCell",
     invariants="feitian_sim.services.ots.invariants:invariants",
 )

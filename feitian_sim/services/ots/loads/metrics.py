@@ -10,11 +10,12 @@ from feitian_sim.kernel.metric import Durations, Metric, Tables
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 
 
-def _requests(tables: Tables) -> LoadRequests | None:
+def load_requests(tables: Tables) -> LoadRequests | None:
+    """The requests of loads to OTS."""
     return LoadRequests.of(tables, "ots.operation", lambda _: True, min_overdue_s=1.0)
 
 
-_measured = partial(measured, _requests)
+_measured = partial(measured, load_requests)
 
 
 def _of_op(op: str, requests: LoadRequests) -> Durations | None:

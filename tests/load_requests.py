@@ -1,0 +1,15 @@
+"""Builds the requests of a load for tests."""
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.runtime.load_requests import LoadRequests
+
+
+def requests_at(start_s: Sequence[float], end_s: Sequence[float], failed: Sequence[bool], run_s: float) -> LoadRequests:
+    """Requests of the load ``web``; one that never ends has an infinite end."""
+    tables, names = Tables(lambda _: {}, duration_s=run_s), np.full(len(start_s), "web")
+    ends_s = np.minimum(end_s, run_s)
+    return LoadRequests(tables, {}, names, names, np.array(start_s), ends_s, np.array(failed), np.isinf(end_s))
