@@ -24,7 +24,7 @@ from feitian_sim.experiments.runs.run import Options, Render, run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.studies.compare import compare
 from feitian_sim.experiments.studies.study import axes_of, points_of
-from feitian_sim.experiments.studies.sweep import SweepOptions, Swept, sweep
+from feitian_sim.experiments.studies.sweep import SweepOptions, SweepResult, sweep
 from feitian_sim.kernel import MissingDataError, ScenarioError
 from feitian_sim.scenario import Loaded, load
 from tests.digests import SCENARIOS, path_of, shipped
@@ -75,7 +75,7 @@ def _variants(loaded: Loaded) -> list[Loaded]:
     return [load(loaded.path, point.overrides) for point in points_of(axes_of(loaded, {}))]
 
 
-def _study_problems(swept: Swept) -> list[str]:
+def _study_problems(swept: SweepResult) -> list[str]:
     problems = [f"{failed.point.label}, run {failed.run}: {failed.reason}" for failed in swept.failed]
     problems += [
         f"did not hold: {broken.expectation} ({broken.point.label}, run {broken.run})"

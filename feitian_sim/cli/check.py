@@ -16,7 +16,7 @@ from feitian_sim.cli.progress import progress_listener
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.coverage import Coverage
-    from feitian_sim.experiments.check.failure_scenario import Kept
+    from feitian_sim.experiments.check.failure_scenario import SavedFailure
     from feitian_sim.experiments.check.seed_search import Hunt, SearchProgress
     from feitian_sim.experiments.check.trial import TrialGenerator
 
@@ -33,7 +33,7 @@ class _Checked:
 
     generator: TrialGenerator
     found: Hunt
-    kept: list[Kept]
+    kept: list[SavedFailure]
     leaks: list[str]
 
     @property
@@ -84,7 +84,7 @@ def check_command(
     A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE,
     scenarios/check/platform.yaml is checked. `feitian explain ID` explains an invariant.
     """
-    from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt, reject_idle_invariants
+    from feitian_sim.experiments.check.seed_search import check_without_faults, hunt, reject_idle_invariants
     from feitian_sim.experiments.check.trial import TrialGenerator
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.results.store import probe, wrapping_os_errors
@@ -101,7 +101,7 @@ def check_command(
     with interruptible():
         for generator in generators:
             reject_idle_invariants(generator)
-            fails_by_itself(generator)
+            check_without_faults(generator)
     results: list[_Checked] = []
     for generator in generators:
         if len(generators) > 1 and not as_json:
@@ -200,7 +200,7 @@ def _leaks(generator: TrialGenerator, first: int, double: int, found: Hunt) -> l
     ]
 
 
-def _kept(generator: TrialGenerator, found: Hunt, output: Path) -> list[Kept]:
+def _kept(generator: TrialGenerator, found: Hunt, output: Path) -> list[SavedFailure]:
     from feitian_sim.experiments.check.failure_scenario import keep
     from feitian_sim.experiments.check.shrink import Shrinker
 

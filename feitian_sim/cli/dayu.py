@@ -12,9 +12,11 @@ from typing import TYPE_CHECKING, Any, cast
 
 import click
 
+from feitian_sim.cli import summary
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import MAX_LINES, print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.run import draw, run_document
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, trusting
 
@@ -22,7 +24,7 @@ if TYPE_CHECKING:
     from feitian_sim.dayu.config import Answer
     from feitian_sim.dayu.plan import Batch
     from feitian_sim.experiments.results.rollout_history import OpenGate, RolloutHistory
-    from feitian_sim.experiments.rollouts.rollout import Source, Steered
+    from feitian_sim.experiments.rollouts.rollout import RolloutResult, Source
     from feitian_sim.scenario.rollouts import PlannedRollout
 
 ANSWERS = ("go", "pause", "rollback", "stop")
@@ -155,7 +157,7 @@ def _planned_document(rollout: PlannedRollout) -> dict[str, Any]:
 
 @dayu_command.command("apply", short_help="Run a scenario with its rollouts, also step by step.")
 @click.argument("file", type=click.Path(path_type=Path))
-@click.option("--step", is_flag=True, help="Stop at each gate and ask.")
+@click.option("--step", is_flag=True, help="Stop at each gate and prompt for a decision.")
 @click.option("--answer", "answers", multiple=True, type=click.Choice(ANSWERS),
               help="Answer at the open gate, instead of a terminal. Repeatable: at the gates after it.")  # fmt: skip
 @_of_scenario
@@ -173,19 +175,14 @@ def apply_command(
     """
     from feitian_sim.experiments.rollouts.rollout import Source, apply
 
-    source, render = Source(file, overrides, data, output), _render(no_figures)
+    source, render = Source(file, overrides, data, output), None if no_figures else draw
     given = cast("tuple[Answer, ...]", answers)
     found = _simulated(quiet, partial(apply, source, given, render, request=step or bool(answers)))
     while found.kept.gate is not None and not as_json and sys.stdin.isatty():
         _print_rollout(found, source)
-        reported = cast("Answer", _requested())
-        found = _simulated(quiet, partial(apply, source, (reported,), render, request=True))
+        answer = click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go")
+        found = _simulated(quiet, partial(apply, source, (cast("Answer", answer),), render, request=True))
     return _answered(found, source, as_json)
-
-
-def _requested() -> str:
-    """Prompt the operator for a decision at the approval gate where the rollout is waiting."""
-    return str(click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go"))
 
 
 @dayu_command.command("status", cls=ResultsCommand, short_help="Show the status of a rollout, without simulating.")
@@ -194,10 +191,10 @@ def _requested() -> str:
 @_output
 def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool) -> None:
     """Show the stored state of FILE's rollout, or of DIR: rollouts, operator answers, and the pending gate."""
-    from feitian_sim.experiments.rollouts.rollout import Source, kept_at
+    from feitian_sim.experiments.rollouts.rollout import Source, load_rollout
 
     source = Source(file, overrides, data, output)
-    found = kept_at(source)
+    found = load_rollout(source)
     if as_json:
         print_json(_document(found))
     else:
@@ -219,7 +216,7 @@ def rollback_command(
     from feitian_sim.experiments.rollouts.rollout import Source, roll_back
 
     source = Source(file, overrides, data, output)
-    found = _simulated(quiet, partial(roll_back, source, _render(no_figures)))
+    found = _simulated(quiet, partial(roll_back, source, None if no_figures else draw))
     return _answered(found, source, as_json)
 
 
@@ -241,13 +238,13 @@ def serve_command(
     """
     from feitian_sim.cli.explore import open_in_browser
     from feitian_sim.experiments.results.signals import interruptible
-    from feitian_sim.experiments.rollouts.rollout import Source, taken_up
+    from feitian_sim.experiments.rollouts.rollout import Source, resume_or_start
     from feitian_sim.report.console import server
 
-    source, render, token = Source(file, overrides, data, output), _render(no_figures), server.new_token()
+    source, render, token = Source(file, overrides, data, output), None if no_figures else draw, server.new_token()
     # The port first: the run to the first gate may take long.
     with server.listening(port) as opened:
-        found = _simulated(quiet, partial(taken_up, source, render))
+        found = _simulated(quiet, partial(resume_or_start, source, render))
         running = server.server_on(opened, server.application(source, render, token))
         address = f"http://{server.HOST}:{running.port}/"
         if as_json:
@@ -261,20 +258,14 @@ def serve_command(
             running.serve_forever()
 
 
-def _simulated(quiet: bool, work: Callable[[Any], Steered]) -> Steered:
+def _simulated(quiet: bool, work: Callable[[Any], RolloutResult]) -> RolloutResult:
     from feitian_sim.experiments.results.signals import interruptible
 
     with interruptible(), shown_progress(quiet) as listener:
         return work(listener)
 
 
-def _render(no_figures: bool) -> Callable[[Path], list[Path]] | None:
-    from feitian_sim.cli.run import draw
-
-    return None if no_figures else draw
-
-
-def _answered(found: Steered, source: Source, as_json: bool) -> ExitCode:
+def _answered(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
     """Print a rollout; if no approval gate is pending, also report the run's summary and expectations."""
     done = found.experiment if found.kept.gate is None else None
     for warning in done.warnings if done is not None else ():
@@ -282,20 +273,16 @@ def _answered(found: Steered, source: Source, as_json: bool) -> ExitCode:
     if found.unused:
         click.echo(f"warning: the last {found.unused} answers were not needed: no other gate was open", err=True)
     if as_json:
-        from feitian_sim.cli.run import run_document
-
         print_json((run_document(done) if done is not None else {}) | _document(found))
     else:
         lines = _print_rollout(found, source)
         if done is not None:
-            from feitian_sim.cli.summary import MAX_LINES, print_footer, print_summary
-
-            print_summary(done, MAX_LINES - lines)
-            print_footer(done)
+            summary.print_summary(done, summary.MAX_LINES - lines)
+            summary.print_footer(done)
     return ExitCode.DONE if done is None or done.summary.held else ExitCode.FAILED
 
 
-def _document(found: Steered) -> dict[str, Any]:
+def _document(found: RolloutResult) -> dict[str, Any]:
     """JSON document of a rollout folder."""
     return found.kept.model_dump(mode="json", exclude={"scenario"}) | {
         "scenario": found.kept.scenario["name"],
@@ -303,7 +290,7 @@ def _document(found: Steered) -> dict[str, Any]:
     }
 
 
-def _print_rollout(found: Steered, source: Source) -> int:
+def _print_rollout(found: RolloutResult, source: Source) -> int:
     """Print the stored rollouts and any pending approval gate; return the number of lines printed."""
     kept = found.kept
     rows: list[tuple[str, ...]] = []

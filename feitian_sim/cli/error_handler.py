@@ -101,8 +101,8 @@ def _report_bug(error: Exception) -> None:
 
 def _interrupted(error: KeyboardInterrupt) -> ExitCode:
     terminated = type(error).__name__ == "Terminated"
-    words = [str(note) for note in getattr(error, "__notes__", ())]
-    print_stderr("; ".join(["stopped by SIGTERM" if terminated else "interrupted", *words]))
+    notes = [str(note) for note in getattr(error, "__notes__", ())]
+    print_stderr("; ".join(["stopped by SIGTERM" if terminated else "interrupted", *notes]))
     return ExitCode.TERMINATED if terminated else ExitCode.INTERRUPTED
 
 

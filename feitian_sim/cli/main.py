@@ -37,7 +37,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
     },
     "Inspect results": {
         "report": ("feitian_sim.cli.report", "Draw the figures and the HTML page of results again."),
-        "explore": ("feitian_sim.cli.explore", "Look into a run in the browser: racks, plots, facts and stories."),
+        "explore": ("feitian_sim.cli.explore", "Inspect a run in the browser: racks, plots, facts and stories."),
         "why": ("feitian_sim.cli.why", "Find out why something happened: its causes, back to the fault."),
         "export": ("feitian_sim.cli.export", "Write results in formats of other tools."),
     },
@@ -147,7 +147,7 @@ def main(arguments: list[str] | None = None) -> NoReturn:
 
 def invoke(arguments: list[str]) -> ExitCode:
     """Run the command; returns its exit code."""
-    # pydantic looks for plugins in all installed packages at each start; there are none for this command.
+    # pydantic searches for plugins in all installed packages at each start; there are none for this command.
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     # --debug is accepted anywhere, because it concerns the command as a whole.
     debug = "--debug" in arguments

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.results.manifest import RunRecord
     from feitian_sim.experiments.results.summary import Verdict
     from feitian_sim.experiments.studies.study import Point
-    from feitian_sim.experiments.studies.sweep import SweepOptions, Swept
+    from feitian_sim.experiments.studies.sweep import SweepOptions, SweepResult
 
 #: Number of metrics in the printed table; the figure shows more, summary.csv has all.
 _COLUMNS = 4
@@ -92,7 +92,7 @@ def sweep_command(
     return answer(done, as_json)
 
 
-def answer(done: Swept, as_json: bool) -> ExitCode:
+def answer(done: SweepResult, as_json: bool) -> ExitCode:
     """Print the results of a sweep."""
     print_problems(done)
     if as_json:
@@ -102,14 +102,14 @@ def answer(done: Swept, as_json: bool) -> ExitCode:
     return exit_code(done)
 
 
-def exit_code(done: Swept) -> ExitCode:
+def exit_code(done: SweepResult) -> ExitCode:
     """Return the exit code of a sweep or comparison."""
     if done.failed:
         return ExitCode.SOME_FAILED
     return ExitCode.DONE if done.held else ExitCode.FAILED
 
 
-def print_problems(done: Swept) -> None:
+def print_problems(done: SweepResult) -> None:
     """Print failed runs, warnings and missed expectations to stderr, merging duplicates within each point."""
     for failed in done.failed:
         print_message(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}")
@@ -187,7 +187,7 @@ def print_dry_run(file: Path, options: SweepOptions, jobs: int, min_runs: int = 
     return ExitCode.DONE
 
 
-def study_document(done: Swept) -> dict[str, Any]:
+def study_document(done: SweepResult) -> dict[str, Any]:
     """Return the JSON entries that sweeps and comparisons have in common."""
     return {
         "scenario": done.name,
@@ -204,7 +204,7 @@ def study_document(done: Swept) -> dict[str, Any]:
     }
 
 
-def _document(done: Swept) -> dict[str, Any]:
+def _document(done: SweepResult) -> dict[str, Any]:
     from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
     from feitian_sim.experiments.results.summary import expectation_row
     from feitian_sim.experiments.studies.sweep import verdicts_of
@@ -225,7 +225,7 @@ def _document(done: Swept) -> dict[str, Any]:
     }
 
 
-def _print(done: Swept) -> None:
+def _print(done: SweepResult) -> None:
     """Print a sweep's question, expectation results, and a table of its leading metrics."""
     from feitian_sim.experiments.results.summary import units_of
     from feitian_sim.experiments.studies.sweep import verdicts_of

@@ -61,7 +61,7 @@ def _print(found: Why, unfolded: bool) -> None:
     click.echo(f"{found.title}\n")
     lines = found.lines(unfolded=unfolded)
     rows = [
-        (f"{line.time_s:,.6f}" if unfolded else f"{line.time_s:,.3f}", quantity(line.took_s, "s"), "; ".join(line.words))
+        (f"{line.time_s:,.6f}" if unfolded else f"{line.time_s:,.3f}", quantity(line.took_s, "s"), "; ".join(line.texts))
         for line in lines
     ]
     print_table(("at s", "took", "what, newest first"), rows, right=(0, 1))

@@ -8,6 +8,7 @@ import sys
 import tempfile
 from collections.abc import Iterable
 from dataclasses import dataclass
+from importlib import metadata
 from pathlib import Path
 
 from feitian_sim.experiments.results.store import MIN_FREE_BYTES, probe
@@ -48,8 +49,6 @@ def _python() -> Check:
 
 
 def _packages() -> list[Check]:
-    from importlib import metadata
-
     from packaging.requirements import Requirement
 
     try:
@@ -66,31 +65,27 @@ def _packages() -> list[Check]:
 
 
 def _version(name: str) -> str:
-    from importlib import metadata
-
     try:
         return metadata.version(name)
     except metadata.PackageNotFoundError:
         return ""
 
 
+def _nearest_existing(folder: Path) -> Path:
+    """A missing folder is created when it is needed, so its nearest existing parent is checked."""
+    return next((path for path in (folder, *folder.parents) if path.exists()), folder)
+
+
 def _writable(name: str, folder: Path) -> Check:
-    trial = folder
-    # A missing folder will be created when it is needed, so its nearest existing parent is checked.
-    while not trial.exists() and trial != trial.parent:
-        trial = trial.parent
     try:
-        probe(trial)
+        probe(_nearest_existing(folder))
     except (EnvironmentFailure, OSError) as error:
         return Check(name, False, str(error), "make it writable, or choose another with -o DIR")
     return Check(name, True, str(folder))
 
 
 def _free_space(folder: Path) -> Check:
-    trial = folder
-    while not trial.exists():
-        trial = trial.parent
-    free = shutil.disk_usage(trial).free
+    free = shutil.disk_usage(_nearest_existing(folder)).free
     return Check("free disk", free >= MIN_FREE_BYTES, f"{free / 1e9:,.1f} GB", "free some space")
 
 

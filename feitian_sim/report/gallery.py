@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from feitian_sim.experiments.answer.asked import part_of
+from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES, SUBJECTS
 from feitian_sim.report.run_data import RunData

@@ -14,8 +14,8 @@ from operator import attrgetter
 from typing import Any
 
 from feitian_sim.experiments.answer import text as answer_text
-from feitian_sim.experiments.answer.asked import part_of
 from feitian_sim.experiments.answer.phases import phases
+from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
 from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.report.figure_builder import Drawing

@@ -20,7 +20,7 @@ _KEY_BYTES = 5
 _MAX_MERGES = 1000
 
 
-class PaperPartition:
+class ModelPartition:
     """Metadata-only model of a partition's sorted files, for testing compaction policies.
 
     All keys are new, and evenly spread in each file.
@@ -86,7 +86,7 @@ class PaperPartition:
 def check_compaction_policy(policy: CompactionPolicy) -> None:
     """Check a policy on 100 memtable flushes, half of which cover only part of the key range."""
     draw = Simulation(seed=1).stream("testing.compaction")
-    partition = PaperPartition(policy, file_bytes=16 << 20)
+    partition = ModelPartition(policy, file_bytes=16 << 20)
     for number in range(100):
         low, high = 0, KEYS
         if number % 2:

@@ -50,8 +50,8 @@ def _check_choice(
         assert allowed[host], f"{where}: chose {host}, which is none of them"
         if 0 < need.gpu_thousandths < 1000:
             gpu = policy.gpu(hosts, host, need, uniform)
-            assert 0 <= gpu < len(gpus), f"{where}: chose card {gpu}, which host {host} does not have"
-            assert gpus[gpu, host] >= need.gpu_thousandths, f"{where}: chose card {gpu}, which has no room"
+            assert 0 <= gpu < len(gpus), f"{where}: chose GPU {gpu}, which host {host} does not have"
+            assert gpus[gpu, host] >= need.gpu_thousandths, f"{where}: chose GPU {gpu}, which has no room"
     assert np.array_equal(mask, allowed), f"{where}: choosing changed the allowed hosts"
     same = np.array_equal(free, hosts.free) and np.array_equal(gpus, hosts.gpu_devices)
     assert same, f"{where}: choosing changed the host table"
@@ -68,7 +68,7 @@ def _check_in_placer(policy: HostPolicy) -> None:
         need = _NEEDS[number % len(_NEEDS)]
         has_room = bool(hosts.can_bear(need).any())
         found = placer.place(need)
-        assert (found is not None) == has_room, f"{policy!r}: refused {need}, for which a host has room"
+        assert (found is not None) == has_room, f"{policy!r}: rejected {need}, for which a host has room"
         if found is not None:
             placed.append(found)
         assert (hosts.free >= 0).all(), f"{policy!r}: a host is overcommitted"

@@ -46,13 +46,15 @@ _JOBS = 5
 
 def check_task_program(program: TaskProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`TaskProgram`."""
-    assert isinstance(program, TaskProgram), f"{program!r} lacks compute_ns(instance) or output_bytes(instance)"
+    assert isinstance(program, TaskProgram), (
+        f"{program!r} does not implement compute_ns(instance) or output_bytes(instance)"
+    )
     sights = list(_instances())
     first = [_reported(program, sight) for sight in sights]
     again = [_reported(program, sight) for sight in reversed(sights)][::-1]
     for sight, answer, other in zip(sights, first, again, strict=True):
         assert answer == other, (
-            f"{program!r} says {answer} of instance {sight.number} of {sight.instances}, and {other} when it is asked "
+            f"{program!r} says {answer} of instance {sight.number} of {sight.instances}, and {other} when it is called "
             "again"
         )
 
@@ -85,7 +87,7 @@ def _instances() -> Iterator[InstanceSight]:
 
 def check_job_program(program: JobProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`JobProgram`."""
-    assert isinstance(program, JobProgram), f"{program!r} lacks describe(job)"
+    assert isinstance(program, JobProgram), f"{program!r} does not implement describe(job)"
     first = [_described(program, number) for number in range(_JOBS)]
     again = [_described(program, number) for number in reversed(range(_JOBS))][::-1]
     for number, (description, other) in enumerate(zip(first, again, strict=True)):
@@ -109,7 +111,7 @@ def check_role_program(program: PartitionProgram) -> None:
 
     Without a simulated cluster, only the request costs of a :class:`PlainProgram` subclass can be checked.
     """
-    assert isinstance(program, PartitionProgram), f"{program!r} lacks load(context)"
+    assert isinstance(program, PartitionProgram), f"{program!r} does not implement load(context)"
     if not isinstance(program, PlainProgram):
         return
     requests = [
@@ -122,7 +124,7 @@ def check_role_program(program: PartitionProgram) -> None:
     for request, took, other in zip(requests, first, again, strict=True):
         assert isinstance(took, int), f"{program!r} says {took!r} of {request}: whole nanoseconds are wanted"
         assert took >= 0, f"{program!r} says {took} ns of {request}"
-        assert took == other, f"{program!r} says {took} ns of {request}, and {other} when it is asked again"
+        assert took == other, f"{program!r} says {took} ns of {request}, and {other} when it is called again"
 
 
 def _draws() -> Stream:
@@ -131,7 +133,7 @@ def _draws() -> Stream:
 
 def check_hotspot_policy(policy: HotspotPolicy) -> None:
     """Raises AssertionError when ``policy`` breaks the contract of :class:`HotspotPolicy`."""
-    assert isinstance(policy, HotspotPolicy), f"{policy!r} lacks relieve(partitions, workers, limits)"
+    assert isinstance(policy, HotspotPolicy), f"{policy!r} does not implement relieve(partitions, workers, limits)"
     limits = HotLimits(500.0, 800.0, 2.0, 12)
     for rates in ((0.0,) * 8, (100.0,) * 8, (5000.0,) + (10.0,) * 7, tuple(float(100 * place) for place in range(8))):
         partitions = [

@@ -23,7 +23,7 @@ _MAX_ROUNDS = 400
 _NARROW_CHUNKS = 4
 
 
-class PaperCluster:
+class ModelCluster:
     """In-memory cluster model that provides a rebalancer's input and applies its moves, without a simulation."""
 
     def __init__(self, view: ClusterView, holders: Sequence[Sequence[int]], policy: PlacementPolicy) -> None:
@@ -37,7 +37,7 @@ class PaperCluster:
             view.used_bytes[list(servers)] += _CHUNK
 
     @classmethod
-    def filled(cls, view: ClusterView, chunks: int, policy: PlacementPolicy, *, on: Sequence[int]) -> PaperCluster:
+    def filled(cls, view: ClusterView, chunks: int, policy: PlacementPolicy, *, on: Sequence[int]) -> ModelCluster:
         """Build a cluster with ``chunks`` triple-replicated chunks, placed by ``policy`` on the servers ``on``."""
         closed = view.accepting.copy()
         view.accepting[:] = False
@@ -125,7 +125,7 @@ def _check_on_clusters(rebalancer: Rebalancer) -> None:
         paper.settle(rebalancer)
 
 
-def _check_moves(rebalancer: Rebalancer, paper: PaperCluster, moves: Sequence[Move], where: str) -> None:
+def _check_moves(rebalancer: Rebalancer, paper: ModelCluster, moves: Sequence[Move], where: str) -> None:
     view, taken = paper.view, np.zeros(paper.view.count, dtype=np.int64)
     assert len({move.chunk for move in moves}) == len(moves), f"{where}: a chunk moves twice"
     for move in moves:
@@ -138,7 +138,7 @@ def _check_moves(rebalancer: Rebalancer, paper: PaperCluster, moves: Sequence[Mo
         assert keeps_rule(paper.policy, view, holders, after), f"{where}: {move} breaks the placement rule"
         taken[[move.source, move.target]] += move.size_bytes
     budget_bytes = rebalancer.budget_bytes(paper.situation())
-    assert taken.max(initial=0) <= budget_bytes, f"{where}: a server is asked for more than its bandwidth"
+    assert taken.max(initial=0) <= budget_bytes, f"{where}: the moves exceed a server's bandwidth"
     room = view.capacity_bytes - view.used_bytes
     for server in {move.target for move in moves}:
         arriving = sum(move.size_bytes for move in moves if move.target == server)
@@ -146,22 +146,22 @@ def _check_moves(rebalancer: Rebalancer, paper: PaperCluster, moves: Sequence[Mo
         assert arriving - leaving <= room[server], f"{where}: server {server} is filled beyond its capacity"
 
 
-def _clusters() -> Iterator[tuple[str, PaperCluster]]:
+def _clusters() -> Iterator[tuple[str, ModelCluster]]:
     policy = placement_from("pangu")
-    yield "a cluster in balance", PaperCluster.filled(cluster([4] * 5), 200, policy, on=range(20))
+    yield "a cluster in balance", ModelCluster.filled(cluster([4] * 5), 200, policy, on=range(20))
     old = [server for server in range(20) if server % 4 != 3]
-    yield "a cluster with a new server in each rack", PaperCluster.filled(cluster([4] * 5), 300, policy, on=old)
-    yield "a cluster with a new rack", PaperCluster.filled(cluster([4] * 5), 300, policy, on=range(16))
+    yield "a cluster with a new server in each rack", ModelCluster.filled(cluster([4] * 5), 300, policy, on=old)
+    yield "a cluster with a new rack", ModelCluster.filled(cluster([4] * 5), 300, policy, on=range(16))
     uneven = cluster([4] * 5)
     uneven.capacity_bytes[::4] *= 3
-    yield "a cluster of unequal servers", PaperCluster.filled(uneven, 300, placement_from("random"), on=range(20))
+    yield "a cluster of unequal servers", ModelCluster.filled(uneven, 300, placement_from("random"), on=range(20))
     partly = cluster([4] * 5)
-    paper = PaperCluster.filled(partly, 300, policy, on=old)
+    paper = ModelCluster.filled(partly, 300, policy, on=old)
     partly.alive[3] = False
     partly.accepting[7] = False
     yield "a cluster with one new server dead and one drained", paper
     three = cluster([2, 2, 4])
-    yield "a cluster of three racks", PaperCluster.filled(three, 100, placement_from("rack-spread"), on=range(8))
-    full = PaperCluster.filled(cluster([4] * 5), 300, policy, on=old)
+    yield "a cluster of three racks", ModelCluster.filled(three, 100, placement_from("rack-spread"), on=range(8))
+    full = ModelCluster.filled(cluster([4] * 5), 300, policy, on=old)
     full.view.capacity_bytes[3::4] = _CHUNK * 2
     yield "a cluster whose new servers have room for two chunks", full

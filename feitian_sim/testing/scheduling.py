@@ -60,7 +60,7 @@ def check_machine_choice(policy: MachineChoice, *, seed: int = 1) -> None:
         scheduler.add_app(f"app{number}", "somebody", submitted_ns=number)
         scheduler.wants(f"app{number}", [UnitDemand(1, 30, vector)], number)
     assert not scheduler.on_machine(2), f"{policy!r}: a closed machine got something"
-    _check_nothing_fits(scheduler, f"{policy!r} in a cell that is asked for more than it has")
+    _check_nothing_fits(scheduler, f"{policy!r} in a cell with more demand than capacity")
 
 
 def check_preemption_policy(policy: PreemptionPolicy) -> None:

@@ -18,7 +18,7 @@ import feitian_sim
 from feitian_sim.cli import dayu, main
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import feitian, invoke
-from feitian_sim.experiments.runs.task import tried
+from feitian_sim.experiments.runs.task import run_task
 from feitian_sim.experiments.studies.study import SOURCE, study_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
@@ -238,7 +238,7 @@ def test_a_worker_has_the_trust_level_of_its_parent(tmp_path: Path):
     marker.unlink()
     with trusting(Trust.NONE):
         task = study.tasks(tmp_path)[0]
-    assert "pass --trust" in str(tried(task))
+    assert "pass --trust" in str(run_task(task))
     assert not marker.exists()
 
 

@@ -198,14 +198,14 @@ def test_a_folder_that_cannot_be_written_is_rejected_before_the_hunt(tmp_path: P
 
 @pytest.mark.slow
 def test_a_scenario_that_fails_by_itself_is_notified():
-    from feitian_sim.experiments.check.seed_search import fails_by_itself
+    from feitian_sim.experiments.check.seed_search import check_without_faults
 
     with planted(next(mutant for mutant in MUTANTS if mutant.id == "OWN-18")):
         # So much is asked of one seed that two clients certainly meet.
         generator = TrialGenerator(load(_NUWA, ["load[0].operations=40"]))
         with pytest.raises(ScenarioError, match="fails without any fault"):
-            fails_by_itself(generator)
-    assert not fails_by_itself(generator).failed
+            check_without_faults(generator)
+    assert not check_without_faults(generator).failed
 
 
 @pytest.mark.parametrize("needed", [[3], [1, 7], [0, 4, 9], []])

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.dayu.config import Answer
 from feitian_sim.experiments.replay import verify
-from feitian_sim.experiments.rollouts.rollout import Source, Steered, apply, kept_at, roll_back
+from feitian_sim.experiments.rollouts.rollout import RolloutResult, Source, apply, load_rollout, roll_back
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from tests.dayu.tiny_rollout import TEXT, tiny_rollout
 
@@ -19,12 +19,12 @@ def source(tmp_path: Path) -> Source:
     return Source(tiny_rollout(tmp_path), output=tmp_path / "results")
 
 
-def step(source: Source, *answers: Answer) -> Steered:
+def step(source: Source, *answers: Answer) -> RolloutResult:
     """Give answers, and run to the next gate."""
     return apply(source, answers, None, None, request=True)
 
 
-def outcomes(found: Steered) -> list[str]:
+def outcomes(found: RolloutResult) -> list[str]:
     """How each rollout stands or has ended."""
     return [one.outcome for one in found.kept.rollouts]
 
@@ -115,14 +115,14 @@ def test_a_version_without_a_rollback_is_not_rolled_back(source: Source):
 def test_the_status_simulates_nothing(source: Source, monkeypatch: pytest.MonkeyPatch):
     found = step(source)
     monkeypatch.setattr("feitian_sim.experiments.rollouts.rollout.run_loaded", None)
-    assert kept_at(source).kept == found.kept
-    assert kept_at(Source(found.folder)).kept == found.kept
+    assert load_rollout(source).kept == found.kept
+    assert load_rollout(Source(found.folder)).kept == found.kept
 
 
 def test_a_folder_of_another_scenario_is_rejected(source: Source):
     step(source)
     source.file.write_text(TEXT.replace("1m", "50s").replace("100%", "50%"), encoding="utf-8")
-    for command in (step, kept_at):
+    for command in (step, load_rollout):
         with pytest.raises(EnvironmentFailure, match="duration was 1m and is 50s; dayu"):
             command(source)
 
@@ -140,7 +140,7 @@ def test_a_damaged_folder_is_rejected(source: Source, text: str):
     folder.mkdir(parents=True)
     (folder / "rollout.json").write_text(text, encoding="utf-8")
     with pytest.raises(EnvironmentFailure, match=r"rollout.json is damaged: .*remove .* to start over"):
-        kept_at(source)
+        load_rollout(source)
 
 
 def test_without_orders_there_is_nothing_to_roll_out(source: Source):

@@ -11,7 +11,7 @@ import pytest
 
 from feitian_sim.experiments.results import store
 from feitian_sim.experiments.results.lock import FolderLock
-from feitian_sim.experiments.results.store import building, locate, wrapping_os_errors
+from feitian_sim.experiments.results.store import locate, staged_folder, wrapping_os_errors
 from feitian_sim.kernel import EnvironmentFailure
 
 
@@ -20,7 +20,7 @@ def _fill(folder: Path, text: str) -> None:
 
 
 def test_a_committed_folder_stands_whole_and_nothing_beside_it(tmp_path: Path) -> None:
-    with building(tmp_path, "a-1") as made:
+    with staged_folder(tmp_path, "a-1") as made:
         _fill(made.path, "{}")
         assert not made.final.exists()
         made.commit()
@@ -28,14 +28,14 @@ def test_a_committed_folder_stands_whole_and_nothing_beside_it(tmp_path: Path) -
 
 
 def test_a_folder_that_is_not_committed_leaves_nothing(tmp_path: Path) -> None:
-    with building(tmp_path, "a-1") as made:
+    with staged_folder(tmp_path, "a-1") as made:
         _fill(made.path, "{}")
     assert list(tmp_path.iterdir()) == []
 
 
 def test_a_new_result_replaces_the_old_one_whole(tmp_path: Path) -> None:
     for text in ("old", "new"):
-        with building(tmp_path, "a-1") as made:
+        with staged_folder(tmp_path, "a-1") as made:
             _fill(made.path, text)
             (made.path / f"{text}.csv").touch()
             made.commit()
@@ -43,10 +43,10 @@ def test_a_new_result_replaces_the_old_one_whole(tmp_path: Path) -> None:
 
 
 def test_the_old_result_survives_a_run_that_fails(tmp_path: Path) -> None:
-    with building(tmp_path, "a-1") as made:
+    with staged_folder(tmp_path, "a-1") as made:
         _fill(made.path, "old")
         made.commit()
-    with pytest.raises(RuntimeError), building(tmp_path, "a-1"):
+    with pytest.raises(RuntimeError), staged_folder(tmp_path, "a-1"):
         raise RuntimeError
     assert (tmp_path / "a-1" / "manifest.json").read_text() == "old"
 
@@ -56,7 +56,7 @@ def test_what_a_killed_run_left_is_cleared(tmp_path: Path) -> None:
     (tmp_path / ".a-1.partial" / "half").touch()
     (tmp_path / ".a-1.replaced").mkdir()
     _fill(tmp_path / ".a-1.replaced", "old")
-    with building(tmp_path, "a-1") as made:
+    with staged_folder(tmp_path, "a-1") as made:
         assert (made.final / "manifest.json").read_text() == "old"
         assert list(made.path.iterdir()) == []
 
@@ -64,14 +64,14 @@ def test_what_a_killed_run_left_is_cleared(tmp_path: Path) -> None:
 def test_a_folder_that_is_not_ours_is_never_replaced(tmp_path: Path) -> None:
     (tmp_path / "a-1").mkdir()
     (tmp_path / "a-1" / "thesis.tex").touch()
-    with pytest.raises(EnvironmentFailure, match="not a results folder"), building(tmp_path, "a-1"):
+    with pytest.raises(EnvironmentFailure, match="not a results folder"), staged_folder(tmp_path, "a-1"):
         pass
     assert (tmp_path / "a-1" / "thesis.tex").exists()
 
 
 def _try_to_build(root: Path, answers: multiprocessing.Queue[str]) -> None:
     try:
-        with building(root, "a-1"):
+        with staged_folder(root, "a-1"):
             answers.put("built")
     except EnvironmentFailure as error:
         answers.put(str(error))
@@ -80,7 +80,7 @@ def _try_to_build(root: Path, answers: multiprocessing.Queue[str]) -> None:
 def test_two_writers_of_one_folder_do_not_meet(tmp_path: Path) -> None:
     context = multiprocessing.get_context("fork")
     answers = context.Queue()
-    with building(tmp_path, "a-1"):
+    with staged_folder(tmp_path, "a-1"):
         other = context.Process(target=_try_to_build, args=(tmp_path, answers))
         other.start()
         answer = answers.get(timeout=20)
@@ -105,15 +105,15 @@ def test_a_full_disk_is_said_as_text(tmp_path: Path) -> None:
 
 def test_too_little_free_space_is_rejected_before_the_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(store, "MIN_FREE_BYTES", 1 << 62)
-    with pytest.raises(EnvironmentFailure, match="MiB needed"), building(tmp_path, "a-1"):
+    with pytest.raises(EnvironmentFailure, match="MiB needed"), staged_folder(tmp_path, "a-1"):
         pass
 
 
 def test_a_results_root_that_is_a_file_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    with pytest.raises(EnvironmentFailure, match="is a file"), building(tmp_path / "file", "a-1"):
+    with pytest.raises(EnvironmentFailure, match="is a file"), staged_folder(tmp_path / "file", "a-1"):
         pass
-    with pytest.raises(EnvironmentFailure, match="cannot be written"), building(tmp_path / "file" / "sub", "a-1"):
+    with pytest.raises(EnvironmentFailure, match="cannot be written"), staged_folder(tmp_path / "file" / "sub", "a-1"):
         pass
 
 

@@ -72,7 +72,7 @@ def test_a_write_that_never_ended_leads_back_to_what_it_waited_for(tmp_path: Pat
 
 def test_a_write_before_the_fault_leads_back_to_its_arrival(writes: Path) -> None:
     found = why(writes, "request", "ingest:3")
-    assert found.root == "write of ingest began"
+    assert found.root == "write of ingest started"
     assert found.hops[-1].step.time_ns == found.fields["start_ns"]
     # Every instant from its beginning to its end belongs to one step.
     assert sum(hop.took_ns for hop in found.hops) / 1e9 == pytest.approx(found.lasted_s)

@@ -11,18 +11,18 @@ from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.rebalance import REBALANCERS, Move, Rebalancer, Situation, rebalancer_from
 from feitian_sim.testing import check_placement_policy, check_rebalancer
 from feitian_sim.testing.placement import cluster
-from feitian_sim.testing.rebalance import PaperCluster
+from feitian_sim.testing.rebalance import ModelCluster
 
 NEW = [server for server in range(30) if server % 6 == 5]
 OLD = [server for server in range(30) if server % 6 != 5]
 
 
-def grown(chunks: int = 500) -> PaperCluster:
+def grown(chunks: int = 500) -> ModelCluster:
     """Five racks of five servers, 60 % full, with an empty sixth in each."""
-    return PaperCluster.filled(cluster([6] * 5), chunks, placement_from("pangu"), on=OLD)
+    return ModelCluster.filled(cluster([6] * 5), chunks, placement_from("pangu"), on=OLD)
 
 
-def optimum_bytes(paper: PaperCluster) -> float:
+def optimum_bytes(paper: ModelCluster) -> float:
     """What the new servers must get for perfect balance: their share of all bytes, n / (N + n)."""
     return float(paper.view.used_bytes.sum()) * len(NEW) / (len(NEW) + len(OLD))
 

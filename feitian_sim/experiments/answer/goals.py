@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
-from feitian_sim.experiments.answer.asked import part_of
+from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.kernel.metric import Category, Direction, Metric
 from feitian_sim.scenario.metrics import MetricTable
 

@@ -15,7 +15,7 @@ from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, e
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.confinement import child, make_folder, write_file
-from feitian_sim.kernel import EnvironmentFailure, InvariantError, Simulation
+from feitian_sim.kernel import EnvironmentFailure, InvariantError
 from feitian_sim.scenario import Loaded, load_text
 from feitian_sim.scenario.platform.wiring import Platform
 
@@ -24,7 +24,7 @@ _CONTEXT = 25
 
 
 @dataclass(frozen=True, slots=True)
-class Kept:
+class SavedFailure:
     """A failing seed that was shrunk and written to a file."""
 
     finding: Finding
@@ -35,7 +35,7 @@ class Kept:
     facts: tuple[str, ...]
 
 
-def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path) -> Kept:
+def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path) -> SavedFailure:
     """Save a minimized failure as a scenario file and replay it. Raises EnvironmentFailure if unwritable."""
     trial, finding = shrunk.trial, shrunk.finding
     name = f"{generator.loaded.scenario.name}-{finding.invariant.lower()}-seed-{first.seed}"
@@ -49,7 +49,7 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
         raise EnvironmentFailure(f"{path} cannot be written: {error.strerror}") from None
     loaded = load_text(text, folder, str(path), data=generator.loaded.data_dirs)
     replays = all(replayed(loaded) == finding.invariant for _ in range(2))
-    return Kept(first, shrunk, path, replays, facts_before(generator, trial))
+    return SavedFailure(first, shrunk, path, replays, facts_before(generator, trial))
 
 
 def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> str:
@@ -110,17 +110,12 @@ def facts_before(generator: TrialGenerator, trial: Trial) -> tuple[str, ...]:
         if not now_ns % every_ns:
             # Samples would hide what has happened.
             return
-        text = ", ".join(f"{name} {getattr(fact, field)}" for name, field in _fields(fact))
+        text = ", ".join(
+            f"{name} {getattr(fact, field)}" for name, field in zip(fact.field_names, fact.__slots__, strict=True)
+        )
         lines.append(f"{now_ns / 1e9:12.6f} s  {fact.kind}: {text}")
         if len(lines) > 4 * _CONTEXT:
             del lines[: -2 * _CONTEXT]
 
-    def listen(sim: Simulation) -> None:
-        sim.facts.subscribe("*", note)
-
-    evaluate_trial(generator, trial, listen)
+    evaluate_trial(generator, trial, lambda sim: sim.facts.subscribe("*", note))
     return tuple(lines[-_CONTEXT:])
-
-
-def _fields(fact: Any) -> list[tuple[str, str]]:
-    return list(zip(fact.field_names, fact.__slots__, strict=True))

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from time import monotonic
 from typing import Any
@@ -96,7 +97,11 @@ def hunt(
 ) -> Hunt:
     """Run the seeds from ``first`` on; ends early after ``max_failures``. An interruption keeps the results so far."""
     found, started_s = Hunt(), monotonic()
-    findings = _here(generator, first, seeds, coverage) if jobs == 1 else _beside(generator, first, seeds, jobs, coverage)
+    findings = (
+        _run_in_process(generator, first, seeds, coverage)
+        if jobs == 1
+        else _run_in_workers(generator, first, seeds, jobs, coverage)
+    )
     try:
         for finding in findings:
             found.take(finding)
@@ -111,13 +116,13 @@ def hunt(
     return found
 
 
-def _here(generator: TrialGenerator, first: int, seeds: int, coverage: bool) -> Iterator[Finding]:
+def _run_in_process(generator: TrialGenerator, first: int, seeds: int, coverage: bool) -> Iterator[Finding]:
     for seed in range(first, first + seeds):
         raise_if_requested()
         yield evaluate_trial(generator, generator.trial(seed), coverage=coverage)
 
 
-def _beside(generator: TrialGenerator, first: int, seeds: int, jobs: int, coverage: bool) -> Iterator[Finding]:
+def _run_in_workers(generator: TrialGenerator, first: int, seeds: int, jobs: int, coverage: bool) -> Iterator[Finding]:
     loaded = generator.loaded
     size = max(1, min(_BATCH, seeds // (_BATCHES_OF_A_WORKER * jobs)))
     batches = [(start, min(size, first + seeds - start)) for start in range(first, first + seeds, size)]
@@ -148,33 +153,40 @@ def _beside(generator: TrialGenerator, first: int, seeds: int, jobs: int, covera
             pool.shutdown(wait=False, cancel_futures=True)
 
 
-_generators: dict[tuple[str, tuple[str, ...], str], TrialGenerator] = {}
+@cache
+def _generator(path: Path, overrides: tuple[str, ...], profile: str) -> TrialGenerator:
+    return TrialGenerator(load(path, overrides), profile)
 
 
 def evaluate_batch(
     path: Path, overrides: tuple[str, ...], profile: str, first: int, seeds: int, coverage: bool
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
-    key = (str(path), overrides, profile)
-    generator = _generators.get(key)
-    if generator is None:
-        generator = _generators[key] = TrialGenerator(load(path, overrides), profile)
+    generator = _generator(path, overrides, profile)
     return [evaluate_trial(generator, generator.trial(seed), coverage=coverage) for seed in range(first, first + seeds)]
 
 
 def remedies(generator: TrialGenerator, unevaluated: Collection[str]) -> dict[str, tuple[str, str]]:
     """Map each ``unevaluated`` invariant to its claim and a hint on how to get it evaluated."""
     faults = "; most also need faults, and the profile none draws none" if generator.profile == "none" else ""
-    return {one.id: (one.claim, one.advice() + faults) for one in _invariants(generator) if one.id in unevaluated}
+    return {
+        invariant.id: (invariant.claim, invariant.advice() + faults)
+        for invariant in _invariants(generator)
+        if invariant.id in unevaluated
+    }
 
 
 def reject_idle_invariants(generator: TrialGenerator) -> None:
     """Raises ScenarioError when the check names invariants that do not apply to the scenario."""
     written = generator.loaded.scenario.check
     assert written is not None
-    there = [invariant.id for invariant in _invariants(generator)]
+    applicable = [invariant.id for invariant in _invariants(generator)]
     known = known_invariants(generator.loaded.scenario.subsystems)
-    idle = [one for one in known if one.is_among(written.invariants or ()) and one.id not in there]
+    idle = [
+        invariant
+        for invariant in known
+        if invariant.is_among(written.invariants or ()) and invariant.id not in applicable
+    ]
     if idle:
         needs = "; ".join(f"{invariant.id} needs {' or '.join(invariant.needs)}" for invariant in idle)
         text = f"check.invariants names some that have nothing to check here ({needs}): add that, or leave them out"
@@ -189,12 +201,10 @@ def _invariants(generator: TrialGenerator) -> list[Invariant]:
     return checker.invariants
 
 
-def fails_by_itself(generator: TrialGenerator) -> Finding:
+def check_without_faults(generator: TrialGenerator) -> Finding:
     """Run the scenario without faults, and raise ScenarioError if it fails even then."""
-    finding = evaluate_trial(
-        TrialGenerator(generator.loaded, "none"),
-        TrialGenerator(generator.loaded, "none").trial(generator.loaded.scenario.seed),
-    )
+    faultless = TrialGenerator(generator.loaded, "none")
+    finding = evaluate_trial(faultless, faultless.trial(generator.loaded.scenario.seed))
     if finding.failed:
         raise ScenarioError(
             f"{generator.loaded.path}: this scenario fails without any fault: {finding.label} at "

@@ -12,7 +12,7 @@ from feitian_sim.pangu.durability.verdict import NAMES
 
 Part = Mapping[str, Any]
 #: The methods by their names in a document.
-METHODS: Mapping[str, str] = {str(method): words for method, words in NAMES.items()}
+METHODS: Mapping[str, str] = {str(method): name for method, name in NAMES.items()}
 _NINES, _USD, _FILL = "durability.nines", "durability.usd_per_tb_year", "durability.fill_ratio"
 _UNITS = {
     "bytes": ((1e15, "PB"), (1e12, "TB"), (1e9, "GB"), (1e6, "MB"), (1e3, "kB"), (1.0, "B")),
@@ -133,11 +133,11 @@ def remarks(document: Part) -> list[str]:
                 reasons.setdefault(found["refused"], []).append(METHODS[name])
             rejected = [f"{', '.join(names)}: {reason}" for reason, names in reasons.items() if reason]
             own.append(f"refused: {'; '.join(rejected)}. Remedy: {variant['remedy']}")
-        for words in own:
-            reported.setdefault(words, []).append(variant["label"])
+        for remark in own:
+            reported.setdefault(remark, []).append(variant["label"])
     everywhere = len(document["variants"])
     return lines + [
-        words if len(labels) == everywhere else f"{'; '.join(labels)}: {words}" for words, labels in reported.items()
+        remark if len(labels) == everywhere else f"{'; '.join(labels)}: {remark}" for remark, labels in reported.items()
     ]
 
 

@@ -19,7 +19,7 @@ from feitian_sim.experiments.durability.assessment import Assessment, checked_ho
 from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
 from feitian_sim.experiments.results import manifest
 from feitian_sim.experiments.results.confinement import text_file, write_file
-from feitian_sim.experiments.results.store import building, wrapping_os_errors
+from feitian_sim.experiments.results.store import staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs, recorded_dirs
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.run import copy_own_classes, write_manifest
@@ -195,7 +195,7 @@ def study(
     base, axes, variants = _variants(path, options)
     decides = repr((list(axes.items()), [loaded.config_hash for _, loaded in variants], options.target))
     name = f"{base.scenario.name}-{blake2b(decides.encode(), digest_size=4).hexdigest()}-durability"
-    with building(output, name) as folder:
+    with staged_folder(output, name) as folder:
         document = assessed(path, options, notify)
         with wrapping_os_errors(folder.final):
             write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())

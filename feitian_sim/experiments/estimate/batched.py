@@ -14,7 +14,7 @@ from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.roles import roles
 
-#: Simulated seconds for the copies after one strike; in a run of years the figure hardly matters.
+#: Simulated seconds for the copies after one injection; in a run of years the value hardly matters.
 _COPYING_S = 86_400.0
 #: Faults that cut servers off without stopping them.
 _CUTS = ("link-loss", "switch-loss")

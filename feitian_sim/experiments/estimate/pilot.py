@@ -16,7 +16,7 @@ from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import build
 
-#: The part of the pilot run that counts as late: before it, the loads still begin and caches fill.
+#: The part of the pilot run that counts as late: before it, the loads still start and caches fill.
 OF_LATE = 0.6
 #: The clock is read at least so often in a run that is as long as the scenario says.
 _CHECKS = 2000
@@ -29,7 +29,7 @@ class Pilot:
     """The measurements of a pilot run. Times are CPU seconds unless marked as simulated."""
 
     build_s: float
-    #: Simulated time and processor time since the beginning of the simulation, in order; without loading code.
+    #: Simulated time and processor time since the start of the simulation, in order; without loading code.
     samples: tuple[tuple[float, float], ...]
     #: Whether it came to the end of the run, which may be before the scenario's duration.
     is_whole: bool

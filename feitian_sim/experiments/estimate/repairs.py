@@ -14,7 +14,7 @@ from feitian_sim.scenario.lint.batched_limits import chunk_count
 from feitian_sim.scenario.roles import roles
 
 _CHUNK_SERVER = "pangu.chunkserver"
-#: Strikes of a failure trace.
+#: Injections of a failure trace.
 _ROWS = 10
 
 
@@ -78,7 +78,7 @@ def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> flo
     if fault.at is not None:
         return min(1.0, share)
     if fault.trigger == "trace":
-        # Each row strikes one target. How many there are is not known without reading it.
+        # Each row hits one target. How many there are is not known without reading it.
         return _ROWS * share / max(1, len(names))
     return share * injections(fault, scenario.duration / SECOND)
 

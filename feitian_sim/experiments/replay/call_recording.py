@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from math import inf
 
-from feitian_sim.experiments.replay.repetition import Made, check_repeated, loaded_again
+from feitian_sim.experiments.replay.repetition import FinishedRun, check_repeated, reload_scenario
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
@@ -98,9 +98,9 @@ class CallRecording:
 
 
 @replaying()
-def record_calls(results: Results, run: Made, recording: CallRecording, listener: Listener | None = None) -> None:
+def record_calls(results: Results, run: FinishedRun, recording: CallRecording, listener: Listener | None = None) -> None:
     """Replay a run and record its RPCs in ``recording``. Raises EnvironmentFailure if the replay differs."""
-    loaded = loaded_again(results, run.overrides)
+    loaded = reload_scenario(results, run.overrides)
     reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
     done = run_once(loaded, run.number, reporter, 0, subscribe=recording.subscribe)
     check_repeated(results, run, done.record.digest)

@@ -52,7 +52,7 @@ class Line:
     facts: tuple[str, ...] = field(default=())
 
     @property
-    def words(self) -> tuple[str, ...]:
+    def texts(self) -> tuple[str, ...]:
         """The step's description, followed by the text of the facts that it emitted."""
         return (self.what, *self.facts)
 
@@ -157,7 +157,7 @@ def format_text(step: Step) -> str:
         case _ if sort == NEEDS:
             return f"went on when {names[0]} had changed"
         case _ if sort == OPERATION:
-            return f"{names[1]} of {names[2] or names[0]} began"
+            return f"{names[1]} of {names[2] or names[0]} started"
         case _ if sort == ROOT and names[0] == FaultStarted.kind:
             return f"fault {names[1]}: {names[2]} of {names[3]}"
         case _ if sort in (TIMER, WORK, PROCESS):

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.replay.divergence import Divergence, FactDivergence, Window, first_fact, located, window_of
-from feitian_sim.experiments.replay.repetition import loaded_again
+from feitian_sim.experiments.replay.repetition import reload_scenario
 from feitian_sim.experiments.results.event_files import StoredEvents
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
@@ -115,7 +115,7 @@ def _lines(
 
 @replaying()
 def _repeat(results: Results, number: int, recorder: EventRecorder, listener: Listener | None) -> None:
-    loaded = loaded_again(results)
+    loaded = reload_scenario(results)
     run_once(loaded, number, ProgressReporter(listener, 1, loaded.scenario.duration / SECOND), 0, recorder)
 
 

@@ -16,7 +16,7 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.trust import replaying
 
 
-class Made(NamedTuple):
+class FinishedRun(NamedTuple):
     """One finished run: the settings of its sweep point, its run number, its digest and its folder."""
 
     overrides: tuple[str, ...]
@@ -27,12 +27,13 @@ class Made(NamedTuple):
     variant: tuple[str, ...] = ()
 
 
-def made(results: Results) -> list[Made]:
+def made(results: Results) -> list[FinishedRun]:
     """The finished runs, in order."""
     runs, axes = results.directory / "runs", results.manifest.get("axes")
     if not axes:
         return [
-            Made((), number, digest, run_folder(runs / BASE, number)) for number, digest in enumerate(results.digests)
+            FinishedRun((), number, digest, run_folder(runs / BASE, number))
+            for number, digest in enumerate(results.digests)
         ]
     failed = [(failure["axes"], failure["run"]) for failure in results.document["failed"]]
     points = points_of(axes)
@@ -44,7 +45,7 @@ def made(results: Results) -> list[Made]:
         if (dict(point.values), number) not in failed
     )
     return [
-        Made(
+        FinishedRun(
             tuple(settings.get(point, point.overrides)),
             number,
             digest,
@@ -56,23 +57,23 @@ def made(results: Results) -> list[Made]:
 
 
 @replaying()
-def loaded_again(results: Results, overrides: tuple[str, ...] = ()) -> Loaded:
+def reload_scenario(results: Results, overrides: tuple[str, ...] = ()) -> Loaded:
     """Load the stored scenario with a sweep point's ``overrides``. Run the result within ``replaying()``.
 
     Unless the trust level is ``Trust.ALL``, raises ScenarioProblems listing any code or outside files that the scenario
     names.
     """
-    return all_loaded_again(results, [overrides])[0]
+    return reload_scenarios(results, [overrides])[0]
 
 
 @replaying()
-def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> list[Loaded]:
-    """Like :func:`loaded_again`, but for several sweep points; one error reports the problems of all points."""
+def reload_scenarios(results: Results, points: Iterable[tuple[str, ...]]) -> list[Loaded]:
+    """Like :func:`reload_scenario`, but for several sweep points; one error reports the problems of all points."""
     path = results.directory / "scenario.resolved.yaml"
     return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
 
 
-def check_repeated(results: Results, run: Made, digest: str) -> None:
+def check_repeated(results: Results, run: FinishedRun, digest: str) -> None:
     """Raise EnvironmentFailure if a replay's ``digest`` differs from that of the stored run."""
     if digest != run.digest:
         raise EnvironmentFailure(

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from feitian_sim.experiments.replay.repetition import all_loaded_again, made
+from feitian_sim.experiments.replay.repetition import made, reload_scenarios
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.manifest import RunRecord, file_hash, versions
 from feitian_sim.experiments.results.reader import Results
@@ -64,7 +64,7 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
     runs = [] if is_durability else made(results)
     points = list(dict.fromkeys(run.overrides for run in runs))
     points = points or [point.overrides for point in points_of(manifest.get("axes") or {})]
-    scenarios = dict(zip(points, all_loaded_again(results, points), strict=True))
+    scenarios = dict(zip(points, reload_scenarios(results, points), strict=True))
     if is_durability:
         from feitian_sim.experiments.durability.study import repeated_digest
 

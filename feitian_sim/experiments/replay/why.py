@@ -13,7 +13,7 @@ from typing import Any, Literal
 import numpy as np
 
 from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, folded_lines, format_text, hops_of
-from feitian_sim.experiments.replay.repetition import Made, check_repeated, loaded_again, made
+from feitian_sim.experiments.replay.repetition import FinishedRun, check_repeated, made, reload_scenario
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RecordedFact
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
@@ -26,7 +26,7 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.trust import replaying
 
-Asked = Literal["request", "job", "chunk", "fact"]
+Subject = Literal["request", "job", "chunk", "fact"]
 #: Fields that hold the duration of the operation whose end a fact reports.
 _DURATIONS = ("ran_ns", "took_ns", "waited_ns")
 _MAX_VALUES = 4
@@ -78,7 +78,7 @@ class Why:
 
 
 @replaying()
-def why(directory: str | Path, requested: Asked, name: str, run: int = 0, listener: Listener | None = None) -> Why:
+def why(directory: str | Path, requested: Subject, name: str, run: int = 0, listener: Listener | None = None) -> Why:
     """Trace the causes of a request, job, chunk or fact in run number ``run`` of a results folder.
 
     Raises ScenarioError if the run has no such item, and EnvironmentFailure if the run cannot be repeated.
@@ -92,7 +92,7 @@ def why(directory: str | Path, requested: Asked, name: str, run: int = 0, listen
         reported = lookup.request(name)
     else:
         reported = lookup.last_about(requested, name)
-    loaded, causes = loaded_again(results, stored_run.overrides), Causes()
+    loaded, causes = reload_scenario(results, stored_run.overrides), Causes()
     reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
     done = run_once(loaded, stored_run.number, reporter, 0, causes=causes)
     check_repeated(results, stored_run, done.record.digest)
@@ -124,7 +124,7 @@ def examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
     return FactLookup(chosen(Results(directory), run).folder).examples()
 
 
-def chosen(results: Results, run: int) -> Made:
+def chosen(results: Results, run: int) -> FinishedRun:
     """Return the finished run at index ``run``, counted over all variants. Raises ScenarioError."""
     runs = made(results)
     if not runs:

@@ -8,7 +8,7 @@ from io import StringIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.results.reader import Kept
+from feitian_sim.experiments.results.reader import FileSnapshot
 from feitian_sim.experiments.results.store import locate
 
 if TYPE_CHECKING:
@@ -21,7 +21,7 @@ class ComparisonResults:
     def __init__(self, directory: str | Path, plots: Callable[[Path], Any]) -> None:
         self.directory = locate(Path(directory))
         self._plots = plots
-        self._kept = Kept(self.directory, ("manifest.json", "comparison.json", "comparison.csv"))
+        self._files = FileSnapshot(self.directory, ("manifest.json", "comparison.json", "comparison.csv"))
 
     def __repr__(self) -> str:
         variants = ", ".join(self.document["variants"])
@@ -30,19 +30,19 @@ class ComparisonResults:
     @cached_property
     def document(self) -> dict[str, Any]:
         """Content of comparison.json: values, intervals, differences, definitions."""
-        return self._kept.json("comparison.json")
+        return self._files.json("comparison.json")
 
     @cached_property
     def digest(self) -> str:
         """Digest over all runs in order."""
-        return str(self._kept.json("manifest.json")["digest"])
+        return str(self._files.json("manifest.json")["digest"])
 
     @cached_property
     def table(self) -> pd.DataFrame:
         """Rows, one per metric and variant: value, interval, difference to the baseline and its interval."""
         import pandas as pd
 
-        return pd.read_csv(StringIO(self._kept.text("comparison.csv")))
+        return pd.read_csv(StringIO(self._files.text("comparison.csv")))
 
     def values(self, metric: str) -> dict[str, float]:
         """A metric by variant: its mean over runs. Raises KeyError for a metric that no run has."""
@@ -54,7 +54,7 @@ class ComparisonResults:
     @property
     def plot(self) -> Any:
         """The matplotlib Figures by name: ``.plot("pareto")``, ``"latency"``, ``"recovery-curves"`` and others."""
-        self._kept.check_folder()
+        self._files.check_folder()
         return self._drawn
 
     @cached_property

@@ -7,12 +7,12 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results.confinement import copy, remove
-from feitian_sim.experiments.results.store import Building
+from feitian_sim.experiments.results.store import StagedFolder
 
 _DRAWN = ("figures", "report.html")
 
 
-def keep_drawings(folder: Building, summary: dict[str, Any]) -> None:
+def keep_drawings(folder: StagedFolder, summary: dict[str, Any]) -> None:
     """Keep existing figures and the HTML report if they were made from an identical summary; otherwise remove them.
 
     Call this before writing the summary: a resumed sweep has its earlier summary in the same folder.

@@ -37,7 +37,7 @@ class Results:
     def __init__(self, directory: str | Path, plots: Callable[[Path], Any] | None = None) -> None:
         self.directory = locate(Path(directory))
         self._plots = plots
-        self._kept = Kept(self.directory, ("manifest.json", "summary.json", "summary.csv"))
+        self._files = FileSnapshot(self.directory, ("manifest.json", "summary.json", "summary.csv"))
         #: Folders of the finished runs, in order.
         self.run_folders = tuple(
             sorted(path.parent for path in self.directory.absolute().glob(f"runs/{BASE}/run=*/DONE"))
@@ -49,12 +49,12 @@ class Results:
     @cached_property
     def manifest(self) -> dict[str, Any]:
         """The manifest, which records the command, inputs and package versions that produced the results."""
-        return self._kept.json("manifest.json")
+        return self._files.json("manifest.json")
 
     @cached_property
     def document(self) -> dict[str, Any]:
         """The summary over all runs, as in summary.json."""
-        return self._kept.json("summary.json")
+        return self._files.json("summary.json")
 
     @property
     def name(self) -> str:
@@ -112,19 +112,19 @@ class Results:
         """The tidy table: run, metric, value, unit."""
         import pandas as pd
 
-        return pd.read_csv(StringIO(self._kept.text("summary.csv")))
+        return pd.read_csv(StringIO(self._files.text("summary.csv")))
 
     @cached_property
     def kinds(self) -> tuple[str, ...]:
         """Kinds of facts that any run has."""
-        self._kept.check_folder()
+        self._files.check_folder()
         return tuple(sorted({path.stem for folder in self.run_folders for path in folder.glob("facts/*.parquet")}))
 
     def table(self, kind: str) -> pd.DataFrame:
         """Return one DataFrame with all runs' facts of one kind. Raises KeyError if no run has that kind."""
         import pandas as pd
 
-        self._kept.check_folder()
+        self._files.check_folder()
         if kind not in self.kinds:
             raise KeyError(f"no fact of kind {kind!r} happened{suggestion(kind, self.kinds)}")
         frames = []
@@ -139,11 +139,11 @@ class Results:
     def tables(self, run: int = 0) -> Tables:
         """Return one run's facts as ``Tables``, the input format of metric functions."""
         folder = self.run_folders[run]
-        self._kept.check_folder()
+        self._files.check_folder()
         about = _json(folder / "summary.json")
 
         def read(kind: str) -> dict[str, Any]:
-            self._kept.check_folder()
+            self._files.check_folder()
             path = confined(folder, "facts", f"{kind}.parquet")
             return read_columns(path) if path.is_file() else {}
 
@@ -154,7 +154,7 @@ class Results:
         """The figures of these results as matplotlib Figures: ``.plot.recovery()`` and others."""
         if self._plots is None:
             raise EnvironmentFailure("figures are drawn through feitian_sim.load(directory).plot")
-        self._kept.check_folder()
+        self._files.check_folder()
         return self._drawn
 
     @cached_property
@@ -163,7 +163,7 @@ class Results:
         return self._plots(self.directory.absolute())
 
 
-class Kept:
+class FileSnapshot:
     """A snapshot of a results folder's small files, taken when it is opened. Raises EnvironmentFailure."""
 
     def __init__(self, directory: Path, names: tuple[str, ...]) -> None:

@@ -25,7 +25,7 @@ MIN_FREE_BYTES = 16 << 20
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
-class Building:
+class StagedFolder:
     """A results folder that is being written at ``path``, and will be moved to ``final``.
 
     Raises EnvironmentFailure if one of its names is taken by a symbolic link or a special file.
@@ -40,8 +40,8 @@ class Building:
         #: Where the folder was moved to; None until then.
         self.placed: Path | None = None
 
-    def start(self, *, take_up: bool = False) -> None:
-        """Create the hidden working folder, or with ``take_up`` resume from this result's existing folder."""
+    def start(self, *, resume: bool = False) -> None:
+        """Create the hidden working folder, or with ``resume`` resume from this result's existing folder."""
         if self._replaced.exists():
             # A process was killed between the two renames: the older result is still valid unless there is a newer one.
             if self.final.exists():
@@ -53,7 +53,7 @@ class Building:
                 f"{self.final} exists and is not a results folder: move it away, or choose another folder with -o DIR"
             )
         check_tree(self.final)
-        if take_up:
+        if resume:
             present = check_tree(next((path for path in (self.path, self.interrupted) if path.exists()), self.final))
             move(self._root, present.name, self.path.name)
             return
@@ -83,8 +83,8 @@ class Building:
 
 
 @contextmanager
-def building(root: Path, folder_name: str, *, take_up: bool = False, keeping: bool = False) -> Iterator[Building]:
-    """Lock and create a results folder under ``root``; with ``take_up``, resume an existing partial folder.
+def staged_folder(root: Path, folder_name: str, *, resume: bool = False, keeping: bool = False) -> Iterator[StagedFolder]:
+    """Lock and create a results folder under ``root``; with ``resume``, resume an existing partial folder.
 
     If the folder is neither committed nor kept as interrupted when the block ends, it is removed; with ``keeping`` its
     finished runs stay for ``feitian resume``. Raises EnvironmentFailure when the folder is in use, cannot be written, or
@@ -92,14 +92,14 @@ def building(root: Path, folder_name: str, *, take_up: bool = False, keeping: bo
     """
     root = root.absolute()
     final = child(root, folder_name)
-    made = Building(final)
+    made = StagedFolder(final)
     with wrapping_os_errors(final):
         probe(root)
         lock = FolderLock(root / f".{folder_name}.lock")
         lock.acquire(final)
     try:
         with wrapping_os_errors(final):
-            made.start(take_up=take_up)
+            made.start(resume=resume)
         yield made
     finally:
         try:

@@ -38,12 +38,12 @@ from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.resolved import resolved_data
 from feitian_sim.scenario.rollouts import planned
 
-_KEPT = "rollout.json"
-#: A setting that :func:`_with_order` writes. The folder may be foreign, and any other key could name code or files.
+_STATE_FILE = "rollout.json"
+#: A setting that :func:`_with_command` writes. The folder may be foreign, and any other key could name code or files.
 _Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.commands\[[0-9]+\]|duration|sample_every)=")]
 
 
-class Kept(BaseModel):
+class RolloutState(BaseModel):
     """The saved state of an operator-driven rollout, stored in the rollout folder."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
@@ -78,6 +78,11 @@ class Kept(BaseModel):
         return bool(self.answers or self.orders or self.gate)
 
     @property
+    def last_accepted(self) -> RolloutHistory | None:
+        """The last rollout that Dayu did not reject."""
+        return next((rollout for rollout in reversed(self.rollouts) if rollout.outcome != "refused"), None)
+
+    @property
     def is_paused(self) -> bool:
         """Whether the run ended while a rollout was paused."""
         return any(rollout.outcome == "paused" for rollout in self.rollouts)
@@ -102,25 +107,25 @@ class Source:
 
 
 @dataclass(frozen=True, slots=True)
-class Steered:
+class RolloutResult:
     """A rollout's current state. ``experiment`` is the run that just finished, or None if nothing ran."""
 
     folder: Path
-    kept: Kept
+    kept: RolloutState
     experiment: Experiment | None = None
     #: Answers for which there was no gate.
     unused: int = 0
 
 
-def kept_at(source: Source) -> Steered:
+def load_rollout(source: Source) -> RolloutResult:
     """Load a rollout's saved state without simulating. ``source.file`` is a scenario or a rollout folder."""
     if source.file.is_dir():
-        return Steered(source.file, _read(check_tree(source.file)))
+        return RolloutResult(source.file, _read(check_tree(source.file)))
     loaded = source.load()
     folder = _folder(source, loaded)
     kept = _read(folder)
     _check_same(folder, kept, loaded)
-    return Steered(folder, kept)
+    return RolloutResult(folder, kept)
 
 
 def apply(
@@ -131,7 +136,7 @@ def apply(
     *,
     request: bool,
     seen: str | None = None,
-) -> Steered:
+) -> RolloutResult:
     """Run the scenario with its rollouts; with ``request``, stop at the first approval gate without an answer.
 
     ``answers`` are appended to the answers saved in the folder. Nothing is simulated if a gate is waiting and there is no
@@ -141,34 +146,36 @@ def apply(
     loaded = source.load()
     folder = _folder(source, loaded)
     with _locked(folder):
-        kept = _read(folder) if (folder / _KEPT).exists() else None
+        kept = _read(folder) if (folder / _STATE_FILE).exists() else None
         if seen is not None and (kept is None or kept.digest != seen):
-            raise EnvironmentFailure(f"{folder} has changed since you saw it, and your answer was not used: look again")
+            raise EnvironmentFailure(
+                f"{folder} has changed since you saw it, and your answer was not used: check its status again"
+            )
         if kept is None or not (kept.is_steered or (kept.is_paused and answers)):
             kept = _started(loaded, request)
         elif kept.gate is None and answers:
             _check_same(folder, kept, loaded)
-            kept, answers = _with_order(source, kept, answers[0]), answers[1:]
+            kept, answers = _with_command(source, kept, answers[0]), answers[1:]
         else:
             _check_same(folder, kept, loaded)
             if kept.gate is not None and not request:
                 raise EnvironmentFailure(f"a gate is open: continue with --step, or remove {folder} to start over")
             if kept.gate is not None and not answers:
-                return Steered(folder, kept)
+                return RolloutResult(folder, kept)
         return _run(source, folder, _with_answers(kept, answers), render, listener)
 
 
-def taken_up(source: Source, render: Render | None, listener: Listener | None) -> Steered:
+def resume_or_start(source: Source, render: Render | None, listener: Listener | None) -> RolloutResult:
     """Return the saved state of a rollout in progress, or start a new rollout and run it to its first gate."""
     folder = _folder(source, source.load())
-    if (folder / _KEPT).exists() and ((kept := _read(folder)).is_steered or kept.is_paused):
-        return kept_at(source)
+    if (folder / _STATE_FILE).exists() and ((kept := _read(folder)).is_steered or kept.is_paused):
+        return load_rollout(source)
     return apply(source, (), render, listener, request=True)
 
 
-def offered_answers(kept: Kept) -> dict[Answer, str]:
+def offered_answers(kept: RolloutState) -> dict[Answer, str]:
     """Return the operator's current choices, each mapped to why it is blocked, or to "" if it is allowed."""
-    last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
+    last = kept.last_accepted
     if last is None:
         return {}
     back = _no_rollback(kept, last)
@@ -180,7 +187,7 @@ def offered_answers(kept: Kept) -> dict[Answer, str]:
     return {"rollback": back} if is_reversible and kept.is_steered else {}
 
 
-def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
+def last_plan(source: Source, kept: RolloutState) -> tuple[Batch, ...]:
     """Return the planned batches of the last rollout, or an empty tuple if there was no rollout."""
     scenario = source.load(kept.orders).scenario
     assert scenario.dayu is not None, "the scenario has rollouts"
@@ -194,16 +201,16 @@ def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
     return alike[-1].batches if alike else ()
 
 
-def roll_back(source: Source, render: Render | None, listener: Listener | None) -> Steered:
+def roll_back(source: Source, render: Render | None, listener: Listener | None) -> RolloutResult:
     """Roll back at the pending approval gate; if there is none, extend the run with a rollback command."""
-    folder, kept = (found := kept_at(source)).folder, found.kept
+    folder, kept = (found := load_rollout(source)).folder, found.kept
     if source.file.is_dir():
         raise EnvironmentFailure(f"{source.file} is a folder: name the scenario's file, which is run again")
     with _locked(folder):
         if kept.gate is not None:
             kept = _with_answers(kept, ["rollback"])
         else:
-            kept = _with_order(source, kept, "rollback")
+            kept = _with_command(source, kept, "rollback")
         return _run(source, folder, kept, render, listener)
 
 
@@ -211,25 +218,27 @@ def _folder(source: Source, loaded: Loaded) -> Path:
     return check_tree(child(source.output, f"{loaded.scenario.name}.rollout"))
 
 
-def _started(loaded: Loaded, request: bool) -> Kept:
+def _started(loaded: Loaded, request: bool) -> RolloutState:
     """The initial state of a new rollout."""
     config = loaded.scenario.dayu
     assert config is not None, "there is something to roll out"
-    requests = request or config.manual_approval
-    return Kept(
+    needs_approval = request or config.manual_approval
+    return RolloutState(
         scenario=resolved_data(loaded.scenario),
         config_hash=loaded.config_hash,
-        ask=requests,
-        answers=config.answers if requests else (),
+        ask=needs_approval,
+        answers=config.answers if needs_approval else (),
     )
 
 
-def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listener: Listener | None) -> Steered:
+def _run(
+    source: Source, folder: Path, kept: RolloutState, render: Render | None, listener: Listener | None
+) -> RolloutResult:
     """Replay the run with all the operator's answers and commands, and save the resulting rollout state."""
-    reported = [*kept.orders]
+    settings = [*kept.orders]
     if kept.ask:
-        reported += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
-    loaded = source.load(reported, runs=1 if kept.ask else None)
+        settings += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
+    loaded = source.load(settings, runs=1 if kept.ask else None)
 
     def draw(results: Path) -> list[Path]:
         is_open = open_gate(Results(results).tables()) is not None
@@ -251,20 +260,20 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
     if kept.gate is not None and kept.results != now.results:
         # The results up to the gate that was open are in the new ones.
         remove(folder, kept.results)
-    return Steered(folder, now, done, len(kept.answers) - len(now.answers))
+    return RolloutResult(folder, now, done, len(kept.answers) - len(now.answers))
 
 
 # The operator's answers and commands
 
 
-def _with_answers(kept: Kept, answers: Sequence[Answer]) -> Kept:
+def _with_answers(kept: RolloutState, answers: Sequence[Answer]) -> RolloutState:
     """Append operator answers. Raises EnvironmentFailure for a rollback of an irreversible release."""
     if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_rollback(kept, kept.rollouts[-1])):
         raise EnvironmentFailure(f"{reason}: answer go, pause or stop")
     return kept.model_copy(update={"answers": (*kept.answers, *answers)})
 
 
-def _no_rollback(kept: Kept, rollout: RolloutHistory) -> str:
+def _no_rollback(kept: RolloutState, rollout: RolloutHistory) -> str:
     """Why a rollout cannot be rolled back; empty if it can."""
     releases = DayuConfig.model_validate(kept.scenario["dayu"]).releases
     lasting = (
@@ -275,9 +284,9 @@ def _no_rollback(kept: Kept, rollout: RolloutHistory) -> str:
     return next((f"{release.module} {release.version} cannot be rolled back" for release in lasting), "")
 
 
-def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
+def _with_command(source: Source, kept: RolloutState, answer: Answer) -> RolloutState:
     """Schedule an operator command at the run's end, and extend the run by its expected duration."""
-    last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
+    last = kept.last_accepted
     loaded = source.load(kept.orders)
     scenario = loaded.scenario
     config = scenario.dayu
@@ -324,10 +333,10 @@ def _locked(folder: Path) -> Iterator[None]:
         lock.release()
 
 
-def _read(folder: Path) -> Kept:
-    path = child(folder, _KEPT)
+def _read(folder: Path) -> RolloutState:
+    path = child(folder, _STATE_FILE)
     try:
-        kept = Kept.model_validate_json(path.read_bytes())
+        kept = RolloutState.model_validate_json(path.read_bytes())
         child(folder, kept.results)
         return kept
     except EnvironmentFailure as error:
@@ -339,12 +348,12 @@ def _read(folder: Path) -> Kept:
         raise EnvironmentFailure(f"{path} is damaged: {reason}; remove {folder} to start over") from None
 
 
-def _write(folder: Path, kept: Kept) -> None:
+def _write(folder: Path, kept: RolloutState) -> None:
     with wrapping_os_errors(folder):
-        write_file(folder, _KEPT, kept.model_dump_json(indent=2) + "\n")
+        write_file(folder, _STATE_FILE, kept.model_dump_json(indent=2) + "\n")
 
 
-def _check_same(folder: Path, kept: Kept, loaded: Loaded) -> None:
+def _check_same(folder: Path, kept: RolloutState, loaded: Loaded) -> None:
     """Raise EnvironmentFailure if the rollout folder belongs to a different scenario."""
     if kept.config_hash == loaded.config_hash:
         return

@@ -25,7 +25,7 @@ from typing import Any, Protocol
 
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.same_code import inherited, source_hash
-from feitian_sim.experiments.runs.task import Outcome, Task, other_code, tried, tried_by
+from feitian_sim.experiments.runs.task import Outcome, Task, other_code, run_task, run_task_on_worker
 from feitian_sim.kernel import EnvironmentFailure
 
 Tasks = Mapping[int, Task]
@@ -42,14 +42,14 @@ class Engine(Protocol):
         """Yields the number and outcome of each task as it finishes."""
 
 
-class HereEngine:
+class InProcessEngine:
     """Executes tasks in this process, one after the other."""
 
     def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
         """See :class:`Engine`."""
         for number, task in tasks.items():
             raise_if_requested()
-            yield number, tried(task)
+            yield number, run_task(task)
 
 
 class LocalEngine:
@@ -68,7 +68,7 @@ class LocalEngine:
         def start(slot: int) -> None:
             if waiting:
                 number = waiting.popleft()
-                running[pools[slot].submit(tried, tasks[number])] = (slot, number)
+                running[pools[slot].submit(run_task, tasks[number])] = (slot, number)
 
         try:
             for slot in range(len(pools)):
@@ -132,7 +132,7 @@ class DaskEngine:
 
     def _through(self, executor: Executor, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
         code = source_hash()
-        running = {executor.submit(tried_by, code, task): number for number, task in tasks.items()}
+        running = {executor.submit(run_task_on_worker, code, task): number for number, task in tasks.items()}
         try:
             while running:
                 done, _ = wait(running, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
@@ -149,14 +149,14 @@ def engine_of(name: str, jobs: int, address: str | None = None) -> Engine:
     """Return the execution engine for the ``--engine``, ``--jobs`` and ``--scheduler`` options."""
     if name == "dask":
         return DaskEngine(address, jobs)
-    return HereEngine() if jobs == 1 else LocalEngine(jobs)
+    return InProcessEngine() if jobs == 1 else LocalEngine(jobs)
 
 
 class _Worker(ForkServerProcess):
     """A worker process that does not import its parent's ``__main__`` module.
 
     Tasks refer to user classes by file, so they do not need that module. Importing it would rerun a user script that
-    lacks ``if __name__ == "__main__"``, and start the same study in each worker.
+    has no ``if __name__ == "__main__"``, and start the same study in each worker.
     """
 
     @staticmethod

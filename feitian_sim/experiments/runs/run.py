@@ -21,7 +21,7 @@ from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.event_files import recorder_for
 from feitian_sim.experiments.results.manifest import RunRecord, StartInfo, document, file_hashes, total_digest
 from feitian_sim.experiments.results.reader import BASE
-from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
+from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs
 from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
@@ -99,7 +99,7 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
     loaded = replace(loaded, inputs_then=loaded.inputs)
     if options.baseline is not None:
         loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"baseline": options.baseline}))
-    with building(options.output, loaded.result_name) as folder:
+    with staged_folder(options.output, loaded.result_name) as folder:
         records: list[RunRecord] = []
         try:
             _simulate(loaded, options, folder, records, listener)
@@ -110,7 +110,7 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
             raise
 
 
-def _experiment(loaded: Loaded, folder: Building, records: list[RunRecord], wall_seconds: float) -> Experiment:
+def _experiment(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], wall_seconds: float) -> Experiment:
     answers = sorted(run_folder(folder.path / "runs" / BASE, 0).glob("answers/*.csv"))
     return Experiment(
         summary=_summary(loaded, records),
@@ -125,12 +125,12 @@ def _experiment(loaded: Loaded, folder: Building, records: list[RunRecord], wall
     )
 
 
-def _final(folder: Building, path: Path) -> Path:
+def _final(folder: StagedFolder, path: Path) -> Path:
     return folder.final / path.relative_to(folder.path)
 
 
 def _simulate(
-    loaded: Loaded, options: Options, folder: Building, records: list[RunRecord], listener: Listener | None
+    loaded: Loaded, options: Options, folder: StagedFolder, records: list[RunRecord], listener: Listener | None
 ) -> None:
     scenario = loaded.scenario
     runs = scenario.runs + (1 if scenario.baseline else 0)
@@ -162,7 +162,7 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
                 write_file(folder, target.as_posix(), file.read_bytes())
 
 
-def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, started: StartInfo) -> Experiment:
+def _complete(loaded: Loaded, options: Options, folder: StagedFolder, done: Experiment, started: StartInfo) -> Experiment:
     """Write the summary, figures and manifest, then move the results folder into place."""
     metrics, records = tuple(loaded.metrics), list(done.records)
     errors: list[Exception] = []
@@ -206,7 +206,7 @@ def _deferred(errors: list[Exception]) -> Iterator[None]:
 
 
 def _keep(
-    loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt
+    loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt
 ) -> None:
     """Save an interrupted experiment's finished runs in a folder marked as interrupted."""
     if folder.placed is not None:
@@ -246,7 +246,9 @@ def write_manifest(
     write_json(folder / "manifest.json", {**manifest, **extra, "files": file_hashes(folder)})
 
 
-def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, status: str) -> None:
+def _write_manifest(
+    loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: StartInfo, status: str
+) -> None:
     extra = {
         "fault_lines": list(loaded.fault_lines),
         "calibrated": list(loaded.scenario.calibrated),

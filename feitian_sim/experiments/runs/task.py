@@ -47,7 +47,7 @@ class Task:
         return run_folder(self.folder, self.run)
 
 
-def tried(task: Task) -> Outcome:
+def run_task(task: Task) -> Outcome:
     """Execute one run and write its results; returns the reason when it fails."""
     try:
         with trusting(task.trust):
@@ -62,11 +62,11 @@ def tried(task: Task) -> Outcome:
     return done.record
 
 
-def tried_by(code: str, task: Task) -> Outcome:
+def run_task_on_worker(code: str, task: Task) -> Outcome:
     """Run a task on a Dask worker. Raises EnvironmentFailure if the worker's source hash is not ``code``."""
     if source_hash() != code:
         raise EnvironmentFailure(other_code(f"it runs {Path(__file__).parents[1]}"))
-    return tried(task)
+    return run_task(task)
 
 
 def other_code(found: str) -> str:
@@ -84,5 +84,5 @@ def _loaded(
     """Load a scenario, cached per process. Raises ValueError if its contents do not match ``run_hash``."""
     loaded = load(path, overrides, seed, runs, data)
     if loaded.run_hash != run_hash:
-        raise ValueError(f"{path}, or a file that it names, is missing or has changed since the study began")
+        raise ValueError(f"{path}, or a file that it names, is missing or has changed since the study started")
     return loaded

@@ -18,14 +18,14 @@ from feitian_sim.experiments.studies.comparison import Comparison, comparison_of
 from feitian_sim.experiments.studies.paired import runs_needed
 from feitian_sim.experiments.studies.study import Study, study_of
 from feitian_sim.experiments.studies.sweep import (
-    Found,
     Listener,
+    Outcomes,
     SweepOptions,
-    Swept,
+    SweepResult,
+    collect_outcomes,
     compared,
     complete,
     execute,
-    found_of,
     study_folder,
 )
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
@@ -51,7 +51,7 @@ class Precision:
 class Compared:
     """A finished comparison."""
 
-    swept: Swept
+    swept: SweepResult
     comparison: Comparison
 
 
@@ -81,7 +81,7 @@ def compare(
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
         while precision is not None:
-            more = _more_runs(study, found_of(study, outcomes), precision)
+            more = _more_runs(study, collect_outcomes(study, outcomes), precision)
             if more <= study.run_count:
                 break
             study = study.with_runs(more)
@@ -91,7 +91,7 @@ def compare(
         return Compared(swept, compared(study, swept.found))
 
 
-def _more_runs(study: Study, found: Found, precision: Precision) -> int:
+def _more_runs(study: Study, found: Outcomes, precision: Precision) -> int:
     """Estimate from the finished runs how many runs per variant are needed to reach ``precision``."""
     comparison = compared(study, found)
     metric = precision.metric or _first_that_varies(comparison)

@@ -134,19 +134,19 @@ def survey_of(loaded: Loaded) -> Survey:
 
 def warnings_of(found: Survey) -> tuple[str, ...]:
     """Return warnings about a data layout: too few spare racks, or data loss if one rack fails."""
-    words = []
+    warnings = []
     if found.spare_racks <= 0:
-        words.append(
+        warnings.append(
             "no spare failure domain: there are as many racks as replicas or pieces, so after the loss of a rack no "
             "chunk can have all of them on different racks"
             if found.spare_racks == 0
             else "fewer racks than replicas or pieces: they share racks, and the loss of a rack takes several of them"
         )
     elif found.spare_racks == 1:
-        words.append("one spare rack: after the loss of a rack no other may fail before the first is back")
+        warnings.append("one spare rack: after the loss of a rack no other may fail before the first is back")
     if found.rack_lost.any_loss_ratio > 0:
-        words.append(f"the loss of one rack destroys {found.rack_lost.expected_chunks:,.0f} chunks on average")
-    return tuple(words)
+        warnings.append(f"the loss of one rack destroys {found.rack_lost.expected_chunks:,.0f} chunks on average")
+    return tuple(warnings)
 
 
 def cheapest(found: Sequence[Placed]) -> list[str]:

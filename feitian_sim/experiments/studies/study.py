@@ -265,7 +265,7 @@ def axes_of(loaded: Loaded, given: Axes) -> Axes:
     settings = (override.partition("=") for override in loaded.overrides)
     fixed = {key_path(key): (value.strip(),) for key, _, value in settings}
     own = {
-        key: fixed.get(key_path(key)) or tuple(said(value) for value in values)
+        key: fixed.get(key_path(key)) or tuple(format_value(value) for value in values)
         for key, values in loaded.scenario.sweep.items()
     }
     axes = given or own
@@ -304,12 +304,12 @@ def _position(points: Sequence[Point], label: str | None) -> int:
     return labels.index(label)
 
 
-def said(value: Any) -> str:
+def format_value(value: Any) -> str:
     """Format a swept value in the syntax of ``--set``."""
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, dict):
-        return "{" + ", ".join(f"{key}: {said(inner)}" for key, inner in value.items()) + "}"
+        return "{" + ", ".join(f"{key}: {format_value(inner)}" for key, inner in value.items()) + "}"
     return str(value)
 
 

@@ -15,20 +15,20 @@ from pathlib import Path
 from time import monotonic
 from typing import Any
 
-from feitian_sim.experiments.answer.asked import requested
 from feitian_sim.experiments.answer.goals import value_names
+from feitian_sim.experiments.answer.shown_metrics import select_metrics
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, StartInfo, total_digest
-from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
+from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
-from feitian_sim.experiments.runs.executors import Engine, HereEngine
+from feitian_sim.experiments.runs.executors import Engine, InProcessEngine
 from feitian_sim.experiments.runs.run import copy_own_classes, write_manifest
 from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinished
 from feitian_sim.experiments.runs.task import Outcome
 from feitian_sim.experiments.studies.comparison import Comparison, Reference, comparison_of
-from feitian_sim.experiments.studies.study import PLAN, Axes, Point, Study, planned, said, study_of
+from feitian_sim.experiments.studies.study import PLAN, Axes, Point, Study, format_value, planned, study_of
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
@@ -60,7 +60,7 @@ class SweepOptions:
     axes: Axes = field(default_factory=dict)
     seed: int | None = None
     runs: int | None = None
-    engine: Engine = field(default_factory=HereEngine)
+    engine: Engine = field(default_factory=InProcessEngine)
     output: Path = Path("results")
     data: Path | None = None
     fail_fast: bool = False
@@ -68,7 +68,7 @@ class SweepOptions:
 
 
 @dataclass(frozen=True, slots=True)
-class Failed:
+class FailedRun:
     """A run that failed, and why."""
 
     point: Point
@@ -81,7 +81,7 @@ class Failed:
 
 
 @dataclass(frozen=True, slots=True)
-class Broken:
+class MissedExpectation:
     """An expectation that failed in a run; ``declared``: its ``expected_failures`` entry, if any."""
 
     point: Point
@@ -91,11 +91,11 @@ class Broken:
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class Outcomes:
     """A sweep's finished and failed runs, in task order; ``digest`` covers the finished runs."""
 
     records: tuple[tuple[Point, RunRecord], ...]
-    failed: tuple[Failed, ...]
+    failed: tuple[FailedRun, ...]
     digest: str
 
     @property
@@ -108,14 +108,14 @@ class Found:
 
 
 @dataclass(frozen=True, slots=True)
-class Swept:
+class SweepResult:
     """A finished sweep."""
 
     study: Study
-    found: Found
+    found: Outcomes
     directory: Path
     figures: tuple[Path, ...]
-    broken: tuple[Broken, ...]
+    broken: tuple[MissedExpectation, ...]
 
     @property
     def held(self) -> bool:
@@ -140,7 +140,7 @@ class Swept:
     @property
     def shown(self) -> tuple[str, ...]:
         """The metrics that the table and the figure show, in order."""
-        return shown_of(self.study, self.found)
+        return shown_metrics(self.study, self.found)
 
     @property
     def records(self) -> tuple[tuple[Point, RunRecord], ...]:
@@ -148,7 +148,7 @@ class Swept:
         return self.found.records
 
     @property
-    def failed(self) -> tuple[Failed, ...]:
+    def failed(self) -> tuple[FailedRun, ...]:
         """The runs that failed."""
         return self.found.failed
 
@@ -158,7 +158,7 @@ class Swept:
         return self.found.digest
 
 
-def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
+def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = None) -> SweepResult:
     """Run the scenario at ``path`` over its axes and store the results.
 
     Raises ScenarioError for mistakes in the scenario at any point, before anything is run.
@@ -172,7 +172,7 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
 
 
 @replaying()
-def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
+def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> SweepResult:
     """Run the missing runs of the stopped sweep whose results folder is ``directory``.
 
     Raises EnvironmentFailure if there is no such sweep or its scenario has changed. Raises ScenarioProblems if the
@@ -181,7 +181,7 @@ def resume(directory: str | Path, options: SweepOptions, listener: Listener | No
     root, name, present = unfinished(Path(directory))
     study = planned(present)
     started = StartInfo.now()
-    with building(root, name, take_up=True, keeping=True) as folder:
+    with staged_folder(root, name, resume=True, keeping=True) as folder:
         if present != folder.path and study.path.parent == present:
             # The folder has moved, and the copy of the scenario with it.
             study = planned(folder.path)
@@ -200,7 +200,7 @@ def unfinished(directory: Path) -> tuple[Path, str, Path]:
     if name.startswith(".") and name.endswith(".partial"):
         name = name.removesuffix(".partial")[1:]
     final = directory.with_name(name)
-    made = Building(final)
+    made = StagedFolder(final)
     for present in (made.path, made.interrupted, final):
         if present.is_dir():
             return directory.parent, name, check_tree(present)
@@ -222,9 +222,9 @@ def stopped_in(root: Path) -> list[str]:
 
 
 @contextmanager
-def study_folder(output: Path, study: Study) -> Iterator[Building]:
+def study_folder(output: Path, study: Study) -> Iterator[StagedFolder]:
     """Create and lock the results folder of a new study, and write its scenario and plan there."""
-    with building(output, study.folder_name, keeping=True) as folder:
+    with staged_folder(output, study.folder_name, keeping=True) as folder:
         with wrapping_os_errors(folder.final):
             copy_own_classes(study.policies, folder.path)
             study.write_source(folder.path)
@@ -234,7 +234,7 @@ def study_folder(output: Path, study: Study) -> Iterator[Building]:
 
 def execute(
     study: Study,
-    folder: Building,
+    folder: StagedFolder,
     options: SweepOptions,
     started: StartInfo,
     listener: Listener | None,
@@ -259,41 +259,41 @@ def execute(
             if options.fail_fast and isinstance(outcome, str):
                 break
     except KeyboardInterrupt as error:
-        _keep(study, folder, found_of(study, outcomes), started, error)
+        _keep(study, folder, collect_outcomes(study, outcomes), started, error)
         raise
     return outcomes
 
 
 def complete(
-    study: Study, folder: Building, outcomes: Mapping[int, Outcome], started: StartInfo, render: Render | None
-) -> Swept:
+    study: Study, folder: StagedFolder, outcomes: Mapping[int, Outcome], started: StartInfo, render: Render | None
+) -> SweepResult:
     """Write the results over all runs, and move the folder into place."""
-    found = found_of(study, outcomes)
+    found = collect_outcomes(study, outcomes)
     remove_unfinished(folder.path)
     figures = _write(study, folder, found, started, "incomplete" if found.failed else "finished", render)
     folder.commit()
     moved = tuple(folder.final / figure.relative_to(folder.path) for figure in figures)
-    return Swept(study, found, folder.final, moved, _broken(study, found))
+    return SweepResult(study, found, folder.final, moved, _broken(study, found))
 
 
-def found_of(study: Study, outcomes: Mapping[int, Outcome]) -> Found:
+def collect_outcomes(study: Study, outcomes: Mapping[int, Outcome]) -> Outcomes:
     """The outcomes in the order of the tasks, separated into finished and failed runs."""
     todo = study.todo
     ordered = sorted(outcomes.items())
     records = tuple((todo[n][0], got) for n, got in ordered if isinstance(got, RunRecord))
-    failed = tuple(Failed(*todo[n], got) for n, got in ordered if isinstance(got, str))
-    return Found(records, failed, total_digest([record.digest for _, record in records]))
+    failed = tuple(FailedRun(*todo[n], got) for n, got in ordered if isinstance(got, str))
+    return Outcomes(records, failed, total_digest([record.digest for _, record in records]))
 
 
-def shown_of(study: Study, found: Found) -> tuple[str, ...]:
+def shown_metrics(study: Study, found: Outcomes) -> tuple[str, ...]:
     """The metrics that the table and the figure of a study show, in order."""
     expected = [*value_names(study.base.scenario.show, library()), *(rule.metric for rule in study.base.expectations)]
-    return requested(expected, study.axes, declared(), [record for _, record in found.records])
+    return select_metrics(expected, study.axes, declared(), [record for _, record in found.records])
 
 
-def _broken(study: Study, found: Found) -> tuple[Broken, ...]:
+def _broken(study: Study, found: Outcomes) -> tuple[MissedExpectation, ...]:
     return tuple(
-        Broken(point, record.run, verdict.text, _declared(study, point, verdict.metric))
+        MissedExpectation(point, record.run, verdict.text, _declared(study, point, verdict.metric))
         for point, record in found.records
         for verdict in summaries.evaluated(study.base.expectations, [record])
         if not verdict.held
@@ -302,12 +302,14 @@ def _broken(study: Study, found: Found) -> tuple[Broken, ...]:
 
 def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None:
     for failure in study.base.scenario.expected_failures:
-        if failure.metric == metric and all((key, said(value)) in point.values for key, value in failure.variant.items()):
+        if failure.metric == metric and all(
+            (key, format_value(value)) in point.values for key, value in failure.variant.items()
+        ):
             return failure
     return None
 
 
-def _keep(study: Study, folder: Building, found: Found, started: StartInfo, error: KeyboardInterrupt) -> None:
+def _keep(study: Study, folder: StagedFolder, found: Outcomes, started: StartInfo, error: KeyboardInterrupt) -> None:
     """Save an interrupted sweep's finished runs in a folder marked as interrupted."""
     if not found.records:
         error.add_note("no run was finished, nothing was kept")
@@ -322,7 +324,7 @@ def _keep(study: Study, folder: Building, found: Found, started: StartInfo, erro
 
 
 def _write(
-    study: Study, folder: Building, found: Found, started: StartInfo, status: str, render: Render | None
+    study: Study, folder: StagedFolder, found: Outcomes, started: StartInfo, status: str, render: Render | None
 ) -> list[Path]:
     """Write the results over all runs; returns the figures."""
     base, axes, records = study.base, study.axes, found.records
@@ -373,7 +375,7 @@ def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
     return key + _ENDINGS[unit], cells
 
 
-def compared(study: Study, found: Found) -> Comparison:
+def compared(study: Study, found: Outcomes) -> Comparison:
     """Build the variant comparison from a study's finished runs."""
     labelled = [(point.label, record) for point, record in found.records]
     labels = [point.label for point in study.points]
@@ -387,7 +389,7 @@ def compared(study: Study, found: Found) -> Comparison:
     )
 
 
-def verdicts_of(study: Study, found: Found) -> dict[Point, tuple[summaries.Verdict, ...]]:
+def verdicts_of(study: Study, found: Outcomes) -> dict[Point, tuple[summaries.Verdict, ...]]:
     """Return the expectation verdicts for each parameter combination that has finished runs."""
     return {point: summaries.evaluated(study.base.expectations, records) for point, records in found.by_point.items()}
 
@@ -403,7 +405,7 @@ def _published(study: Study) -> dict[str, Reference]:
         return found
     labels = {frozenset(point.values): point.label for point in study.points}
     for published in validation.quantities:
-        label = labels.get(frozenset((key, said(value)) for key, value in published.given.items()))
+        label = labels.get(frozenset((key, format_value(value)) for key, value in published.given.items()))
         if label is not None and published.metric is not None and published.more_than is None:
             found.setdefault(published.metric, Reference(published.quantity, {})).values[label] = reference_of(
                 study.path, published
@@ -411,7 +413,7 @@ def _published(study: Study) -> dict[str, Reference]:
     return found
 
 
-def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any]:
+def _summary(study: Study, found: Outcomes, units: dict[str, str]) -> dict[str, Any]:
     base, axes = study.base, study.axes
     return {
         "schema_version": SCHEMA_VERSION,
@@ -420,7 +422,7 @@ def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any
         "runs": base.scenario.runs,
         "digest": found.digest,
         "axes": {key: list(values) for key, values in axes.items()},
-        "shown": list(shown_of(study, found)),
+        "shown": list(shown_metrics(study, found)),
         "points": [
             {
                 "axes": dict(point.values),

@@ -9,7 +9,7 @@ from typing import Any
 from feitian_sim.dayu.plan import PACKAGE, Batch
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached
-from feitian_sim.experiments.rollouts.rollout import Kept, Steered, offered_answers
+from feitian_sim.experiments.rollouts.rollout import RolloutResult, RolloutState, offered_answers
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.page import document
 from feitian_sim.report.machine_views import Category, View, listed_changes
@@ -27,7 +27,7 @@ _TONES = {"done": "good", "rolled-back": "bad", "stopped": "bad", "refused": "ba
 _MAX_NAMES = 8
 
 
-def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
+def gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, Any]:
     """Return the page data for a rollout's current state. ``plan`` lists the batches of the last rollout."""
     kept = steered.kept
     run = StoredRun(child(steered.folder, kept.results))
@@ -80,7 +80,7 @@ def _step_view(
     return View("step", "Step", about, {"": listed_changes(rows)}, _STEP_CATEGORIES)
 
 
-def _summary(kept: Kept, rollout: RolloutHistory, alarms: Sequence[Sequence[Any]]) -> list[tuple[str, str]]:
+def _summary(kept: RolloutState, rollout: RolloutHistory, alarms: Sequence[Sequence[Any]]) -> list[tuple[str, str]]:
     gate = kept.gate
     lines = [("Reason", rollout.reason)]
     if gate is not None:

@@ -22,7 +22,7 @@ from werkzeug.exceptions import HTTPException
 from werkzeug.serving import BaseWSGIServer, WSGIRequestHandler, make_server
 
 from feitian_sim.dayu.config import Answer
-from feitian_sim.experiments.rollouts.rollout import Source, apply, kept_at, last_plan
+from feitian_sim.experiments.rollouts.rollout import Source, apply, last_plan, load_rollout
 from feitian_sim.experiments.runs.progress import Progress
 from feitian_sim.experiments.runs.run import Render
 from feitian_sim.kernel import EnvironmentFailure
@@ -46,17 +46,17 @@ class _Operator:
         self._source = source
         self._render = render
         # The folder is resolved once: the page polls each second, and a scenario is slow to read.
-        self._folder = Source(kept_at(source).folder)
+        self._folder = Source(load_rollout(source).folder)
         self._answering = Lock()
         self._done_ratio: float | None = None
 
     def run(self) -> ResponseReturnValue:
         with self._answering:
-            steered = kept_at(self._source)
+            steered = load_rollout(self._source)
             return gate_document(steered, last_plan(self._source, steered.kept))
 
     def status(self) -> ResponseReturnValue:
-        return {"digest": kept_at(self._folder).kept.digest, "progress": self._done_ratio}
+        return {"digest": load_rollout(self._folder).kept.digest, "progress": self._done_ratio}
 
     def answer(self) -> ResponseReturnValue:
         sent = request.get_json()

@@ -70,10 +70,10 @@ class Unclear(Good):
 @pytest.mark.parametrize(
     ("program", "words"),
     [
-        (object(), "lacks compute_ns"),
+        (object(), "does not implement compute_ns"),
         (Fraction(), r"test_program_contracts\.py:\d+: Fraction\.compute_ns gives 0\.5"),
         (Negative(), "gives -1"),
-        (Counting(), "when it is asked again"),
+        (Counting(), "when it is called again"),
         (Greedy(), "of files that have"),
         (Unclear(), "a text is wanted"),
     ],
@@ -105,7 +105,7 @@ class Wordy(Drawn):
 
 
 @pytest.mark.parametrize(
-    ("program", "words"), [(Other(), "in two ways"), (Wordy(), "tiem"), (object(), "lacks describe")]
+    ("program", "words"), [(Other(), "in two ways"), (Wordy(), "tiem"), (object(), "does not implement describe")]
 )
 def test_a_broken_job_program_is_found(program: Any, words: str) -> None:
     check_job_program(Drawn())

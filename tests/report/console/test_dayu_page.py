@@ -15,7 +15,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.rollouts.rollout import Source, apply, kept_at, taken_up
+from feitian_sim.experiments.rollouts.rollout import Source, apply, load_rollout, resume_or_start
 from feitian_sim.report.console.server import application
 from tests.dayu.tiny_rollout import TEXT, tiny_rollout
 from tests.report.browser import tab
@@ -30,7 +30,7 @@ def source(tmp_path: Path) -> Source:
 
 
 def client_of(source: Source) -> Any:
-    taken_up(source, None, None)
+    resume_or_start(source, None, None)
     return application(source, None, "secret").test_client()
 
 
@@ -88,7 +88,7 @@ def test_a_rollout_started_on_the_page_and_ended_on_the_command_line(
         expect(page.locator("#outcome")).to_have_text("done")
         expect(page.locator("#legend")).to_contain_text("1.1:3")
         digest = digest_of_the_command_line(source, "go", "go")
-        assert kept_at(source).kept.digest == digest
+        assert load_rollout(source).kept.digest == digest
         expect(page.locator("#origin")).to_contain_text(digest[:12])
 
 
@@ -110,19 +110,19 @@ def test_nothing_is_reported_or_done_without_the_token(source: Source):
     assert "kuafu.proxy" not in client.get("/").text
     for headers in ({}, {"Authorization": "Bearer other"}, {"Authorization": "Bearer é"}):
         assert client.get("/run", headers=headers).status_code == 401
-        sent = {"answer": "go", "digest": kept_at(source).kept.digest}
+        sent = {"answer": "go", "digest": load_rollout(source).kept.digest}
         assert client.post("/answer", json=sent, headers=headers).status_code == 401
     assert client.get("/run", headers=TOKEN | {"Host": "other.example"}).status_code == 400
     assert answer(client, "jump").status_code == 400
-    assert kept_at(source).kept.answers == ()
+    assert load_rollout(source).kept.answers == ()
 
 
 def test_an_answer_to_a_gate_that_is_gone_is_not_used_for_the_next(source: Source):
     client = client_of(source)
-    seen = kept_at(source).kept.digest
+    seen = load_rollout(source).kept.digest
     apply(source, ("go",), None, None, request=True)
     reply = client.post("/answer", json={"answer": "go", "digest": seen}, headers=TOKEN)
-    assert (reply.status_code, kept_at(source).kept.answers) == (409, ("go",))
+    assert (reply.status_code, load_rollout(source).kept.answers) == (409, ("go",))
     assert "your answer was not used" in reply.json["error"]
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.services.ots.partition.compaction_policies import POLICIES, LevelledCompaction, TieredCompaction
 from feitian_sim.testing import check_compaction_policy
-from feitian_sim.testing.compaction import PaperPartition
+from feitian_sim.testing.compaction import ModelPartition
 
 
 @pytest.mark.slow
@@ -33,7 +33,7 @@ def test_a_policy_that_lets_newer_rows_pass_older_ones_is_found_out():
 @pytest.mark.parametrize(("runs", "levels"), [(2, 8), (4, 4), (8, 3)])
 def test_tiered_writes_each_byte_once_in_each_level(runs, levels):
     """The write amplification of runs^n memtables is n + 1, exactly."""
-    partition = PaperPartition(TieredCompaction(runs=runs), file_bytes=1000)
+    partition = ModelPartition(TieredCompaction(runs=runs), file_bytes=1000)
     for _ in range(runs**levels):
         partition.flush(1000)
     assert partition.amplification == levels + 1
@@ -43,7 +43,7 @@ def test_tiered_writes_each_byte_once_in_each_level(runs, levels):
 def test_levelled_writes_as_much_as_its_levels_and_factor_say():
     """The example of RocksDB's tuning guide, with one level less: level 0 as large as level 1, factor 10. At worst a
     byte is written 1 + 2 + 10 + 10 times; of the 33 of the guide, 12 are the least that is plausible."""
-    partition = PaperPartition(LevelledCompaction(level0_files=4, level1="800B", factor=10), file_bytes=100)
+    partition = ModelPartition(LevelledCompaction(level0_files=4, level1="800B", factor=10), file_bytes=100)
     for _ in range(444):
         partition.flush(200)
     assert 12 / 33 * 23 < partition.amplification < 23
@@ -57,7 +57,7 @@ def test_levelled_writes_as_much_as_its_levels_and_factor_say():
 def test_levelled_takes_the_space_of_its_closed_form(memtables, published):
     """All levels full: 1 + 1/10 + 1/100 + ... of the last one. With a fifth of the last one, half as much again
     (RocksDB's blog, 2015-07-23, with one level more)."""
-    partition = PaperPartition(LevelledCompaction(level0_files=1, level1="1kB", factor=10), file_bytes=200)
+    partition = ModelPartition(LevelledCompaction(level0_files=1, level1="1kB", factor=10), file_bytes=200)
     for _ in range(memtables):
         partition.flush(200)
     levels = partition.level_bytes()

@@ -27,7 +27,7 @@ _PARTS = (
 )
 
 
-def requested(
+def select_metrics(
     expected: Iterable[str], axes: Iterable[str], declared: Sequence[Metric], records: Sequence[RunRecord]
 ) -> tuple[str, ...]:
     """Return the names of the metrics to show, with the ``expected`` metrics first.
