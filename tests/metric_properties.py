@@ -2,7 +2,7 @@
 
 ``python -m tests.metric_properties [-j N] [PREFIX...]`` prints the violations, grouped by metric.
 ``tests/test_scenarios.py`` runs the same check in the slow tier. The rules are in
-:mod:`feitian_sim.experiments.metric_rules`.
+:mod:`tests.metric_rules`.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ import sys
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 
-from feitian_sim.experiments.metric_rules import Violation, caused_by, sampling_violations, violations
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.metrics import library
 from tests.digests import path_of, shipped, short_variant, unreached
+from tests.metric_rules import Violation, caused_by, sampling_violations, violations
 
 #: Scenarios that cause failures in a way that cannot be derived from their settings: the metrics, and the reason.
 EXPECTED_FAILURES = {

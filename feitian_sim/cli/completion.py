@@ -17,6 +17,6 @@ def completion_command(shell: str) -> None:
 
     from feitian_sim.cli.main import feitian
 
-    made = get_completion_class(shell)
-    assert made is not None
-    click.echo(made(feitian, {}, "feitian", "_FEITIAN_COMPLETE").source())
+    completion = get_completion_class(shell)
+    assert completion is not None
+    click.echo(completion(feitian, {}, "feitian", "_FEITIAN_COMPLETE").source())

@@ -8,7 +8,6 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.metric_rules import caused_by, sampling_violations, violations
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.metric import AtLeast, Tables, measure
 from feitian_sim.kernel.tables import FactTables
@@ -17,6 +16,7 @@ from feitian_sim.replog.facts import LeaderAbsent
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import RunResult
+from tests.metric_rules import caused_by, sampling_violations, violations
 
 USAGE = Path(__file__).parent / "metrics" / "usage-and-sample-period.yaml"
 CELL = """

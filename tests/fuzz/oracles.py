@@ -20,7 +20,6 @@ from unittest.mock import patch
 from feitian_sim.cli import error_handler
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.metric_rules import caused_by, violations
 from feitian_sim.experiments.runs import task
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.scenario import build, load
@@ -28,6 +27,7 @@ from feitian_sim.scenario.lint.batched_limits import chunk_count
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.fuzz.cases import DATA, Case
+from tests.metric_rules import caused_by, violations
 
 #: A run ends after this many events and is evaluated as far as it came.
 EVENT_CAP = 15_000

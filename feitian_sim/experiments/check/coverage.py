@@ -4,7 +4,7 @@ A passing check proves nothing about what it never tried, so every possible item
 
 - *faults*: the kinds that the fault profile can generate on this cluster. An injection without effect does not count.
 - *messages*: the request and notification types that any port serves. A message counts once it passes authorization.
-- *refusals*: RPC errors, authorization denial reasons, and the error codes that the scenario's subsystems declare
+- *refusals* (rejections): RPC errors, authorization denial reasons, and the error codes that the scenario's subsystems declare
   (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that
   have only a text count together, as ``kuafu.remote``.
 - *invariants*: those that apply to the scenario. Each evaluation counts.
@@ -39,14 +39,14 @@ class Tally:
 
     def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
         configured = scenario.configured()
-        wrapping_os_errors = [
+        with_codes = [
             subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.error_codes
         ]
-        self._finders = [(subsystem.name, resolved(subsystem.error_codes_in)) for subsystem in wrapping_os_errors]
+        self._finders = [(subsystem.name, resolved(subsystem.error_codes_in)) for subsystem in with_codes]
         rejections = [
             *(f"kuafu.{kind}" for kind in get_args(ErrorKind) if kind != _NO_CALL),
             *(f"zhongkui.{reason}" for reason in Reason),
-            *(f"{subsystem.name}.{code}" for subsystem in wrapping_os_errors for code in subsystem.error_codes),
+            *(f"{subsystem.name}.{code}" for subsystem in with_codes for code in subsystem.error_codes),
         ]
         self._counts: Counter[Item] = Counter()
         self._counts.update({("faults", kind): 0 for kind in fault_kinds})

@@ -70,7 +70,7 @@ class Shrinker:
         self._evaluating = evaluating
         self._invariant = finding.invariant
         self._left = budget
-        self._reported_by_rates: list[Mapping[str, Any]] = []
+        self._tried_rates: list[Mapping[str, Any]] = []
         self.best = Shrunk(trial, finding)
 
     def run(self) -> Shrunk:
@@ -82,7 +82,7 @@ class Shrinker:
         self._cut_short(slack=1.25)
         self._script()
         while self._left > 0:
-            self._smaller()
+            self._remove_parts()
             if not self._under_other_seeds():
                 break
         self._cut_short(slack=1.0)
@@ -90,7 +90,7 @@ class Shrinker:
             self.best.stopped = "the budget of runs was spent"
         return self.best
 
-    def _smaller(self) -> None:
+    def _remove_parts(self) -> None:
         """Remove faults, loads, operations and settings from the trial until none can be removed."""
         before = None
         while before != self._size() and self._left > 0:
@@ -162,9 +162,9 @@ class Shrinker:
     def _deviations(self) -> None:
         """Replace random message faults with faults on the specific messages they hit, if only a few matter."""
         rates = [fault for fault in self.best.trial.faults if fault["kind"] in _MESSAGES]
-        if not rates or rates == self._reported_by_rates:
+        if not rates or rates == self._tried_rates:
             return
-        self._reported_by_rates = rates
+        self._tried_rates = rates
         # The number of a message depends on which others are elided, and with a margin that depends on the rates.
         if self.best.trial.margin_ns is not None and not self._try(replace(self.best.trial, margin_ns=None)):
             return
@@ -259,15 +259,15 @@ def minimised(items: list[T], fails: Callable[[list[T]], bool]) -> list[T]:
         return []
     size = len(items) // 2
     while size >= 1 and len(items) > 1:
-        start, went = 0, False
+        start, has_shrunk = 0, False
         while start < len(items):
             left = items[:start] + items[start + size :]
             if left and fails(left):
-                items, went = left, True
+                items, has_shrunk = left, True
             else:
                 start += size
         if size > 1:
             size //= 2
-        elif not went:
+        elif not has_shrunk:
             break
     return items

@@ -191,7 +191,7 @@ def study(
     notify: Callable[[str], None] = lambda _: None,
 ) -> tuple[dict[str, Any], Path]:  # fmt: skip
     """Assess the variants and write the results; returns the document and its folder. Raises as :func:`assessed`."""
-    started = manifest.StartInfo.now()
+    started = manifest.wall_clock()
     base, axes, variants = _variants(path, options)
     decides = repr((list(axes.items()), [loaded.config_hash for _, loaded in variants], options.target))
     name = f"{base.scenario.name}-{blake2b(decides.encode(), digest_size=4).hexdigest()}-durability"

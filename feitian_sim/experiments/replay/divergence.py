@@ -124,9 +124,8 @@ def located(
         if number >= window.end:
             break
         if number >= window.first:
-            if first is None or second is None or first.compared != second.compared:
-                return Divergence(number, common, first, second)
-            if emitted[0].get(number) != emitted[1].get(number):
+            is_same = first is not None and second is not None and first.compared == second.compared
+            if not is_same or emitted[0].get(number) != emitted[1].get(number):
                 return Divergence(number, common, first, second)
         common = first
     return None

@@ -7,11 +7,11 @@ import platform
 import shlex
 import subprocess
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
 from functools import cache
-from hashlib import blake2b, sha256
+from hashlib import blake2b, file_digest
 from importlib import metadata
 from pathlib import Path
 from typing import Any
@@ -22,7 +22,6 @@ PACKAGES = (
     "simpy", "numpy", "networkx", "pandas", "matplotlib", "pydantic", "ruamel.yaml", "scipy", "pyarrow",
     "google-crc32c", "numba", "click", "rich", "jinja2",
 )  # fmt: skip
-_HASHED_AT_ONCE_BYTES = 1 << 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,18 +39,6 @@ class RunRecord:
     warmup_s: float = 0.0
     #: Warnings for the user.
     warnings: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True)
-class StartInfo:
-    """Start of an experiment, by the wall clock."""
-
-    at: str
-
-    @staticmethod
-    def now() -> StartInfo:
-        """The present time."""
-        return StartInfo(wall_clock())
 
 
 def wall_clock() -> str:
@@ -134,23 +121,20 @@ def file_hashes(folder: Path) -> dict[str, dict[str, Any]]:
 
 def file_hash(path: Path) -> str:
     """SHA-256 of a file."""
-    summed = sha256()
     with path.open("rb") as file:
-        while piece := file.read(_HASHED_AT_ONCE_BYTES):
-            summed.update(piece)
-    return summed.hexdigest()
+        return file_digest(file, "sha256").hexdigest()
 
 
-def command_line(arguments: Iterable[str] | None = None) -> str:
+def command_line() -> str:
     """The command of this process, as typed in a shell."""
-    given = list(sys.argv if arguments is None else arguments)
+    given = sys.argv
     name = Path(given[0]).name if given else "feitian"
     program = "feitian" if name in ("feitian", "__main__.py") else name
     return shlex.join([program, *given[1:]])
 
 
-def document(*, status: str, started: StartInfo, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
-    """Build an experiment's manifest; ``about`` supplies extra entries (name, config hash, seed, ...)."""
+def document(*, status: str, started: str, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
+    """Build the manifest of an experiment that started at the :func:`wall_clock` time ``started``."""
     return {
         "schema_version": SCHEMA_VERSION,
         "status": status,
@@ -158,8 +142,8 @@ def document(*, status: str, started: StartInfo, records: Sequence[RunRecord], *
         "digest": total_digest([record.digest for record in records]) if records else "",
         "digests": [record.digest for record in records],
         "events": sum(record.events for record in records),
-        "runs_finished": [_without_metrics(record) for record in records],
-        "wall_start": started.at,
+        "runs_finished": [{key: value for key, value in asdict(run).items() if key != "metrics"} for run in records],
+        "wall_start": started,
         "wall_end": wall_clock(),
         "cpu_seconds": round(sum(record.cpu_seconds for record in records), 3),
         "command": command_line(),
@@ -168,9 +152,3 @@ def document(*, status: str, started: StartInfo, records: Sequence[RunRecord], *
         "versions": versions(),
         **source_revision(),
     }
-
-
-def _without_metrics(record: RunRecord) -> dict[str, Any]:
-    fields = asdict(record)
-    del fields["metrics"]
-    return fields

@@ -19,7 +19,7 @@ from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.event_files import recorder_for
-from feitian_sim.experiments.results.manifest import RunRecord, StartInfo, document, file_hashes, total_digest
+from feitian_sim.experiments.results.manifest import RunRecord, document, file_hashes, total_digest, wall_clock
 from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs
@@ -95,7 +95,7 @@ def run(path: str | Path, options: Options | None = None, listener: Listener | N
 
 def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = None) -> Experiment:
     """Run a scenario that is loaded already."""
-    wall_s, started = monotonic(), StartInfo.now()
+    wall_s, started = monotonic(), wall_clock()
     loaded = replace(loaded, inputs_then=loaded.inputs)
     if options.baseline is not None:
         loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"baseline": options.baseline}))
@@ -162,7 +162,7 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
                 write_file(folder, target.as_posix(), file.read_bytes())
 
 
-def _complete(loaded: Loaded, options: Options, folder: StagedFolder, done: Experiment, started: StartInfo) -> Experiment:
+def _complete(loaded: Loaded, options: Options, folder: StagedFolder, done: Experiment, started: str) -> Experiment:
     """Write the summary, figures and manifest, then move the results folder into place."""
     metrics, records = tuple(loaded.metrics), list(done.records)
     errors: list[Exception] = []
@@ -205,9 +205,7 @@ def _deferred(errors: list[Exception]) -> Iterator[None]:
         errors.append(error)
 
 
-def _keep(
-    loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt
-) -> None:
+def _keep(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: str, error: KeyboardInterrupt) -> None:
     """Save an interrupted experiment's finished runs in a folder marked as interrupted."""
     if folder.placed is not None:
         return
@@ -227,7 +225,7 @@ def _keep(
 
 
 def write_manifest(
-    folder: Path, loaded: Loaded, status: str, started: StartInfo, records: list[RunRecord], extra: Mapping[str, Any]
+    folder: Path, loaded: Loaded, status: str, started: str, records: list[RunRecord], extra: Mapping[str, Any]
 ) -> None:
     """Write the manifest, with the hashes of the files now in ``folder``; ``extra`` adds or replaces entries."""
     scenario = loaded.scenario
@@ -246,9 +244,7 @@ def write_manifest(
     write_json(folder / "manifest.json", {**manifest, **extra, "files": file_hashes(folder)})
 
 
-def _write_manifest(
-    loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: StartInfo, status: str
-) -> None:
+def _write_manifest(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: str, status: str) -> None:
     extra = {
         "fault_lines": list(loaded.fault_lines),
         "calibrated": list(loaded.scenario.calibrated),

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.manifest import RunRecord, StartInfo
+from feitian_sim.experiments.results.manifest import RunRecord, wall_clock
 from feitian_sim.experiments.results.reader import BASE, Results
 from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.experiments.studies.comparison import Comparison, comparison_of
@@ -77,7 +77,7 @@ def compare(
             study = study.with_runs(RUNS)
     if precision is not None:
         study = replace(study, until=repr(precision))
-    started = StartInfo.now()
+    started = wall_clock()
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
         while precision is not None:

@@ -110,14 +110,14 @@ class Comparison:
     def cell(self, metric: str, label: str) -> Cell | None:
         """Return a variant's estimate of a metric, or None if none of its runs measured the metric."""
         if (metric, label) not in self._cells:
-            self._cells[metric, label] = self._found(metric, label)
+            self._cells[metric, label] = self._compute_cell(metric, label)
         return self._cells[metric, label]
 
     @cached_property
     def _cells(self) -> dict[tuple[str, str], Cell | None]:
         return {}
 
-    def _found(self, metric: str, label: str) -> Cell | None:
+    def _compute_cell(self, metric: str, label: str) -> Cell | None:
         ours = {run: values[metric] for run, values in self.runs[label].items() if metric in values}
         if not ours:
             return None
@@ -290,8 +290,8 @@ def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
 def _csv_row(cell: Cell) -> tuple[Any, ...]:
     low, high = cell.estimate.interval or (None, None)
     found = cell.difference
-    minimum = int(isinstance(cell.estimate.value, AtLeast))
+    at_least = int(isinstance(cell.estimate.value, AtLeast))
     value = float(cell.estimate.value)
     if found is None:
-        return (value, low, high, None, None, None, None, None, minimum)
-    return (value, low, high, found.value, found.low, found.high, found.pairs, found.method, minimum)
+        return (value, low, high, None, None, None, None, None, at_least)
+    return (value, low, high, found.value, found.low, found.high, found.pairs, found.method, at_least)

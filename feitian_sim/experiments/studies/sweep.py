@@ -20,7 +20,7 @@ from feitian_sim.experiments.answer.shown_metrics import select_metrics
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, StartInfo, total_digest
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, total_digest, wall_clock
 from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import Engine, InProcessEngine
@@ -165,7 +165,7 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
     """
     data = (options.data,) if options.data else ()
     study = study_of("sweep", path, options.overrides, options.axes, options.seed, options.runs, data)
-    started = StartInfo.now()
+    started = wall_clock()
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
         return complete(study, folder, outcomes, started, options.render)
@@ -180,7 +180,7 @@ def resume(directory: str | Path, options: SweepOptions, listener: Listener | No
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)
-    started = StartInfo.now()
+    started = wall_clock()
     with staged_folder(root, name, resume=True, keeping=True) as folder:
         if present != folder.path and study.path.parent == present:
             # The folder has moved, and the copy of the scenario with it.
@@ -236,7 +236,7 @@ def execute(
     study: Study,
     folder: StagedFolder,
     options: SweepOptions,
-    started: StartInfo,
+    started: str,
     listener: Listener | None,
 ) -> dict[int, Outcome]:
     """Run the tasks of a study and return the outcomes by number; finished runs are read from the folder.
@@ -265,7 +265,7 @@ def execute(
 
 
 def complete(
-    study: Study, folder: StagedFolder, outcomes: Mapping[int, Outcome], started: StartInfo, render: Render | None
+    study: Study, folder: StagedFolder, outcomes: Mapping[int, Outcome], started: str, render: Render | None
 ) -> SweepResult:
     """Write the results over all runs, and move the folder into place."""
     found = collect_outcomes(study, outcomes)
@@ -309,7 +309,7 @@ def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None
     return None
 
 
-def _keep(study: Study, folder: StagedFolder, found: Outcomes, started: StartInfo, error: KeyboardInterrupt) -> None:
+def _keep(study: Study, folder: StagedFolder, found: Outcomes, started: str, error: KeyboardInterrupt) -> None:
     """Save an interrupted sweep's finished runs in a folder marked as interrupted."""
     if not found.records:
         error.add_note("no run was finished, nothing was kept")
@@ -324,7 +324,7 @@ def _keep(study: Study, folder: StagedFolder, found: Outcomes, started: StartInf
 
 
 def _write(
-    study: Study, folder: StagedFolder, found: Outcomes, started: StartInfo, status: str, render: Render | None
+    study: Study, folder: StagedFolder, found: Outcomes, started: str, status: str, render: Render | None
 ) -> list[Path]:
     """Write the results over all runs; returns the figures."""
     base, axes, records = study.base, study.axes, found.records

@@ -128,7 +128,7 @@ class Unsteady(Costly):
 
 def test_a_broken_role_program_is_found() -> None:
     check_role_program(Costly())
-    with pytest.raises(AssertionError, match="asked again"):
+    with pytest.raises(AssertionError, match="called again"):
         check_role_program(Unsteady())
 
 
