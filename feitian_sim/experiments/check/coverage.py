@@ -4,7 +4,7 @@ A passing check proves nothing about what it never tried, so every possible item
 
 - *faults*: the kinds that the fault profile can generate on this cluster. An injection without effect does not count.
 - *messages*: the request and notification types that any port serves. A message counts once it passes authorization.
-- *refusals* (rejections): RPC errors, authorization denial reasons, and the error codes that the scenario's subsystems declare
+- *refusals*: RPC errors, authorization denial reasons, and the error codes that the scenario's subsystems declare
   (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that
   have only a text count together, as ``kuafu.remote``.
 - *invariants*: those that apply to the scenario. Each evaluation counts.
