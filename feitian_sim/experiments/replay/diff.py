@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.replay.divergence import Divergence, FactDivergence, Window, first_fact, located, window_of
-from feitian_sim.experiments.replay.repetition import loaded_again
+from feitian_sim.experiments.replay.repetition import reload_scenario
 from feitian_sim.experiments.results.event_files import StoredEvents
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
@@ -73,6 +73,7 @@ def diff(first: str | Path, second: str | Path, listener: Listener | None = None
             f"{sides[0].directory} has the scenario {sides[0].name!r}, but {sides[1].directory} has {sides[1].name!r}: "
             "only runs of one scenario can be compared event by event; `feitian compare DIR DIR` compares metrics"
         )
+    directories = sides[0].directory, sides[1].directory
     pairs = list(zip(*(_journals(side) for side in sides), strict=False))
     for number, stored in enumerate(pairs):
         window = window_of(stored[0].checkpoints, stored[1].checkpoints)
@@ -81,12 +82,8 @@ def diff(first: str | Path, second: str | Path, listener: Listener | None = None
         read = tuple(_lines(side, number, events, window, listener) for side, events in zip(sides, stored, strict=True))
         divergence = located(window, (read[0], read[1]), (stored[0].facts, stored[1].facts))
         fact = first_fact(stored[0].facts, stored[1].facts)
-        return Diff(sides[0].name, _directories(sides), len(pairs), number, divergence, fact, tuple(_remarks(sides)))
-    return Diff(sides[0].name, _directories(sides), len(pairs), None, None, None, tuple(_remarks(sides)))
-
-
-def _directories(sides: tuple[Results, Results]) -> tuple[Path, Path]:
-    return sides[0].directory, sides[1].directory
+        return Diff(sides[0].name, directories, len(pairs), number, divergence, fact, tuple(_remarks(sides)))
+    return Diff(sides[0].name, directories, len(pairs), None, None, None, tuple(_remarks(sides)))
 
 
 def _journals(results: Results) -> list[StoredEvents]:
@@ -118,7 +115,7 @@ def _lines(
 
 @replaying()
 def _repeat(results: Results, number: int, recorder: EventRecorder, listener: Listener | None) -> None:
-    loaded = loaded_again(results)
+    loaded = reload_scenario(results)
     run_once(loaded, number, ProgressReporter(listener, 1, loaded.scenario.duration / SECOND), 0, recorder)
 
 
@@ -130,10 +127,10 @@ def _configuration(side: Results) -> tuple[list[str], Any]:
 
 def _remarks(sides: tuple[Results, Results]) -> list[str]:
     found = []
-    for key, words in _REPORTED:
+    for key, label in _REPORTED:
         values = [side.manifest.get(key) for side in sides]
         if values[0] != values[1]:
-            found.append(f"the {words} differ: {values[0]} and {values[1]}")
+            found.append(f"the {label} differ: {values[0]} and {values[1]}")
     if _configuration(sides[0]) != _configuration(sides[1]):
         hashes = [side.manifest["config_hash"] for side in sides]
         found.append(f"the configurations differ: {hashes[0]} and {hashes[1]}")

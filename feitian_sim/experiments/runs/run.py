@@ -12,15 +12,16 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import monotonic
+from typing import Any
 
 from feitian_sim.experiments.answer.answer import Answer, answer_of
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
 from feitian_sim.experiments.results.event_files import recorder_for
-from feitian_sim.experiments.results.manifest import RunRecord, StartInfo, document, file_hashes, total_digest
+from feitian_sim.experiments.results.manifest import RunRecord, document, file_hashes, total_digest, wall_clock
 from feitian_sim.experiments.results.reader import BASE
-from feitian_sim.experiments.results.store import Building, building, wrapping_os_errors
+from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.stored_scenario import copy_inputs
 from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
@@ -94,11 +95,11 @@ def run(path: str | Path, options: Options | None = None, listener: Listener | N
 
 def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = None) -> Experiment:
     """Run a scenario that is loaded already."""
-    wall_s, started = monotonic(), StartInfo.now()
+    wall_s, started = monotonic(), wall_clock()
     loaded = replace(loaded, inputs_then=loaded.inputs)
     if options.baseline is not None:
         loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"baseline": options.baseline}))
-    with building(options.output, loaded.result_name) as folder:
+    with staged_folder(options.output, loaded.result_name) as folder:
         records: list[RunRecord] = []
         try:
             _simulate(loaded, options, folder, records, listener)
@@ -109,7 +110,7 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
             raise
 
 
-def _experiment(loaded: Loaded, folder: Building, records: list[RunRecord], wall_seconds: float) -> Experiment:
+def _experiment(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], wall_seconds: float) -> Experiment:
     answers = sorted(run_folder(folder.path / "runs" / BASE, 0).glob("answers/*.csv"))
     return Experiment(
         summary=_summary(loaded, records),
@@ -124,12 +125,12 @@ def _experiment(loaded: Loaded, folder: Building, records: list[RunRecord], wall
     )
 
 
-def _final(folder: Building, path: Path) -> Path:
+def _final(folder: StagedFolder, path: Path) -> Path:
     return folder.final / path.relative_to(folder.path)
 
 
 def _simulate(
-    loaded: Loaded, options: Options, folder: Building, records: list[RunRecord], listener: Listener | None
+    loaded: Loaded, options: Options, folder: StagedFolder, records: list[RunRecord], listener: Listener | None
 ) -> None:
     scenario = loaded.scenario
     runs = scenario.runs + (1 if scenario.baseline else 0)
@@ -161,7 +162,7 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
                 write_file(folder, target.as_posix(), file.read_bytes())
 
 
-def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, started: StartInfo) -> Experiment:
+def _complete(loaded: Loaded, options: Options, folder: StagedFolder, done: Experiment, started: str) -> Experiment:
     """Write the summary, figures and manifest, then move the results folder into place."""
     metrics, records = tuple(loaded.metrics), list(done.records)
     errors: list[Exception] = []
@@ -204,9 +205,7 @@ def _deferred(errors: list[Exception]) -> Iterator[None]:
         errors.append(error)
 
 
-def _keep(
-    loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, error: KeyboardInterrupt
-) -> None:
+def _keep(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: str, error: KeyboardInterrupt) -> None:
     """Save an interrupted experiment's finished runs in a folder marked as interrupted."""
     if folder.placed is not None:
         return
@@ -225,32 +224,40 @@ def _keep(
     error.add_note(f"{len(records)} of {loaded.scenario.runs} runs were finished and are kept in {kept}")
 
 
-def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], started: StartInfo, status: str) -> None:
+def write_manifest(
+    folder: Path, loaded: Loaded, status: str, started: str, records: list[RunRecord], extra: Mapping[str, Any]
+) -> None:
+    """Write the manifest, with the hashes of the files now in ``folder``; ``extra`` adds or replaces entries."""
     scenario = loaded.scenario
     about = {
         "name": scenario.name,
         "config_hash": loaded.config_hash,
         "inputs": dict(loaded.inputs),
         "scenario_file": str(loaded.path),
-        "fault_lines": list(loaded.fault_lines),
         "base_dir": str(loaded.base_dir.absolute()),
         "data_dirs": [str(path.absolute()) for path in loaded.data_dirs if path.is_dir()],
         "seed": scenario.seed,
         "runs": scenario.runs,
         "sim_duration_s": scenario.duration / SECOND,
-        "calibrated": list(scenario.calibrated),
+    }
+    manifest = document(status=status, started=started, records=records, **about)
+    write_json(folder / "manifest.json", {**manifest, **extra, "files": file_hashes(folder)})
+
+
+def _write_manifest(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: str, status: str) -> None:
+    extra = {
+        "fault_lines": list(loaded.fault_lines),
+        "calibrated": list(loaded.scenario.calibrated),
         "warnings": _warnings(loaded, records),
     }
-    written = document(status=status, started=started, records=records, **about)
-    written["files"] = file_hashes(folder.path)
-    write_json(folder.path / "manifest.json", written)
+    write_manifest(folder.path, loaded, status, started, records, extra)
 
 
 def _warnings(loaded: Loaded, records: list[RunRecord]) -> tuple[str, ...]:
     """Warnings about the scenario before it ran, and about its runs."""
     before = tuple(str(problem) for problem in loaded.warnings)
     of_runs = [(f"run {record.run}: " if len(records) > 1 else "", record.warnings) for record in records]
-    return before + tuple(f"{which}{words}" for which, found in of_runs for words in found)
+    return before + tuple(f"{which}{warning}" for which, found in of_runs for warning in found)
 
 
 def _summary(loaded: Loaded, records: list[RunRecord]) -> Summary:
