@@ -33,7 +33,7 @@ def print_table(
 ) -> None:
     """Print a table without frames; the columns in ``right`` hold numbers.
 
-    Cells that are too wide for the terminal are folded, or with ``fold=False`` cut, so that a row stays on one line.
+    Cells that are too wide for the terminal wrap. With ``fold=False`` they are truncated, so each row is one line.
     """
     from rich import box
     from rich.console import Console

@@ -45,7 +45,7 @@ def longest_pause(served_s: Column, start_s: Column, end_s: Column, has_failed: 
     # A request that succeeded within a gap was served before it: only its response was in flight.
     first_s = np.minimum(
         _first_start_s(start_s, end_s, to_s),
-        _first_start_s(start_s[has_failed], end_s[has_failed], np.nextafter(from_s, math.inf)),
+        _first_start_s(start_s[has_failed], end_s[has_failed], from_s),
     )
     last_s = min(tables.duration_s, np.max(end_s[has_failed | np.isinf(end_s)], initial=0.0))
     pauses_s = np.append(served_s, last_s) - np.maximum(from_s, first_s)

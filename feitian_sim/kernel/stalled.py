@@ -39,7 +39,7 @@ def format_text(tables: Tables) -> tuple[str, ...]:
         return ()
     rows = zip(*(columns[name].tolist() for name in ("part", "what", "count", "since_s", "reason")), strict=True)
     return tuple(
-        f"{part}: {count} {what} had not moved for {_lasted(tables.duration_s - since_s)} at the end: {reason}"
+        f"{part}: {count} {what} had made no progress for {_lasted(tables.duration_s - since_s)} at the end: {reason}"
         for part, what, count, since_s, reason in rows
     )
 

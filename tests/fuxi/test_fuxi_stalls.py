@@ -43,10 +43,10 @@ def test_jobs_whose_masters_fill_all_machines_are_stalled(tmp_path: Path) -> Non
     before, workers, masters, load = done.warnings
     assert "completed nothing: its requests never ended" in load
     assert "no worker ever starts" in before
-    assert workers.startswith("fuxi: 4 jobs had not moved for 9.9")
+    assert workers.startswith("fuxi: 4 jobs had made no progress for 9.9")
     assert "waiting for 1 core and 1GiB of memory, which no machine has free" in workers
     assert "applications' own masters hold 4 of 4 cores: see fuxi.application_master" in workers
-    assert masters.startswith("fuxi: 2 jobs had not moved")
+    assert masters.startswith("fuxi: 2 jobs had made no progress")
     assert "for its master" in masters
     for name in ("manifest.json", "summary.json"):
         assert json.loads((done.directory / name).read_text(encoding="utf-8"))["warnings"] == list(done.warnings)
@@ -68,7 +68,7 @@ def test_a_group_that_may_have_nothing_is_stalled_while_others_work() -> None:
     )
     ran = build(load_text(text + second)).run()
     (found,) = ran.warnings
-    assert found.startswith("fuxi: 1 job had not moved")
+    assert found.startswith("fuxi: 1 job had made no progress")
     assert "quota group none may have nothing: see fuxi.schedule.groups" in found
     assert ran.metrics["fuxi.jobs_finished_count"] > 10
 

@@ -219,7 +219,7 @@ class ReleaseOrder(StrictModel):
 class ApplicationConfig(StrictModel):
     """Web application."""
 
-    name: str = Field(pattern=_NAME, description="Name of the application: 2 to 32 small letters, digits and -.")
+    name: str = Field(pattern=_NAME, description="Name of the application: 2 to 32 lowercase letters, digits and -.")
     pages: Mapping[str, PageConfig] = Field(
         min_length=1, description="Its pages by name: {home: {steps: [{kind: compute, time: 5ms}]}}."
     )

@@ -186,7 +186,7 @@ class RestoreConfig(StrictModel):
 class DatabaseConfig(StrictModel):
     """Configuration of one database: a primary, an optional standby, and read replicas."""
 
-    name: str = Field(pattern=_NAME, description="Name of the database: 2 to 63 small letters, digits and -.")
+    name: str = Field(pattern=_NAME, description="Name of the database: 2 to 63 lowercase letters, digits and -.")
     flavour: str | None = Field(
         default=None, description="Flavour of its instances, one of ecs.flavours; default: by cores and memory."
     )
