@@ -13,14 +13,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
 from feitian_sim.dayu.config import PackageConfig, StrategyConfig
+from feitian_sim.dayu.ports import PACKAGE as PACKAGE
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, WORKER_ROLE
 from feitian_sim.kernel import record
 from feitian_sim.kernel.versions import version_numbers
 
 #: Dayu's own module.
 OWN = "dayu"
-#: Suffix of a module's name: its package on a machine, which is installed like a process.
-PACKAGE = ".package"
 #: Modules that are preinstalled on every machine; they install the others.
 BASE = (OWN, "kuafu")
 #: Processes that run programs of users, which come with their jobs and not with the platform.

@@ -13,6 +13,8 @@ MASTER_ROLE = "dayu.master"
 NODE_ROLE = "dayu.node"
 #: The machine from which all packages come.
 SOURCE_ROLE = "dayu.source"
+#: Suffix of a module's name: its package on a machine, which is installed like a process.
+PACKAGE = ".package"
 
 
 def master_at(machine: str) -> str:

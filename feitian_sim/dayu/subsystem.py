@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from feitian_sim.dayu import metrics
-from feitian_sim.dayu.config import DayuConfig
+from typing import TYPE_CHECKING
+
 from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, SOURCE_ROLE
 from feitian_sim.runtime.subsystem import Layout, Subsystem, every_server, one_per_rack
+
+if TYPE_CHECKING:
+    from feitian_sim.dayu.config import DayuConfig
 
 
 def _first_with_disks(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
@@ -15,7 +18,7 @@ def _first_with_disks(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
 
 DAYU = Subsystem(
     name="dayu",
-    config=DayuConfig,
+    config="feitian_sim.dayu.config:DayuConfig",
     administered=True,
     description="The deployment system: it installs and upgrades all others.",
     build="feitian_sim.dayu.wiring:DayuCell",
@@ -23,6 +26,6 @@ DAYU = Subsystem(
     roles={MASTER_ROLE: one_per_rack("servers", place=6), SOURCE_ROLE: _first_with_disks, NODE_ROLE: every_server},
     bare=lambda config, layout: every_server(config, layout) if config.bare else (),
     quorums=(MASTER_ROLE,),
-    metrics=metrics.METRICS,
+    metrics="feitian_sim.dayu.metrics:METRICS",
     stalled="feitian_sim.dayu.stalls:stalled",
 )

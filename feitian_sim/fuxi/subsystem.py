@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from typing import TYPE_CHECKING
 
-from feitian_sim.fuxi import metrics
-from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
-from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
-from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
-from feitian_sim.fuxi.scheduler.fairness import FAIRNESS, FairnessPolicy
-from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineChoice
-from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi.config import FuxiConfig
 
 
 def _features(config: FuxiConfig, subsystems: Collection[str]) -> Iterator[str]:
@@ -27,7 +23,7 @@ def _features(config: FuxiConfig, subsystems: Collection[str]) -> Iterator[str]:
 
 FUXI = Subsystem(
     name="fuxi",
-    config=FuxiConfig,
+    config="feitian_sim.fuxi.config:FuxiConfig",
     description="Resources, jobs and services.",
     lint="feitian_sim.fuxi.lint:ERRORS",
     build="feitian_sim.fuxi.wiring:FuxiCell",
@@ -41,9 +37,27 @@ FUXI = Subsystem(
     },
     elected=(MASTER_ROLE,),
     choices=(
-        Choice("fuxi.schedule.fairness", "fairness policy", FAIRNESS, FairnessPolicy, ("key",)),
-        Choice("fuxi.schedule.machine_choice", "machine choice", MACHINE_CHOICES, MachineChoice, ("choose", "at_once")),
-        Choice("fuxi.schedule.preemption", "preemption policy", PREEMPTION, PreemptionPolicy, ("rank",)),
+        Choice(
+            "fuxi.schedule.fairness",
+            "fairness policy",
+            "feitian_sim.fuxi.scheduler.fairness:FAIRNESS",
+            "feitian_sim.fuxi.scheduler.fairness:FairnessPolicy",
+            ("key",),
+        ),
+        Choice(
+            "fuxi.schedule.machine_choice",
+            "machine choice",
+            "feitian_sim.fuxi.scheduler.machine_choice:MACHINE_CHOICES",
+            "feitian_sim.fuxi.scheduler.machine_choice:MachineChoice",
+            ("choose", "at_once"),
+        ),
+        Choice(
+            "fuxi.schedule.preemption",
+            "preemption policy",
+            "feitian_sim.fuxi.scheduler.victim_choice:PREEMPTION",
+            "feitian_sim.fuxi.scheduler.victim_choice:PreemptionPolicy",
+            ("rank",),
+        ),
     ),
     numbers=(
         Number(
@@ -53,21 +67,29 @@ FUXI = Subsystem(
             "Units of resources that applications have requested and not been granted; of the active FuxiMaster.",
         ),
     ),
-    metrics=metrics.METRICS,
+    metrics="feitian_sim.fuxi.metrics:METRICS",
     loads=(
         LoadKind(
-            FuxiJobsLoad,
+            "feitian_sim.fuxi.loads.config:FuxiJobsLoad",
             "feitian_sim.fuxi.loads.jobs:FuxiJobs",
+            kind="fuxi-jobs",
             needs=("fuxi",),
-            metrics=FUXI_LOAD_METRICS,
+            metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
             classes="feitian_sim.fuxi.loads.custom_classes:of_jobs",
         ),
-        LoadKind(FuxiTraceLoad, "feitian_sim.fuxi.loads.jobs:FuxiTrace", needs=("fuxi",), metrics=FUXI_LOAD_METRICS),
         LoadKind(
-            FuxiServiceLoad,
+            "feitian_sim.fuxi.loads.config:FuxiTraceLoad",
+            "feitian_sim.fuxi.loads.jobs:FuxiTrace",
+            kind="fuxi-trace",
+            needs=("fuxi",),
+            metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
+        ),
+        LoadKind(
+            "feitian_sim.fuxi.loads.service_config:FuxiServiceLoad",
             "feitian_sim.fuxi.loads.service:FuxiService",
+            kind="fuxi-service",
             needs=("fuxi", "pangu"),
-            metrics=FUXI_LOAD_METRICS,
+            metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
             classes="feitian_sim.fuxi.loads.custom_classes:of_service",
         ),
     ),

@@ -1,17 +1,36 @@
 """Deferred validation: pydantic builds the validator of a part of a scenario only when a scenario has that part.
 
 There are about a hundred kinds of faults and loads, and a dozen subsystems. A scenario names a few of them. Building the
-validators of all took half a second of every process.
+validators of all took half a second of every process. With :func:`placeholder`, a part's model is not even imported until
+it is needed.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from types import NoneType
-from typing import Annotated, Any, get_args
+from typing import Annotated, Any, Union, get_args
 
 from pydantic import BaseModel, Field, GetCoreSchemaHandler, GetJsonSchemaHandler, TypeAdapter
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema, core_schema
+
+
+class _Placeholder(type):
+    find: Callable[[], type[BaseModel]]
+    kind: str
+
+    @property
+    def __value__(cls) -> type[BaseModel]:
+        return cls.find()
+
+
+def placeholder(find: Callable[[], type[BaseModel]], kind: str = "") -> Any:
+    """Return a type that stands for the model ``find()`` in a :class:`Deferred` union, in which its tag is ``kind``.
+
+    Like a ``type`` alias of Python 3.12, it is evaluated only when its ``__value__`` is read.
+    """
+    return _Placeholder("Placeholder", (), {"find": staticmethod(find), "kind": kind})
 
 
 class Deferred:
@@ -24,17 +43,31 @@ class Deferred:
         models = get_args(source)
         if NoneType in models:
             return core_schema.nullable_schema(_on_use(models[0]), metadata={"deferred": source})
-        choices = {kind: _on_use(model) for model in models for kind in get_args(model.model_fields["kind"].annotation)}
-        tagged = Annotated[source, Field(discriminator="kind")]
-        return core_schema.tagged_union_schema(choices, "kind", from_attributes=True, metadata={"deferred": tagged})
+        choices = {kind: _on_use(model) for model in models for kind in _kinds(model)}
+        return core_schema.tagged_union_schema(choices, "kind", from_attributes=True, metadata={"deferred": source})
 
     def __get_pydantic_json_schema__(self, schema: CoreSchema, handler: GetJsonSchemaHandler) -> JsonSchemaValue:
-        return handler(TypeAdapter(schema["metadata"]["deferred"]).core_schema)
+        models = tuple(map(_evaluated, get_args(schema["metadata"]["deferred"])))
+        union: Any = Union[models]  # noqa: UP007
+        whole: Any = union if NoneType in models else Annotated[union, Field(discriminator="kind")]
+        return handler(TypeAdapter(whole).core_schema)
 
 
-def _on_use(model: type[BaseModel]) -> CoreSchema:
+def _evaluated(model: Any) -> Any:
+    return model.__value__ if isinstance(model, _Placeholder) else model
+
+
+def _kinds(model: Any) -> tuple[str, ...]:
+    return (model.kind,) if isinstance(model, _Placeholder) else get_args(model.model_fields["kind"].annotation)
+
+
+def _on_use(model: Any) -> CoreSchema:
     dumped = core_schema.plain_serializer_function_ser_schema(_with_serializer)
-    return core_schema.no_info_plain_validator_function(model.model_validate, serialization=dumped)
+
+    def model_validate(value: Any) -> Any:
+        return _evaluated(model).model_validate(value)
+
+    return core_schema.no_info_plain_validator_function(model_validate, serialization=dumped)
 
 
 def _with_serializer(value: BaseModel) -> BaseModel:

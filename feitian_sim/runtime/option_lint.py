@@ -22,7 +22,8 @@ _Context = TypeVar("_Context")
 class Rule(Generic[_Context]):
     """Lint rule: ``keys`` of a ``model`` object have no effect if ``applies(instance, scenario)`` is true."""
 
-    model: type[BaseModel]
+    #: The model, or its ``"module:name"``, which is never imported.
+    model: type[BaseModel] | str
     #: Dotted field names, separated by spaces.
     keys: str
     applies: Callable[[Any, _Context], object]
@@ -38,8 +39,10 @@ def ineffective_keys(
     ``more`` lists additional models to check, which the scenario holds as plain data.
     """
     for path, model in (*draft.models(), *more):
+        bases = type(model).__mro__
+        names = {*bases, *(f"{base.__module__}:{base.__name__}" for base in bases)}
         for rule in rules:
-            if rule.model in type(model).__mro__ and rule.applies(model, context):
+            if rule.model in names and rule.applies(model, context):
                 for changed in [(*path, *below) for key in rule.keys.split() for below in changed_keys(model, key)]:
                     yield draft.problem(changed, f"{dotted(changed)} has no effect {rule.reason}")
 

@@ -2,8 +2,8 @@
 
 A subsystem declares itself in its package's ``subsystem.py``. The scenario's keys, the roles that faults can name, the
 metrics, the invariants and the kinds of load are read from that declaration, and runs are built from it. Every command
-that reads a scenario imports the declarations, so they must not import the implementation. Objects that only a run needs
-are referenced as ``"module:name"``.
+that reads a scenario imports the declarations, so they must not import the rest of their package: they reference its
+objects as ``"module:name"``, and a module is imported only when a scenario uses it.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from importlib import import_module
-from typing import Any, get_args
+from typing import Any, Generic, TypeVar, get_args
 
 from pydantic import BaseModel
 
@@ -28,6 +28,32 @@ def resolved(reference: Reference) -> Any:
         return reference
     module, _, name = reference.partition(":")
     return getattr(import_module(module), name)
+
+
+_Value = TypeVar("_Value")
+
+
+class Lazy(Generic[_Value]):
+    """A dataclass field that takes a value or its ``"module:name"``, and imports the value when it is read.
+
+    ``Lazy()`` is a required field. mypy takes it for a default, so the required fields after it need a ``type: ignore``.
+    """
+
+    def __init__(self, *default: _Value) -> None:
+        self._default = default
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        self._name = name
+
+    def __set__(self, instance: object, value: _Value | str) -> None:
+        vars(instance)[self._name] = value
+
+    def __get__(self, instance: object, owner: type) -> _Value:
+        # ``dataclass`` reads the attribute of the class to find the field's default.
+        if instance is None and not self._default:
+            raise AttributeError(self._name)
+        value: _Value = self._default[0] if instance is None else resolved(vars(instance)[self._name])
+        return value
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,25 +101,27 @@ def every_machine(_: Any, layout: Layout) -> Sequence[str]:
     return (*every_server(_, layout), *layout.clients)
 
 
-@dataclass(frozen=True, slots=True, eq=False)
+@dataclass(frozen=True, eq=False)
 class LoadKind:
     """A workload kind: its configuration model, the class that runs it, and the subsystems that it needs."""
 
-    config: type[BaseModel]
-    run: Reference
+    config: Lazy[type[BaseModel]] = Lazy()
+    run: Reference  # type: ignore[misc]
     needs: tuple[str, ...] = ()
     #: Metrics of the load itself. They are measured even if the scenario has no section for the subsystem.
-    metrics: tuple[Metric, ...] = ()
+    metrics: Lazy[tuple[Metric, ...]] = Lazy(())
     #: Whether it causes failures on purpose: its requests are meant to be rejected, or it disturbs other loads.
     disruptive: bool = False
     #: Yields a :class:`~feitian_sim.runtime.custom_classes.Named` for each user's class that a load names. Called with
     #: the load's key path and configuration, the scenario as written, and a function that finds a data file by name.
     classes: Reference | None = None
+    #: The value of ``kind`` in its configuration. State it if ``config`` is a reference, which is otherwise imported.
+    kind: str = ""
 
     @property
     def name(self) -> str:
         """The value of ``kind``."""
-        return str(get_args(self.config.model_fields["kind"].annotation)[0])
+        return self.kind or str(get_args(self.config.model_fields["kind"].annotation)[0])
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +134,7 @@ class Number:
     definition: str
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, eq=False)
 class Choice:
     """A scenario key that selects one or more policies, each by id or as a user's ``file.py:Class``."""
 
@@ -114,24 +142,24 @@ class Choice:
     #: What is chosen, as error messages call it.
     what: str
     #: The policies by id. Their fields are the options.
-    table: Mapping[str, type[BaseModel]]
+    table: Lazy[Mapping[str, type[BaseModel]]] = Lazy()
     #: The base class of a user's own policy, and the methods that it must have.
-    extends: type[Any]
-    methods: tuple[str, ...]
+    extends: Lazy[type[Any]] = Lazy()
+    methods: tuple[str, ...]  # type: ignore[misc]
 
 
-@dataclass(frozen=True, slots=True, eq=False)
+@dataclass(frozen=True, eq=False)
 class Subsystem:
     """One subsystem of the platform."""
 
     #: The key in the scenario, and the prefix of its roles, facts and metrics.
     name: str
     #: The model of its section in the scenario.
-    config: type[BaseModel]
+    config: Lazy[type[BaseModel]] = Lazy()
     #: What it is, in one sentence: shown by ``explain`` and by editors.
-    description: str
+    description: str  # type: ignore[misc]
     #: Builds its cell: called with a :class:`~feitian_sim.runtime.cell_context.CellContext` and the configuration.
-    build: Reference
+    build: Reference  # type: ignore[misc]
     #: Where its lint rules are, as ``"module:name"`` of a tuple of :data:`~feitian_sim.runtime.lint.LintRule`. The
     #: problems that they find reject the scenario.
     lint: str | None = None
@@ -146,7 +174,7 @@ class Subsystem:
     elected: tuple[str, ...] = ()
     #: Roles whose servers keep a replicated log: a majority of them must run.
     quorums: tuple[str, ...] = ()
-    metrics: tuple[Metric, ...] = ()
+    metrics: Lazy[tuple[Metric, ...]] = Lazy(())
     #: Gauges that its processes export to monitoring.
     numbers: tuple[Number, ...] = ()
     #: Whether it reads the accounts of machines (:mod:`feitian_sim.hardware.accounts`): they are kept only then.
@@ -157,7 +185,7 @@ class Subsystem:
     #: Creates its invariants for one run: called with an :class:`~feitian_sim.checking.context.InvariantContext`.
     invariants: Reference = lambda context: ()
     #: The error codes with which its servers reject requests, for ``feitian check --coverage``.
-    error_codes: tuple[str, ...] = ()
+    error_codes: Lazy[tuple[str, ...]] = Lazy(())
     #: Finds such codes in an answer; an answer of another subsystem has none.
     error_codes_in: Reference = lambda answer: ()
     #: The kinds of load in its ``loads/``.

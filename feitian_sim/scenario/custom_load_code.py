@@ -12,7 +12,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.fuxi.job.program import key_of
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import Position
@@ -66,4 +65,6 @@ class LoadCode(Mapping[str, Any]):
 
 
 def _key(part: OwnPart) -> str:
+    from feitian_sim.fuxi.job.program import key_of
+
     return key_of({"kind": part.reference, **part.options} if part.options else part.reference)

@@ -15,7 +15,6 @@ from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.simulation import EverythingEnds, NoEffectsAfterCrash, TimeAdvances, TimeNeverGoesBack
 from feitian_sim.hardware.invariants import invariants as hardware_invariants
 from feitian_sim.kuafu.invariants import invariants as kuafu_invariants
-from feitian_sim.operations.invariants import invariants as operation_invariants
 from feitian_sim.replog.invariants import invariants as replog_invariants
 from feitian_sim.runtime.invariants import invariants as runtime_invariants
 from feitian_sim.runtime.subsystem import Subsystem, resolved
@@ -67,7 +66,7 @@ def _all(config: CheckConfig, subsystems: Iterable[Subsystem]) -> list[Invariant
         runtime_invariants,
         *(resolved(system.invariants) for system in ordered),
         request_invariants,
-        operation_invariants,
+        resolved("feitian_sim.operations.invariants:invariants"),
     ):
         found += create(context)
     return sorted(found, key=lambda invariant: invariant.when == "liveness")

@@ -7,14 +7,14 @@ hardware, whose packages are in a lower layer than ``workloads/``.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from functools import cache
+from functools import cache, partial
 from typing import TYPE_CHECKING, Annotated, Any, Literal, Union
 
 from pydantic import create_model
 
 from feitian_sim.faults.attack.config import AttackLoad
 from feitian_sim.faults.attack.metrics import ATTACK_METRICS
-from feitian_sim.kernel.deferred import Deferred
+from feitian_sim.kernel.deferred import Deferred, placeholder
 from feitian_sim.kernel.metric import Metric
 from feitian_sim.operations import maintenance_config
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
@@ -82,7 +82,8 @@ def kind_of(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:
 
 def any_of(kinds: Iterable[LoadKind]) -> Any:
     """Return the union type of these workload kinds' configurations, discriminated by ``kind``."""
-    return Annotated[Union[tuple(kind.config for kind in kinds)], Deferred()]  # noqa: UP007
+    models = tuple(placeholder(partial(getattr, kind, "config"), kind.name) for kind in kinds)
+    return Annotated[Union[models], Deferred()]  # noqa: UP007
 
 
 #: The kinds of load of the built-in subsystems.

@@ -5,8 +5,10 @@ Expectations, ``explain`` and ``list metrics`` look names up here; runs are meas
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from functools import cache
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cache, cached_property
 
 from feitian_sim.faults import metrics as faults
 from feitian_sim.hardware import bottleneck_metrics
@@ -21,12 +23,21 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
 class MetricTable:
-    """Metrics by id, in order of id."""
+    """Metrics by id, in order of id.
 
-    def __init__(self, metrics: Iterable[Metric]) -> None:
-        found = sorted(metrics, key=lambda metric: metric.id)
-        self._by_id = {metric.id: metric for metric in found}
-        assert len(self._by_id) == len(found), "two metrics have one id"
+    ``metrics`` is read on first use. ``part_for`` returns a part of the table that probably has a name, and is cheaper to
+    import than the whole.
+    """
+
+    def __init__(self, metrics: Iterable[Metric], part_for: Callable[[str], MetricTable] | None = None) -> None:
+        self._metrics, self._part_for = metrics, part_for
+
+    @cached_property
+    def _by_id(self) -> dict[str, Metric]:
+        found = sorted(self._metrics, key=lambda metric: metric.id)
+        by_id = {metric.id: metric for metric in found}
+        assert len(by_id) == len(found), "two metrics have one id"
+        return by_id
 
     def __iter__(self) -> Iterator[Metric]:
         return iter(self._by_id.values())
@@ -47,6 +58,9 @@ class MetricTable:
 
         For an unknown name, raises ValueError with the closest match.
         """
+        if self._part_for is not None:
+            with suppress(ValueError):
+                return self._part_for(name).split(name)
         if "[" in name:
             return self._of_kind(name)
         metric = self.find(name)
@@ -104,4 +118,26 @@ def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKi
 @cache
 def library(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> MetricTable:
     """The metrics of these subsystems, of the hardware, of Kuafu, of loads and of faults, by id."""
-    return MetricTable(declared(subsystems, kinds))
+
+    def part_for(name: str) -> MetricTable:
+        # An id starts with the name of its subsystem. Nuwa also declares the metrics of all replicated logs.
+        owners = (name.partition(".")[0], "nuwa")
+        return _table(tuple(subsystem for subsystem in subsystems if subsystem.name in owners))
+
+    return MetricTable(_Declared(subsystems, kinds), None if kinds else part_for)
+
+
+@cache
+def _table(subsystems: tuple[Subsystem, ...]) -> MetricTable:
+    return MetricTable(declared(subsystems))
+
+
+@dataclass(frozen=True, slots=True)
+class _Declared:
+    """The result of :func:`declared`, imported when it is iterated over."""
+
+    subsystems: tuple[Subsystem, ...]
+    kinds: tuple[LoadKind, ...]
+
+    def __iter__(self) -> Iterator[Metric]:
+        return iter(declared(self.subsystems, self.kinds))

@@ -7,21 +7,19 @@ for the built-in subsystems; :func:`scenario_model` adds fields for any other su
 from __future__ import annotations
 
 from functools import cache
-from typing import Annotated, Any, ClassVar, Literal
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal
 
 from pydantic import Field, create_model, field_validator
 
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.subsystem import ZHONGKUI
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.dayu.config import DayuConfig
 from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults.config import FaultConfig
-from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, Duration, StrictModel
-from feitian_sim.kernel.deferred import Deferred
+from feitian_sim.kernel.deferred import Deferred, placeholder
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.operations.config import OperationConfig
@@ -33,20 +31,35 @@ from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario.load_kinds import KINDS, LoadConfig, any_of, load_kinds
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.validation_config import ValidationConfig
-from feitian_sim.services.ace.config import AceConfig
 from feitian_sim.services.ace.subsystem import ACE
-from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.subsystem import ECS
-from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.subsystem import ODPS
-from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.subsystem import OSS
-from feitian_sim.services.ots.config import OtsConfig
 from feitian_sim.services.ots.subsystem import OTS
-from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.subsystem import RDS
-from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.subsystem import SHENNONG
+
+if TYPE_CHECKING:
+    from feitian_sim.dayu.config import DayuConfig
+    from feitian_sim.fuxi.config import FuxiConfig
+    from feitian_sim.services.ace.config import AceConfig
+    from feitian_sim.services.ecs.config import EcsConfig
+    from feitian_sim.services.odps.config import OdpsConfig
+    from feitian_sim.services.oss.config import OssConfig
+    from feitian_sim.services.ots.config import OtsConfig
+    from feitian_sim.services.rds.config import RdsConfig
+    from feitian_sim.shennong.config import ShennongConfig
+else:
+    # These models are imported only when a scenario has their section.
+    DayuConfig = placeholder(lambda: DAYU.config)
+    FuxiConfig = placeholder(lambda: FUXI.config)
+    AceConfig = placeholder(lambda: ACE.config)
+    EcsConfig = placeholder(lambda: ECS.config)
+    OdpsConfig = placeholder(lambda: ODPS.config)
+    OssConfig = placeholder(lambda: OSS.config)
+    OtsConfig = placeholder(lambda: OTS.config)
+    RdsConfig = placeholder(lambda: RDS.config)
+    ShennongConfig = placeholder(lambda: SHENNONG.config)
 
 
 class ExpectedFailure(StrictModel):
@@ -187,6 +200,16 @@ class Scenario(StrictModel):
         """The subsystems whose metrics apply to the scenario: those configured, and those that run automatically."""
         configured = self.configured()
         return tuple(subsystem for subsystem in self.subsystems if subsystem.automatic or subsystem.name in configured)
+
+    @property
+    def used(self) -> tuple[Subsystem, ...]:
+        """The measured subsystems, and those that declare a load of the scenario. Others need not be imported."""
+        measured, kinds = self.measured, self.load_kinds
+        return tuple(
+            subsystem
+            for subsystem in self.subsystems
+            if subsystem in measured or any(kind.name in kinds for kind in subsystem.loads)
+        )
 
     @property
     def is_batched(self) -> bool:

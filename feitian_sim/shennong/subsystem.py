@@ -3,16 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem, every_server, one_per_rack
-from feitian_sim.shennong import metrics
-from feitian_sim.shennong.config import ShennongConfig
-from feitian_sim.shennong.loads.config import DashboardHistoryLoad
 from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, MONITOR_ROLE
-from feitian_sim.shennong.rules import RULES
-from feitian_sim.shennong.rules.rule import Rule
 
 SHENNONG = Subsystem(
     name="shennong",
-    config=ShennongConfig,
+    config="feitian_sim.shennong.config:ShennongConfig",
     description="The monitoring system.",
     build="feitian_sim.shennong.wiring:ShennongCell",
     invariants="feitian_sim.shennong.invariants:invariants",
@@ -24,12 +19,23 @@ SHENNONG = Subsystem(
         AGENT_ROLE: every_server,
     },
     elected=(MASTER_ROLE, MONITOR_ROLE, ANALYSIS_ROLE),
-    metrics=metrics.METRICS,
+    metrics="feitian_sim.shennong.metrics:METRICS",
     loads=(
         LoadKind(
-            DashboardHistoryLoad, "feitian_sim.shennong.loads.dashboard_history:DashboardHistory", needs=("shennong",)
+            "feitian_sim.shennong.loads.config:DashboardHistoryLoad",
+            "feitian_sim.shennong.loads.dashboard_history:DashboardHistory",
+            kind="dashboard-history",
+            needs=("shennong",),
         ),
     ),
     reads_accounts=True,
-    choices=(Choice("shennong.rules", "alarm rule", RULES, Rule, ("evaluator", "limits")),),
+    choices=(
+        Choice(
+            "shennong.rules",
+            "alarm rule",
+            "feitian_sim.shennong.rules:RULES",
+            "feitian_sim.shennong.rules.rule:Rule",
+            ("evaluator", "limits"),
+        ),
+    ),
 )

@@ -241,6 +241,7 @@ READ_INDIRECTLY = {
 
 
 def _models(annotation: Any) -> Iterator[type[BaseModel]]:
+    annotation = getattr(annotation, "__value__", annotation)
     if isinstance(annotation, type) and issubclass(annotation, BaseModel):
         yield annotation
     for argument in get_args(annotation):

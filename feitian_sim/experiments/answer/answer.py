@@ -77,10 +77,10 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
     scenario = loaded.scenario
     ended = FactLookup(run_folder).requests()
     requests = {
-        name: requests_of(tables, name, [entry.kind for entry in ended if entry.load == name], scenario.subsystems)
+        name: requests_of(tables, name, [entry.kind for entry in ended if entry.load == name], scenario.used)
         for name in load_names(scenario.load)
     }
-    links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.subsystems)
+    links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.used)
     window = incident_window(tables, links)
     loads = []
     for name, found in requests.items():
@@ -93,7 +93,7 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
             loads.append(
                 LoadResult(name, window_stats(found, from_s, window[0], ended_only=True), window_stats(found, *window))
             )
-    headlines = default_headlines(declared(scenario.subsystems), values, after_incident=bool(links))
+    headlines = default_headlines(declared(scenario.used), values, after_incident=bool(links))
     names = value_names(scenario.show, loaded.metrics) or headlines
     return Answer(
         question=" ".join((scenario.question or "").split()),

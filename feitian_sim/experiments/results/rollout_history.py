@@ -8,7 +8,7 @@ from typing import Annotated, Any
 
 from pydantic import BaseModel, ConfigDict, Field
 
-from feitian_sim.dayu.plan import PACKAGE
+from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.kernel.metric import Tables
 
 #: A simulated time in seconds. The limit is that of a 64-bit count of nanoseconds.

@@ -31,6 +31,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.plugins import imported_beside
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -164,7 +165,7 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
 
 def _complete(loaded: Loaded, options: Options, folder: StagedFolder, done: Experiment, started: str) -> Experiment:
     """Write the summary, figures and manifest, then move the results folder into place."""
-    metrics, records = tuple(loaded.metrics), list(done.records)
+    metrics, records = declared(loaded.scenario.used), list(done.records)
     errors: list[Exception] = []
     with wrapping_os_errors(folder.final):
         with _deferred(errors):
@@ -266,6 +267,6 @@ def _summary(loaded: Loaded, records: list[RunRecord]) -> Summary:
         seed=loaded.scenario.seed,
         runs=loaded.scenario.runs,
         digest=total_digest([record.digest for record in records]),
-        metrics=summaries.estimates(records, summaries.units_of(tuple(loaded.metrics))),
+        metrics=summaries.estimates(records, summaries.units_of(declared(loaded.scenario.used))),
         verdicts=summaries.evaluated(loaded.expectations, records),
     )

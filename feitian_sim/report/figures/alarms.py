@@ -14,7 +14,6 @@ from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import BLUE, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_time_axis, time_scale
-from feitian_sim.shennong.truth import alarms_of, belonging, faults_of, noticing
 
 #: Height of a row, inches.
 _ROW_IN = 0.12
@@ -28,6 +27,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     rules = run.column("shennong.watched", "rule").tolist()
     if not rules:
         return Omitted("nothing was watched: there is no shennong.watched")
+    from feitian_sim.shennong.truth import alarms_of, belonging, faults_of, noticing
+
     alarms, faults = alarms_of(run), faults_of(run)
     true = {position for position, _ in belonging(alarms, faults)}
     noticed = {number for _, number in noticing(alarms, faults)}

@@ -27,7 +27,6 @@ from feitian_sim.report.style import (
     paper_style,
 )
 from feitian_sim.report.timeline import draw_timeline, time_scale
-from feitian_sim.services.ecs.metrics import outages
 
 _SAMPLED = "ecs.sampled"
 _COUNT, _PERCENT = Scale(1.0, ""), Scale(0.01, "%")
@@ -90,6 +89,8 @@ def _sampled(
 
 def _down(run: Tables, windows: Floats) -> Floats:
     """Return the peak number of VMs that were down at the same time, in each time window."""
+    from feitian_sim.services.ecs.metrics import outages
+
     started_s, back_s = outages(run)
     back_s = back_s[np.isfinite(back_s)]
     steps = np.concatenate([np.ones(len(started_s)), -np.ones(len(back_s))])

@@ -149,7 +149,7 @@ def rules_can_fire(draft: PartialScenario) -> Iterator[Problem]:
             yield draft.problem((*_RULES, place, key), f"{message}: write {limit:g}%" if limit <= 100 else message)
 
 
-ALARM_CHECKS = (
+ERRORS = (
     rules_have_metrics,
     rules_have_samples,
     inhibitions_are_valid,

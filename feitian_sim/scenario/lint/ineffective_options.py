@@ -10,12 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.faults.power import ClusterBrownout, RackPowerLoss
-from feitian_sim.fuxi.config.jobs import BlacklistConfig
-from feitian_sim.fuxi.job.description import OutputConfig, TaskConfig
-from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
-from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
-from feitian_sim.fuxi.scheduler.config import ScheduleConfig
-from feitian_sim.fuxi.service.description import HotspotConfig
 from feitian_sim.hardware.config import ClientMachines
 from feitian_sim.hardware.network_config import TreeNetwork
 from feitian_sim.hardware.sharing import SharingConfig
@@ -36,11 +30,20 @@ from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.nuwa.lock_config import LockLoad
 from feitian_sim.workloads.paced_config import PacedLoad
 from feitian_sim.workloads.rpc.config import RpcLoad
-from feitian_sim.workloads.traces import FORMATS
 
 #: Share of the disks' read bandwidth above which the cost of scrubbing matters. A full 2 TB disk that is scrubbed in the
 #: default 14 days spends about 1 %.
 _SCRUB_SHARE = 0.05
+
+# Models that only scenarios with Fuxi import.
+_BLACKLIST = "feitian_sim.fuxi.config.jobs:BlacklistConfig"
+_OUTPUT = "feitian_sim.fuxi.job.description:OutputConfig"
+_TASK = "feitian_sim.fuxi.job.description:TaskConfig"
+_FUXI_JOBS = "feitian_sim.fuxi.loads.config:FuxiJobsLoad"
+_FUXI_TRACE = "feitian_sim.fuxi.loads.config:FuxiTraceLoad"
+_FUXI_SERVICE = "feitian_sim.fuxi.loads.service_config:FuxiServiceLoad"
+_SCHEDULE = "feitian_sim.fuxi.scheduler.config:ScheduleConfig"
+_HOTSPOT = "feitian_sim.fuxi.service.description:HotspotConfig"
 
 
 def _operations(load: object) -> set[str] | None:
@@ -57,7 +60,7 @@ def _operations(load: object) -> set[str] | None:
             append = "log-append" if load.appends_to == "log" else "write"
             weights = {append: mix.append, "block-read": mix.read, "block-write": mix.write + mix.flush}
         case _:
-            kind = next((kind for kind in KINDS if type(load) is kind.config), None)
+            kind = next((kind for kind in KINDS if kind.name == getattr(load, "kind", None)), None)
             return set() if kind is not None and kind.needs == ("nuwa",) else None
     return {operation for operation, weight in weights.items() if weight}
 
@@ -95,6 +98,12 @@ def _scrub_is_costly(pangu: PanguConfig, scenario: Scenario) -> bool:
 def _reads_a_single_file(load: ReadLoad, scenario: Scenario) -> bool:
     dataset = scenario.pangu.dataset if scenario.pangu is not None and load.over == "dataset" else None
     return dataset is not None and dataset.file_size.quantile(0.001) >= dataset.bytes
+
+
+def _duration_of(trace_format: str) -> str:
+    from feitian_sim.workloads.traces import FORMATS
+
+    return FORMATS[trace_format].duration_of
 
 
 def _has_no_classes(scenario: Scenario) -> bool:
@@ -173,28 +182,28 @@ RULES: tuple[Rule[Scenario], ...] = (
     Rule(HistoryLoad, "operations until_answered think",
          lambda load, scenario: load.script is not None and scenario.check is None,
          "with a script, which gives the operations and their times"),
-    Rule(FuxiJobsLoad, "jobs.*.weight", lambda load, _: load.order == "round-robin",
+    Rule(_FUXI_JOBS, "jobs.*.weight", lambda load, _: load.order == "round-robin",
          "with order: round-robin; use random"),
-    Rule(FuxiTraceLoad, "rate", lambda load, _: FORMATS[load.format].duration_of != "bytes",
+    Rule(_FUXI_TRACE, "rate", lambda load, _: _duration_of(load.format) != "bytes",
          "on this format, which has durations: use duration_scale"),
-    Rule(FuxiTraceLoad, "default_duration", lambda load, _: FORMATS[load.format].duration_of == "bytes",
+    Rule(_FUXI_TRACE, "default_duration", lambda load, _: _duration_of(load.format) == "bytes",
          "on this format, which has no durations: use rate"),
-    Rule(FuxiTraceLoad, "instances_per_worker", lambda load, _: FORMATS[load.format].duration_of != "task",
+    Rule(_FUXI_TRACE, "instances_per_worker", lambda load, _: _duration_of(load.format) != "task",
          "on this format, which does not have the durations of whole tasks"),
-    Rule(FuxiServiceLoad, "popularity", lambda load, _: load.service.partitions.count == 1,
+    Rule(_FUXI_SERVICE, "popularity", lambda load, _: load.service.partitions.count == 1,
          "with one initial partition, because it ranks partitions and not keys: raise service.partitions.count"),
     # Fuxi
-    Rule(ScheduleConfig, "preemption", lambda schedule, _: not schedule.preempts, "while preempts is false"),
-    Rule(ScheduleConfig, "reclaim_every", lambda schedule, _: not schedule.reclaims or schedule.fairness == "fifo",
+    Rule(_SCHEDULE, "preemption", lambda schedule, _: not schedule.preempts, "while preempts is false"),
+    Rule(_SCHEDULE, "reclaim_every", lambda schedule, _: not schedule.reclaims or schedule.fairness == "fifo",
          "while reclaims is false or fairness is fifo: no workers are reclaimed"),
-    Rule(BlacklistConfig, "task_after job_after max_share", lambda blacklist, _: not blacklist.enabled,
+    Rule(_BLACKLIST, "task_after job_after max_share", lambda blacklist, _: not blacklist.enabled,
          "while enabled is false"),
-    Rule(TaskConfig, "time", lambda task, _: task.times, "when times is set: set only one of them"),
-    Rule(TaskConfig, "time times rate output.bytes output.ratio", lambda task, _: task.program is not None,
+    Rule(_TASK, "time", lambda task, _: task.times, "when times is set: set only one of them"),
+    Rule(_TASK, "time times rate output.bytes output.ratio", lambda task, _: task.program is not None,
          "when program is set, which gives the times and the output"),
-    Rule(TaskConfig, "normal_runtime", lambda task, _: task.backup is False, "while backup is false"),
-    Rule(OutputConfig, "path", lambda output, _: output.to != "pangu", "on local output: set to: pangu"),
-    Rule(HotspotConfig, "split_above move_above imbalance merge_below", lambda hot, _: hot.kind == "leave-alone",
+    Rule(_TASK, "normal_runtime", lambda task, _: task.backup is False, "while backup is false"),
+    Rule(_OUTPUT, "path", lambda output, _: output.to != "pangu", "on local output: set to: pangu"),
+    Rule(_HOTSPOT, "split_above move_above imbalance merge_below", lambda hot, _: hot.kind == "leave-alone",
          "with kind: leave-alone"),
     Rule(SpreadConfig, "uploads seeds", lambda spread, _: not spread.peers,
          "while peers is false: each machine reads the whole package from the source"),

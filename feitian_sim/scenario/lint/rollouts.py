@@ -7,7 +7,8 @@ from collections.abc import Collection, Iterator, Sequence
 from pydantic import ValidationError
 
 from feitian_sim.dayu.config import PackageConfig
-from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRejected
+from feitian_sim.dayu.plan import Batch, PlanRejected
+from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, Problem, dotted, suggestion
 from feitian_sim.runtime.releases import with_parameters
@@ -181,4 +182,5 @@ def _place(draft: PartialScenario, order: int, rejected: PlanRejected) -> KeyPat
     return path if path in draft.source.values else ordered
 
 
-DAYU_CHECKS = (releases_are_possible, strategy_names_roles, rollouts_are_possible)
+ERRORS = (releases_are_possible, strategy_names_roles, rollouts_are_possible)
+WARNINGS = (rollouts_have_ended, gates_can_see_defects)

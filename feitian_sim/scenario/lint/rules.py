@@ -12,7 +12,7 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.targets import check_target
 from feitian_sim.faults.traces import check_trace
 from feitian_sim.hardware.inventory import matches
-from feitian_sim.kernel.metric import Metric, kind_of
+from feitian_sim.kernel.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left
 from feitian_sim.pangu.config import PanguConfig
@@ -23,7 +23,6 @@ from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.runtime.lint import KeyPath, LintRule, Problem, shortened
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.lint.alarms import ALARM_CHECKS
 from feitian_sim.scenario.lint.batched_limits import chunk_count
 from feitian_sim.scenario.lint.check_section import check_is_possible
 from feitian_sim.scenario.lint.ineffective_options import (
@@ -33,16 +32,11 @@ from feitian_sim.scenario.lint.ineffective_options import (
 )
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.members import members_can_change
-from feitian_sim.scenario.lint.rollouts import DAYU_CHECKS, gates_can_see_defects, rollouts_have_ended
 from feitian_sim.scenario.lint.sizes import drawn_sizes_are_within_limits, sizes_are_within_limits
 from feitian_sim.scenario.lint.stalls import (
     first_machines_hold_replicas,
-    groups_admit,
-    groups_have_room,
-    masters_leave_room,
     readers_have_files,
     requests_start_in_time,
-    services_fit,
 )
 from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.metrics import library
@@ -344,8 +338,9 @@ def _unmeasurable(draft: PartialScenario, name: str) -> Iterator[str]:
     """Yield the reasons why this scenario can never produce a value for the metric ``name``."""
     scenario = draft.scenario
     metric = library(scenario.subsystems).split(name)[0]
-    for absent in (subsystem for subsystem in scenario.subsystems if subsystem not in scenario.measured):
-        if any(metric.id == declared.id for declared in absent.metrics):
+    # The metrics of absent subsystems are imported only to explain a mistake.
+    for absent in scenario.subsystems if library(scenario.measured).find(without_kind(metric.id)) is None else ():
+        if absent not in scenario.measured and any(metric.id == declared.id for declared in absent.metrics):
             yield f"nothing can be measured: the scenario has no {absent.name}; write `{absent.name}: {{}}`"
     if missing := _missing(draft, metric):
         message = f"nothing can be measured: the scenario has no {' and no '.join(missing)}"
@@ -517,6 +512,16 @@ def move_slots_can_be_filled(draft: PartialScenario) -> Iterator[Problem]:
             )
 
 
+def _if_configured(section: str, reference: str) -> Check:
+    """Return a check that imports and applies the checks at ``reference`` if the scenario has ``section``."""
+
+    def check(draft: PartialScenario) -> Iterator[Problem]:
+        for rule in resolved(reference) if getattr(draft.scenario, section) is not None else ():
+            yield from rule(draft)
+
+    return check
+
+
 CHECKS: tuple[Check, ...] = (
     needs_are_there,
     warmup_ends,
@@ -538,9 +543,9 @@ CHECKS: tuple[Check, ...] = (
     targets_exist,
     operations_make_sense,
     members_can_change,
-    groups_admit,
-    *ALARM_CHECKS,
-    *DAYU_CHECKS,
+    _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:ERRORS"),
+    _if_configured("shennong", "feitian_sim.scenario.lint.alarms:ERRORS"),
+    _if_configured("dayu", "feitian_sim.scenario.lint.rollouts:ERRORS"),
     check_is_possible,
     expectations_parse,
     shown_metrics_exist,
@@ -554,15 +559,12 @@ WARNINGS: tuple[Check, ...] = (
     racks_are_to_spare,
     surveyed_disks_are_filled,
     drains_can_end,
-    masters_leave_room,
-    groups_have_room,
-    services_fit,
+    _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:WARNINGS"),
     drawn_sizes_are_within_limits,
     requests_start_in_time,
     readers_have_files,
     first_machines_hold_replicas,
-    rollouts_have_ended,
-    gates_can_see_defects,
+    _if_configured("dayu", "feitian_sim.scenario.lint.rollouts:WARNINGS"),
     options_have_an_effect,
     replicas_are_not_overridden,
     move_slots_can_be_filled,
@@ -572,12 +574,12 @@ WARNINGS: tuple[Check, ...] = (
 
 def errors_of(draft: PartialScenario) -> Iterator[Problem]:
     """The errors that the general rules and those of the subsystems find."""
-    return _apply(draft, CHECKS, [subsystem.lint for subsystem in draft.scenario.subsystems])
+    return _apply(draft, CHECKS, [subsystem.lint for subsystem in draft.scenario.used])
 
 
 def warnings_of(draft: PartialScenario) -> Iterator[Problem]:
     """The warnings for a scenario without errors."""
-    return _apply(draft, WARNINGS, [subsystem.warnings for subsystem in draft.scenario.subsystems])
+    return _apply(draft, WARNINGS, [subsystem.warnings for subsystem in draft.scenario.used])
 
 
 def _apply(draft: PartialScenario, general: Sequence[Check], references: Sequence[str | None]) -> Iterator[Problem]:

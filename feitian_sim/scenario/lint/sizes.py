@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
@@ -72,7 +71,7 @@ def _of_file_load(draft: PartialScenario, path: KeyPath, load: Any) -> Iterator[
     elif isinstance(load, OnlineLoad) and isinstance(load.mix, OnlineMix) and load.mix.append:
         record = log_record_limit if load.appends_to == "log" else file_record_limit
         yield record(draft, (*path, "mix", "append_size"), "an append", load.mix.append_size)
-    elif isinstance(load, FuxiServiceLoad):
+    elif load.kind == "fuxi-service":
         key = (*path, "request_size")
         yield message_limit(draft, key, "a request", load.request_size)
         if load.writes:

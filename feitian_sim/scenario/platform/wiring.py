@@ -50,7 +50,7 @@ from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.invariants import invariants_for
 from feitian_sim.scenario.lint.batched_limits import check_memory
 from feitian_sim.scenario.load import Loaded
-from feitian_sim.scenario.load_kinds import KINDS
+from feitian_sim.scenario.load_kinds import KINDS, load_kinds
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform import loads as workloads
@@ -84,7 +84,7 @@ class RunResult:
     left_out: tuple[str, ...] = ()
     #: The configurations of the loads that ran.
     loads: Sequence[Any] = ()
-    #: All kinds of load that the scenario could name.
+    #: The general kinds of load, and those of the subsystems that the scenario uses.
     load_kinds: tuple[LoadKind, ...] = KINDS
 
     @property
@@ -281,13 +281,13 @@ class Platform:
         tables = Tables(self.facts.columns, duration_s=self.sim.now / SECOND, warmup_s=scenario.warmup / SECOND)
         if scenario.warmup_rule == "mser-5":
             tables.warmup_s = detect_warmup_s(tables, scenario.warmup / SECOND)
-        for subsystem in scenario.subsystems:
+        for subsystem in scenario.used:
             if subsystem.stalled is not None:
                 for found in resolved(subsystem.stalled)(tables):
                     self.sim.emit(found)
         digests = self.sim.facts.digest(), self.sim.event_digest()
         loads = scenario.load if self.loads else ()
-        kinds = scenario.known_load_kinds
+        kinds = load_kinds(scenario.used)
         return RunResult(
             self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads, kinds
         )

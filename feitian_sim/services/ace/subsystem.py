@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
-from feitian_sim.services.ace import metrics
-from feitian_sim.services.ace.config import AceConfig
-from feitian_sim.services.ace.errors import SERVER_ERRORS
-from feitian_sim.services.ace.loads.config import WebLoad
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 
 ACE = Subsystem(
     name="ace",
-    config=AceConfig,
+    config="feitian_sim.services.ace.config:AceConfig",
     administered=True,
     description="The application engine: web applications that follow their load.",
     lint="feitian_sim.services.ace.lint:ERRORS",
@@ -28,14 +24,21 @@ ACE = Subsystem(
             "Share of the requests since the last sample that a router answered with a server error.",
         ),
     ),
-    metrics=metrics.METRICS,
-    loads=(LoadKind(WebLoad, "feitian_sim.services.ace.loads.web:WebVisitors", needs=("ace",)),),
+    metrics="feitian_sim.services.ace.metrics:METRICS",
+    loads=(
+        LoadKind(
+            "feitian_sim.services.ace.loads.config:WebLoad",
+            "feitian_sim.services.ace.loads.web:WebVisitors",
+            kind="web",
+            needs=("ace",),
+        ),
+    ),
     invalid_requests="feitian_sim.services.ace.loads.invalid_requests:AceTenant",
     drainable=(ROUTER_ROLE,),
-    error_codes=SERVER_ERRORS,
+    error_codes="feitian_sim.services.ace.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.ace.messages:error_codes_in",
     stalled="feitian_sim.services.ace.stalls:stalled",
-    timeline=metrics.incident_spans,
+    timeline="feitian_sim.services.ace.metrics:incident_spans",
     build="feitian_sim.services.ace.wiring:build",
     invariants="feitian_sim.services.ace.invariants:invariants",
 )

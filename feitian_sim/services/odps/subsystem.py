@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
-from feitian_sim.services.odps import metrics
-from feitian_sim.services.odps.config import OdpsConfig
-from feitian_sim.services.odps.errors import SERVER_ERRORS
-from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 from feitian_sim.services.odps.ports import MASTER_ROLE
 
 ODPS = Subsystem(
     name="odps",
-    config=OdpsConfig,
+    config="feitian_sim.services.odps.config:OdpsConfig",
     description="The data warehouse: tables, and queries in SQL.",
     lint="feitian_sim.services.odps.lint:ERRORS",
     warnings="feitian_sim.services.odps.lint:WARNINGS",
@@ -26,17 +22,18 @@ ODPS = Subsystem(
             "Queries that wait for others of their project; of the active master.",
         ),
     ),
-    metrics=metrics.METRICS,
+    metrics="feitian_sim.services.odps.metrics:METRICS",
     loads=(
         LoadKind(
-            OdpsQueriesLoad,
+            "feitian_sim.services.odps.loads.config:OdpsQueriesLoad",
             "feitian_sim.services.odps.loads.queries:QueryClients",
+            kind="odps-queries",
             needs=("odps",),
             classes="feitian_sim.services.odps.loads.custom_classes:of_queries",
         ),
     ),
     invalid_requests="feitian_sim.services.odps.loads.invalid_requests:OdpsTenant",
-    error_codes=SERVER_ERRORS,
+    error_codes="feitian_sim.services.odps.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.odps.messages:error_codes_in",
     requests="feitian_sim.services.odps.metrics:load_requests",
     build="feitian_sim.services.odps.wiring:OdpsCell",

@@ -126,6 +126,8 @@ class RowsScanned:
 #: Codes in :class:`RowsWritten`, as clients of the real service know them.
 CONDITION_FAILED = "OTSConditionCheckFail"
 ELSEWHERE = "OTSPartitionUnavailable"
+#: The error codes that ``feitian check --coverage`` expects to see.
+ERROR_CODES = (CONDITION_FAILED, ELSEWHERE)
 
 
 def error_codes_in(answer: object) -> tuple[str, ...]:

@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
-from feitian_sim.services.rds import metrics
-from feitian_sim.services.rds.config import RdsConfig
-from feitian_sim.services.rds.errors import SERVER_ERRORS
-from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
 from feitian_sim.services.rds.ports import AGENT_ROLE
 
 RDS = Subsystem(
     name="rds",
-    config=RdsConfig,
+    config="feitian_sim.services.rds.config:RdsConfig",
     administered=True,
     description="Relational databases.",
     lint="feitian_sim.services.rds.lint:ERRORS",
@@ -26,17 +22,27 @@ RDS = Subsystem(
             "rds.alone_count", "", AGENT_ROLE, "Primaries on a host that answer commits while their standby is missing."
         ),
     ),
-    metrics=metrics.METRICS,
+    metrics="feitian_sim.services.rds.metrics:METRICS",
     loads=(
-        LoadKind(RdsOltpLoad, "feitian_sim.services.rds.loads.oltp:OltpClients", needs=("rds",)),
-        LoadKind(RdsBankLoad, "feitian_sim.services.rds.loads.bank:BankClients", needs=("rds",)),
+        LoadKind(
+            "feitian_sim.services.rds.loads.config:RdsOltpLoad",
+            "feitian_sim.services.rds.loads.oltp:OltpClients",
+            kind="rds-oltp",
+            needs=("rds",),
+        ),
+        LoadKind(
+            "feitian_sim.services.rds.loads.config:RdsBankLoad",
+            "feitian_sim.services.rds.loads.bank:BankClients",
+            kind="rds-bank",
+            needs=("rds",),
+        ),
     ),
     invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
     drainable=(AGENT_ROLE,),
-    error_codes=SERVER_ERRORS,
+    error_codes="feitian_sim.services.rds.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.rds.messages:error_codes_in",
     stalled="feitian_sim.services.rds.stalls:stalled",
-    timeline=metrics.incident_spans,
+    timeline="feitian_sim.services.rds.metrics:incident_spans",
     build="feitian_sim.services.rds.wiring:build",
     invariants="feitian_sim.services.rds.invariants:invariants",
 )

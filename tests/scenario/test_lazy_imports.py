@@ -1,0 +1,74 @@
+"""Commands import only the subsystems that a scenario uses."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import get_args
+
+import pytest
+
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+SCENARIO = """
+name: lazy
+duration: 20s
+cluster: {racks: 4, machines_per_rack: 2}
+pangu: {heartbeat: {timeout: 5s}, dataset: {bytes: 1GB}}
+load: [{kind: read, clients: 1}]
+faults: [{kind: machine-crash, at: 2s, target: {machine: r3/m1}}]
+expect: [pangu.chunks_lost == 0]
+show: [pangu.read_latency_s.p99, hardware.uplink_bytes]
+"""
+COMMAND = """
+import sys
+from feitian_sim.cli.main import invoke
+assert invoke(sys.argv[1:]) == 0
+with open("modules.txt", "w") as file:
+    print(*sys.modules, file=file)
+"""
+OPTIONAL = re.compile(r"feitian_sim\.(?:services\.)?(fuxi|shennong|dayu|ots|oss|ecs|rds|odps|ace|common)\.(.+)")
+
+
+def _imported(folder: Path, scenario: str, *arguments: str) -> list[str]:
+    (folder / "lazy.yaml").write_text(scenario)
+    subprocess.run([sys.executable, "-c", COMMAND, *arguments, "lazy.yaml"], cwd=folder, check=True)
+    return (folder / "modules.txt").read_text().split()
+
+
+def _beyond_declarations(modules: list[str]) -> list[str]:
+    return [name for name in modules if (found := OPTIONAL.match(name)) and found[2] not in ("subsystem", "ports")]
+
+
+def test_lint_of_pangu_imports_no_other_subsystem_and_no_large_library(tmp_path: Path) -> None:
+    modules = _imported(tmp_path, SCENARIO, "lint")
+    assert _beyond_declarations(modules) == []
+    assert {"numba", "pandas", "scipy", "matplotlib", "sqlglot", "duckdb", "pyarrow"}.isdisjoint(modules)
+
+
+def test_lint_imports_the_subsystem_that_a_scenario_adds(tmp_path: Path) -> None:
+    modules = _beyond_declarations(_imported(tmp_path, f"{SCENARIO}fuxi: {{}}", "lint"))
+    assert {name.split(".")[1] for name in modules} == {"fuxi"}
+
+
+@pytest.mark.slow
+def test_run_of_pangu_with_figures_imports_no_other_subsystem(tmp_path: Path) -> None:
+    modules = _imported(tmp_path, SCENARIO, "run")
+    assert "matplotlib" in modules
+    assert _beyond_declarations(modules) == []
+    assert {"sqlglot", "duckdb"}.isdisjoint(modules)
+
+
+@pytest.mark.parametrize("subsystem", SUBSYSTEMS, ids=lambda subsystem: subsystem.name)
+def test_references_of_a_declaration_exist_and_loads_have_the_declared_kind(subsystem) -> None:
+    assert subsystem.config.model_fields
+    assert all(metric.id for metric in subsystem.metrics)
+    assert all(isinstance(code, str) for code in subsystem.error_codes)
+    for choice in subsystem.choices:
+        assert choice.table
+        assert isinstance(choice.extends, type)
+    for kind in subsystem.loads:
+        assert get_args(kind.config.model_fields["kind"].annotation) == (kind.name,)
+        assert all(metric.id for metric in kind.metrics)
