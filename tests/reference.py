@@ -42,7 +42,10 @@ SHOWCASE = {
     "dayu/bad-version": "sweep",
     "platform/rack-loss-end-to-end": "layers",
 }
-_COLUMNS = ("scenario", "quantity", "published", "simulated", "tolerance", "unit", "verdict", "calibrated", "version")
+_COLUMNS = (
+    "scenario", "quantity", "class", "published", "simulated", "tolerance", "bound", "accepted", "unit", "verdict",
+    "source", "reason", "version",
+)  # fmt: skip
 
 
 def _version() -> str:
@@ -76,9 +79,14 @@ def _write_validation_table(rows: list[Validated]) -> None:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(_COLUMNS)
         for row in rows:
-            numbers = ("" if value is None else f"{value:.6g}" for value in (row.published, row.simulated, row.tolerance))
-            calibrated = "yes" if row.calibrated else "no"
-            writer.writerow((row.name, row.quantity, *numbers, row.unit, row.verdict, calibrated, stamp))
+            *numbers, accepted = (
+                "" if value is None else f"{value:.6g}"
+                for value in (row.published, row.simulated, row.tolerance, row.accepted)
+            )
+            result = (*numbers, row.bound, accepted, row.unit, row.verdict)
+            writer.writerow(
+                (row.name, row.quantity, row.class_, *result, row.source, row.known_gap or row.not_expressed, stamp)
+            )
 
 
 def main(arguments: list[str] | None = None) -> int:

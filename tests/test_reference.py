@@ -4,6 +4,10 @@ from __future__ import annotations
 
 import csv
 import re
+import runpy
+
+import pytest
+from ruamel.yaml import YAML
 
 from tests.digests import SCENARIOS
 from tests.reference import REFERENCE, SHOWCASE, VALIDATION_TABLE
@@ -34,3 +38,38 @@ def test_the_validation_table_covers_every_validation_and_has_no_failure():
     names = {re.search(r"^name: (.*)", path.read_text(encoding="utf-8"), re.MULTILINE)[1] for path in files}
     assert {row["scenario"] for row in rows} == names
     assert [row for row in rows if row["verdict"] == "FAILED"] == []
+
+
+@pytest.mark.slow
+def test_the_validation_table_has_the_classes_of_the_scenarios():
+    with VALIDATION_TABLE.open(encoding="utf-8", newline="") as file:
+        listed = [(row["scenario"], row["quantity"], row["class"]) for row in csv.DictReader(file) if row["class"]]
+    files = [YAML(typ="safe").load(path) for path in SCENARIOS.glob("validation/*.yaml")]
+    stated = [(keys["name"], row["quantity"], row["class"]) for keys in files for row in keys["validation"]["quantities"]]
+    assert sorted(listed) == sorted(stated)
+
+
+@pytest.mark.slow
+def test_the_validation_page_counts_only_predictions_that_ran_as_holding(tmp_path):
+    table = tmp_path / "validation.csv"
+    table.write_text(
+        "scenario,quantity,class,published,simulated,tolerance,bound,accepted,unit,verdict,source,reason,version\n"
+        "mm1,held,prediction,10,11,2,,,,ok,a*b|c,,1\n"
+        "mm1,missed,prediction,10,20,2,,20,,gap,s,why,1\n"
+        "mm1,missed earlier,prediction,10,,2,,30,,left out,s,why,1\n"
+        "mm1,skipped,prediction,10,,2,,,,left out,s,,1\n"
+        "mm1,fitted,calibrated,10,10,2,,,,ok,s,,1\n"
+        "mm1,badly fitted,calibrated,10,20,2,,20,,gap,s,why,1\n"
+        "mm1,inexpressible,,10,,,,,,not expressed,s,why,1\n",
+        encoding="utf-8",
+    )
+    page = runpy.run_path(str(SCENARIOS.parent / "docs" / "_generate" / "validation.py"))["page"](table)
+    summary, held, misses, not_run, sections = page.split("\n## ")
+    assert "6 reference values. Only 4 of them" in summary
+    assert "within tolerance: 1. Outside it: 2. Not run for this page: 1." in summary
+    assert re.findall(r"\| mm1 \| (.*?) \|", held) == ["held"]
+    assert re.findall(r"\| mm1 \| (.*?) \|", misses) == ["missed", "missed earlier", "badly fitted"]
+    assert "30 *(recorded)*" in misses
+    assert "mm1 (1)" in not_run
+    assert r"a\*b\|c" in sections
+    assert "inexpressible" in sections

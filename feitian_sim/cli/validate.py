@@ -16,13 +16,16 @@ if TYPE_CHECKING:
 
 
 @click.command("validate", short_help="Compare simulated results with published ones.")
-@click.argument("names", nargs=-1, metavar="[NAME]...")
+@click.argument("names", nargs=-1, metavar="[NAME|FILE]...")
 @click.option("--quick", is_flag=True, help="Run only those that take less than 10 s.")
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON list.")
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object with the rows and their counts.")
 @click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
 def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: Path | None, quiet: bool) -> ExitCode:
-    """Run scenarios/validation/NAME.yaml (all by default) and compare the results with published ones.
+    """Compare simulated results with published ones, for shipped validations (all by default) or scenario files.
+
+    Each row has a class: prediction (of a measurement), calibrated, program (another program's output) or analytic. Only
+    predictions are evidence about real systems. The output ends with the counts by class and verdict.
 
     The exit code is 1 when a value is outside its tolerance, or when a documented deviation (`known_gap`) has vanished or
     grown by more than the tolerance. A validation whose published trace is missing is skipped, with the reason; the exit
@@ -30,7 +33,7 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
     """
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.shipped_scenarios import validations
-    from feitian_sim.experiments.validation.validate import validate
+    from feitian_sim.experiments.validation.validate import count_verdicts, validate
 
     rows: list[Validated] = []
     with interruptible():
@@ -42,18 +45,19 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
                 rows += validate(path, quick=quick, data=(data,) if data else (), listener=listener, warn=warnings.append)
             for warning in dict.fromkeys(warnings):
                 click.echo(f"warning: {path.stem}: {warning}", err=True)
+    counts = count_verdicts((row.class_, row.verdict) for row in rows)
     if as_json:
-        print_json([row.document() for row in rows])
+        print_json({"rows": [row.document() for row in rows], "counts": counts})
     else:
-        _print(rows)
+        _print(rows, counts)
     if not all(row.as_expected for row in rows):
         return ExitCode.FAILED
     left_out = [row.left_out is not None for row in rows]
     return ExitCode.REJECTED if any(left_out) and (names or all(left_out)) else ExitCode.DONE
 
 
-def _print(all_rows: list[Validated]) -> None:
-    from feitian_sim.experiments.validation.validate import FAILED, GAP, LEFT_OUT
+def _print(all_rows: list[Validated], counts: dict[str, dict[str, int]]) -> None:
+    from feitian_sim.experiments.validation.validate import FAILED, GAP, LEFT_OUT, VERDICTS
 
     rows = [row for row in all_rows if row.not_expressed is None]
     has_methods = any(row.method for row in rows)
@@ -66,7 +70,7 @@ def _print(all_rows: list[Validated]) -> None:
             "simulated",
             "tolerance",
             *["method"] * has_methods,
-            "calibrated",
+            "class",
             "source",
         ),
         [
@@ -78,7 +82,7 @@ def _print(all_rows: list[Validated]) -> None:
                 quantity(row.simulated, row.unit),
                 _tolerance(row),
                 *[row.method or "simulation"] * has_methods,
-                "yes" if row.calibrated else "no",
+                row.class_ or "",
                 row.source,
             )
             for row in rows
@@ -93,6 +97,13 @@ def _print(all_rows: list[Validated]) -> None:
     for row in all_rows:
         if row.not_expressed is not None:
             click.echo(f"not expressed: {row.name}, {row.quantity} ({row.published:g}): {row.not_expressed}")
+    if rows:
+        click.echo()
+        print_table(
+            ("class", "rows", *VERDICTS),
+            [(name, str(sum(found.values())), *map(str, found.values())) for name, found in counts.items()],
+            right=(1, 2, 3, 4, 5),
+        )
     verdicts = [row.verdict for row in rows]
     failed, gaps, left_out = (verdicts.count(verdict) for verdict in (FAILED, GAP, LEFT_OUT))
     known = f", {gaps} known gaps" if gaps else ""

@@ -62,12 +62,26 @@ def shipped_scenarios() -> Iterator[ShippedScenario]:
 
 
 def validations(names: tuple[str, ...] = ()) -> list[Path]:
-    """The validation scenarios with these names, or all. Raises ScenarioError for an unknown name."""
+    """The files of these validations, or of all shipped ones. Raises ScenarioError for one that does not exist.
+
+    An argument that ends in ``.yaml`` or ``.yml`` is a path. Any other is the name of a shipped validation (``mm1`` or
+    ``validation/mm1``) or, failing that, a path.
+    """
     # Imported here: the package takes a second to load, and a listing does not need it.
     from feitian_sim.runtime.lint import suggestion
 
-    paths = {path.stem: path for path in sorted((folder() / VALIDATION).glob("*.yaml"))}
-    for name in names:
-        if name not in paths:
-            raise ScenarioError(f"there is no validation {name!r}{suggestion(name, paths)}")
-    return [paths[name] for name in names] if names else list(paths.values())
+    def shipped() -> dict[str, Path]:
+        return {path.stem: path for path in sorted((folder() / VALIDATION).glob("*.yaml"))}
+
+    def find(name: str) -> Path:
+        path = Path(name)
+        if path.suffix in (".yaml", ".yml"):
+            if not path.is_file():
+                raise ScenarioError(f"there is no file {name}: give the path of a scenario or the name of a validation")
+            return path
+        found = shipped().get(name.removeprefix(f"{VALIDATION}/"), path)
+        if not found.is_file():
+            raise ScenarioError(f"there is no validation {name!r}{suggestion(name, shipped())}")
+        return found
+
+    return [find(name) for name in names] if names else list(shipped().values())

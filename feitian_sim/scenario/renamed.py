@@ -84,6 +84,7 @@ KEYS: Mapping[str, str] = MappingProxyType(
         "shennong.rules.threshold.held": "for",
         "shennong.rules.threshold.means": "detects",
         "shennong.rules.threshold.silences": "inhibits",
+        "validation.quantities.calibrated": "class",
         "validation.quantities.estimate.figure": "metric",
     }
 )

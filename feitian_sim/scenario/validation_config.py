@@ -1,14 +1,15 @@
 """The ``validation:`` section: published numbers, or closed forms, that a scenario must reproduce.
 
 Each entry names a simulated value and a reference number in the same unit. ``source`` says whether that number comes from
-the literature, a closed form or an exact solver. An entry is marked ``calibrated`` if a parameter was fitted to match it,
-since such a match proves less.
+the literature, a closed form or an exact solver. Its ``class`` says what agreement with that number shows.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from pathlib import Path
+from types import MappingProxyType
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
@@ -17,6 +18,18 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.config_types import Ratio, StrictModel
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario.metrics import library
+
+ValidationClass = Literal["prediction", "calibrated", "program", "analytic"]
+#: The meaning of each class, from the strongest evidence about real systems to the weakest.
+CLASSES: Mapping[ValidationClass, str] = MappingProxyType(
+    {
+        "prediction": "a measurement of a real system that no input was fitted to or derived from",
+        "calibrated": "a number that an input was fitted to, solved from or copied from",
+        "program": "the output of another simulator or tool",
+        "analytic": "a closed form, an exact solution or the result of a mathematical model",
+    }
+)
+_CLASS_CHOICES = "; ".join(f"{name}: {meaning}" for name, meaning in CLASSES.items())
 
 
 class Tolerance(StrictModel):
@@ -217,8 +230,10 @@ class Published(StrictModel):
         examples=["10%"],
     )
     source: str = Field(min_length=1, description="Where it is published: paper, section, table; or the formula.")
-    calibrated: bool = Field(
-        default=False, description="Whether a free parameter was fitted to this number, so that it proves less."
+    class_: ValidationClass = Field(
+        alias="class",
+        description=f"What the published value is; required. {_CLASS_CHOICES}. Calibrated takes precedence.",
+        examples=["analytic"],
     )
     known_gap: Annotated[KnownGap, BeforeValidator(_known_gap)] | None = Field(
         default=None,

@@ -39,9 +39,10 @@ validation:
   source: The last of three answers, each with the jitter of two messages (tests/pangu/test_online_latency.py)
   quantities:
     - quantity: order statistic
+      class: analytic
       metric: pangu.append_latency_s.p50
       given: &small {"load[0].appends_to": log, "load[0].mix.append_size": 4KiB}
       published: 371us
       tolerance: 5%
       source: see above
-    - {quantity: order statistic, metric: pangu.append_latency_s.p99, given: *small, published: 425us, tolerance: 5%, source: see above}
+    - {quantity: order statistic, class: analytic, metric: pangu.append_latency_s.p99, given: *small, published: 425us, tolerance: 5%, source: see above}

@@ -49,72 +49,84 @@ validation:
     (tests/pangu/test_online_latency.py)
   quantities:
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_append_latency_s.p50
       given: &on {cluster.sharing.classes: true}
       published: 24.6ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_append_latency_s.p99
       given: *on
       published: 37.8ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_append_latency_s.p999
       given: *on
       published: 42.3ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_append_latency_s.p50
       given: &off {cluster.sharing.classes: false}
       published: 51.2ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_append_latency_s.p99
       given: *off
       published: 85.8ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_append_latency_s.p999
       given: *off
       published: 104.6ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_block_read_latency_s.p50
       given: *on
       published: 17.8ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_block_read_latency_s.p99
       given: *on
       published: 33.4ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_block_read_latency_s.p999
       given: *on
       published: 40.2ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_block_read_latency_s.p50
       given: *off
       published: 44.7ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_block_read_latency_s.p99
       given: *off
       published: 80.5ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
+      class: analytic
       metric: pangu.repair_block_read_latency_s.p999
       given: *off
       published: 100.9ms

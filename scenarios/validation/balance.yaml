@@ -26,40 +26,47 @@ validation:
   quick: false
   quantities:
     - quantity: random, standard deviation of how full servers are
+      class: analytic
       metric: pangu.layout_sd_ratio
       published: 0.027948%
       tolerance: 6.7%
       source: sqrt(c(1-1/N)) chunks with c = 10,000, of 64 MiB on 24 TB
     - quantity: random, the fullest server
+      class: analytic
       metric: pangu.layout_max_ratio
       published: 2.88330%
       tolerance: 0.7%
       source: the mean times 1+sqrt(2 ln N/c), corrected for extreme values, 1.031149
     - quantity: two-choices, the fullest server
+      class: analytic
       metric: pangu.layout_max_ratio
       given: {pangu.placement: two-choices}
       published: 2.79698%
       tolerance: 0.1%
       source: c + ln ln N/ln 2 + O(1) chunks; a random choice lies 3 % higher
     - quantity: crush with 100 groups a server, standard deviation
+      class: analytic
       metric: pangu.layout_sd_ratio
       given: {pangu.placement: "{kind: crush, groups: 33333}"}
       published: 0.279620%
       tolerance: 8%
       source: 1/sqrt(100) of the mean
     - quantity: crush with 300 groups a server, standard deviation
+      class: analytic
       metric: pangu.layout_sd_ratio
       given: {pangu.placement: "{kind: crush, groups: 100000}"}
       published: 0.161439%
       tolerance: 8%
       source: 1/sqrt(300) of the mean
     - quantity: crush, moved when a rack joins 25
+      class: analytic
       metric: pangu.growth_moved_ratio
       given: {pangu.placement: "{kind: crush, groups: 33333}"}
       published: 3.84615%
       tolerance: 10%
       source: the optimum, 1/26
     - quantity: rendezvous, moved when a rack joins 25
+      class: analytic
       metric: pangu.growth_moved_ratio
       given: {pangu.placement: rendezvous}
       published: 3.84615%

@@ -49,26 +49,27 @@ validation:
   quick: false
   quantities:
     - quantity: random reads of 1 tablet server
+      class: calibrated
       metric: ots.operations_per_s
       published: 1212
       tolerance: 5%
-      calibrated: true
       source: OSDI 2006, figure 6
     - quantity: random reads from memory, 1 tablet server
+      class: calibrated
       metric: ots.operations_per_s
       given: {"ots.tables[0].records": 200, duration: 5500ms}
       published: 10811
       tolerance: 5%
-      calibrated: true
       source: OSDI 2006, figure 6
     - quantity: random writes, 1 tablet server
+      class: calibrated
       metric: ots.operations_per_s
       given: {"load[0].readproportion": 0, "load[0].updateproportion": 1, "load[0].clients": 400, duration: 5600ms}
       published: 8850
       tolerance: 5%
-      calibrated: true
       source: OSDI 2006, figure 6
     - quantity: scans of 500 rows, 1 tablet server
+      class: calibrated
       metric: ots.operations_per_s
       given:
         load[0].readproportion: 0
@@ -82,9 +83,9 @@ validation:
       # 15,385 rows.
       published: 30.8
       tolerance: 5%
-      calibrated: true
       source: OSDI 2006, figure 6
     - quantity: sequential reads, 1 tablet server
+      class: prediction
       metric: ots.operations_per_s
       given: {"load[0].requestdistribution": sequential}
       # It follows the requests in flight: 3600 with 56 of them, 5300 with 64.
@@ -97,12 +98,14 @@ validation:
           paper other jobs ran on the machines of the GFS cell
       source: OSDI 2006, figure 6
     - quantity: sequential writes, 1 tablet server
+      class: prediction
       metric: ots.operations_per_s
       given: {"load[0].readproportion": 0, "load[0].updateproportion": 1, "load[0].clients": 400, "load[0].requestdistribution": sequential, duration: 5600ms}
       published: 8547
       tolerance: 20%
       source: OSDI 2006, figure 6
     - quantity: random reads, 50 tablet servers
+      class: prediction
       metric: ots.operations_per_s
       given: &fifty
         ots.workers: 50
@@ -121,6 +124,7 @@ validation:
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads, 250 tablet servers
+      class: prediction
       metric: ots.operations_per_s
       given:
         ots.workers: 250
@@ -140,6 +144,7 @@ validation:
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads, 500 tablet servers
+      class: prediction
       metric: ots.operations_per_s
       given:
         ots.workers: 500
@@ -159,6 +164,7 @@ validation:
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads from memory, 50 tablet servers
+      class: prediction
       metric: ots.operations_per_s
       given: {<<: *fifty, "ots.tables[0].records": 10000, warmup: 5060ms, duration: 5100ms}
       # 8511 each.
@@ -169,6 +175,7 @@ validation:
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random writes, 50 tablet servers
+      class: prediction
       metric: ots.operations_per_s
       given: {<<: *fifty, "load[0].readproportion": 0, "load[0].updateproportion": 1, "load[0].clients": 20000, duration: 5200ms}
       # 3745 each. The rate still rises: 297,000 from 80 to 180 ms, 365,000 from 100 to 200 ms.
@@ -179,6 +186,7 @@ validation:
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: sequential reads, 50 tablet servers
+      class: prediction
       metric: ots.operations_per_s
       given: {<<: *fifty, "load[0].requestdistribution": sequential, duration: 5200ms}
       # 2463 each.

@@ -22,11 +22,13 @@ validation:
   source: "Ghemawat et al., The Google File System, SOSP 2003, sec. 3.2: B/T + RL; T = 100 Mbit/s, L far below 1 ms"
   quantities:
     - quantity: 1 MB to three replicas in a chain
+      class: analytic
       metric: pangu.append_latency_s.mean
       published: 80ms
       tolerance: 5%
       source: '"1 MB can ideally be distributed in about 80 ms"'
     - quantity: 1 MB to three replicas in a star
+      class: analytic
       metric: pangu.append_latency_s.mean
       given: {"load[0].appends_to": log, pangu.log_file.slow_after: 2s}
       published: 240ms

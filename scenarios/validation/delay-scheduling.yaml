@@ -42,17 +42,20 @@ validation:
   quick: false
   quantities:
     - quantity: tasks at their data, when a job waits for 100 machines to become free
+      class: analytic
       metric: fuxi.machine_local_ratio
       published: "0.992"
       tolerance: {absolute: "0.05"}
       source: the formula with D = 100, M = 50, N = 20, R = 1
     - quantity: tasks at their data, three replicas, when a job waits for 12.5 machines to become free
+      class: analytic
       metric: fuxi.machine_local_ratio
       given: {fuxi.schedule.machine_wait: 1s, pangu.replicas: 3}
       published: "0.957"
       tolerance: {absolute: "0.05"}
       source: the formula with D = 12.5, M = 50, N = 20, R = 3
     - quantity: tasks at their data, without waiting
+      class: analytic
       metric: fuxi.machine_local_ratio
       given: {fuxi.schedule.machine_wait: 0s}
       published: "0.21"

@@ -46,17 +46,20 @@ validation:
   quick: false
   quantities:
     - quantity: mean time of a download by 100 machines
+      class: prediction
       metric: fuxi.package_fetch_s.mean
       published: 12s
       tolerance: 20%
       source: figure, about 12 s
     - quantity: mean time of a download by 400 machines
+      class: prediction
       metric: fuxi.package_fetch_s.mean
       given: &many {cluster.machines_per_rack: 40, "load[0].jobs[0].tasks.start.instances": 400}
       published: 12s
       tolerance: 20%
       source: figure, about 12 s
     - quantity: how much longer it takes 400 machines than 100
+      class: prediction
       metric: fuxi.package_fetch_s.mean
       given: *many
       more_than: {}

@@ -21,6 +21,7 @@ validation:
   source: SimGrid 3.32 (CM02), DSLab and a brute-force solver on the same flows
   quantities:
     - quantity: largest difference of a finish time
+      class: program
       table: {fact: hardware.flow, key: id, column: finish_s, file: flow-oracle/finish_light.csv.gz}
       tolerance: {absolute: 1us}
       source: SimGrid 3.32, DSLab and brute force agree to 1e-9 s

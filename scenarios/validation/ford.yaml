@@ -31,14 +31,16 @@ durability:
 validation:
   source: Ford et al., OSDI 2010
   quick: false
+  # Table 3 is the output of the paper's Markov model, not a measurement, so no row is a prediction.
   quantities:
     - quantity: "Ford10 T3 stripe MTTF days independent R=2"
+      class: calibrated
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-2}
       published: "4.99e+05d"
       source: "Table 3"
-      calibrated: true
     - quantity: "Ford10 T3 stripe MTTF days independent RS(4-2)"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: rs-4-2, pangu.dataset.bytes: 4MiB}
       published: "1.35e+09d"
@@ -49,6 +51,7 @@ validation:
           The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
           replicas.
     - quantity: "Ford10 T3 stripe MTTF days independent RS(9-4)"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: rs-9-4, pangu.dataset.bytes: 9MiB}
       published: "9.01e+15d"
@@ -59,6 +62,7 @@ validation:
           The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
           replicas.
     - quantity: "Ford10 T3 stripe MTTF days independent RS(8-4)"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: rs-8-4, pangu.dataset.bytes: 8MiB}
       published: "1.80e+16d"
@@ -69,30 +73,33 @@ validation:
           The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
           replicas.
     - quantity: "stripe MTTF without correlation, R=3"
+      class: calibrated
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-3}
       published: "1.35e+09d"
       source: "Table 3"
-      calibrated: true
     - quantity: "stripe MTTF without correlation, R=3"
+      class: calibrated
       estimate: {metric: mttdl, method: counting}
       given: {pangu.redundancy: replicas-3}
       published: "1.35e+09d"
       tolerance: 1%
       source: "Table 3"
-      calibrated: true
     - quantity: "stripe MTTF without correlation, R=4"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-4}
       published: "2.75e+12d"
       source: "Table 3"
     - quantity: "stripe MTTF without correlation, R=4"
+      class: analytic
       estimate: {metric: mttdl, method: counting}
       given: {pangu.redundancy: replicas-4}
       published: "2.75e+12d"
       tolerance: 1%
       source: "Table 3"
     - quantity: "stripe MTTF without correlation, R=5"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-5}
       published: "8.98e+15d"
@@ -102,6 +109,7 @@ validation:
         reason: >-
           The table has twice what the paper's own chain gives.
     - quantity: "stripe MTTF with 37 % of the failures in bursts of nine, R=2"
+      class: calibrated
       estimate: {metric: mttdl, method: biasing}
       given:
         cluster.racks: 125
@@ -112,8 +120,8 @@ validation:
       published: "1.47e+05d"
       tolerance: 10%
       source: "Table 3; the size of a burst among 5,000 nodes is fitted to R=2"
-      calibrated: true
     - quantity: "stripe MTTF with 37 % of the failures in bursts of nine, R=3"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given:
         cluster.racks: 125

@@ -54,20 +54,21 @@ validation:
   quick: false
   quantities:
     - quantity: job without faults
+      class: calibrated
       metric: fuxi.job_completion_s.max
       given: {faults: []}
       published: 1437s
       tolerance: 2%
-      calibrated: true
       source: sec. 5.4
     - quantity: job with 2 machines down, 2 that launch nothing and 11 slow
+      class: calibrated
       metric: fuxi.job_completion_s.max
       published: 1662s
       tolerance: 2%
-      calibrated: true
       source: table 3, 15.7 % more
     # Printed as 19.6 %, and as 1762 s for 1437 s, which is 22.6 %: the middle of 18 to 25 %.
     - quantity: how much longer the job is with 2 machines down, 4 that launch nothing and 23 slow
+      class: prediction
       metric: fuxi.job_completion_s.max
       given: {"faults[1].target.value": 4, "faults[2].target.value": 23}
       more_than: {faults: []}
@@ -76,6 +77,8 @@ validation:
       source: table 3, 1762 s, and 19.6 % more
     # The last map ends at 832 s.
     - quantity: how much later the first case ends when the FuxiMaster is killed while workers go from maps to reduces
+      # The time of the kill is not published; it was chosen so that the job is delayed.
+      class: calibrated
       metric: fuxi.job_completion_s.max
       given: {"faults[3]": {kind: process-kill, at: 830s, target: {leader: fuxi.master}}}
       more_than: {}
@@ -85,6 +88,7 @@ validation:
     # A FuxiMaster that is down, for 16 s, delays only jobs that request something, and a job whose workers go from one map
     # to the next requests nothing. When theirs was killed is not published: it costs from this to the one before.
     - quantity: the same when it is killed in the middle of the maps
+      class: prediction
       metric: fuxi.job_completion_s.max
       given: {"faults[3]": {kind: process-kill, at: 10m, target: {leader: fuxi.master}}}
       more_than: {}

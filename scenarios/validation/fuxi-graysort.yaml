@@ -56,15 +56,16 @@ validation:
   quick: false
   quantities:
     - quantity: time of the sort
+      class: calibrated
       metric: fuxi.job_completion_s.max
       published: 2538s
       tolerance: 10%
-      calibrated: true
       source: table 4
       known_gap:
         simulated: 1980s
         reason: the numbers of maps and reduces are not published, and slow or failing machines are not simulated
     - quantity: time that the bytes alone take
+      class: prediction
       metric: fuxi.job_completion_s.max
       published: 2538s
       given: {"load[0].jobs[0].sort.moves": 0}

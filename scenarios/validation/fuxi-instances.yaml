@@ -45,8 +45,8 @@ validation:
   quick: false
   quantities:
     - quantity: time of one JobMaster for scheduling 100,000 instances, at most
+      class: calibrated
       metric: fuxi.job_decision_s.max
       published: 3s
       tolerance: 30%
-      calibrated: true
       source: sec. 4.2, less than 3 seconds for 100 thousand instances

@@ -63,17 +63,19 @@ expect:
   - fuxi.jobs_failed_count == 0
   - fuxi.jobs_unaccounted_count == 0
 
-calibrated: ["fuxi.concurrent_decisions"]
+calibrated: [fuxi.concurrent_decisions, fuxi.resources.reserved_cores, "load[0].jobs[0].time"]
 
 validation:
   source: Zhang et al., Fuxi, VLDB 2014, sec. 5.2, figure 10 and table 2
   quick: false
+  # The instance time and the usable cores were solved from the published job time and utilisation, so these rows, and the
+  # overhead as a share of the job time, are calibrated. The start of a worker agrees only at this cluster size.
   quantities:
-    - {quantity: CPU obtained by applications, metric: fuxi.cpu_obtained_ratio, published: 0.923, tolerance: {absolute: 0.02}, source: sec. 5.2}
-    - {quantity: CPU used by processes, metric: fuxi.cpu_used_ratio, published: 0.913, tolerance: {absolute: 0.02}, source: sec. 5.2}
-    - {quantity: mean time of a job, metric: fuxi.job_completion_s.mean, published: 359.89s, tolerance: 10%, source: table 2}
-    - {quantity: start of a worker, metric: fuxi.worker_start_s, published: 11.84s, tolerance: 20%, source: table 2}
-    - {quantity: overheads over the time of a job, metric: fuxi.overhead_ratio, published: 0.039, tolerance: {absolute: 0.01}, source: table 2}
-    - {quantity: memory planned by the FuxiMaster, metric: fuxi.memory_planned_ratio, published: 0.971, tolerance: {absolute: 0.02}, source: figure 10}
-    - {quantity: memory obtained by applications, metric: fuxi.memory_obtained_ratio, published: 0.959, tolerance: {absolute: 0.02}, source: figure 10}
-    - {quantity: memory used by processes, metric: fuxi.memory_used_ratio, published: 0.952, tolerance: {absolute: 0.02}, calibrated: true, source: figure 10}
+    - {quantity: CPU obtained by applications, class: calibrated, metric: fuxi.cpu_obtained_ratio, published: 0.923, tolerance: {absolute: 0.02}, source: sec. 5.2}
+    - {quantity: CPU used by processes, class: calibrated, metric: fuxi.cpu_used_ratio, published: 0.913, tolerance: {absolute: 0.02}, source: sec. 5.2}
+    - {quantity: mean time of a job, class: calibrated, metric: fuxi.job_completion_s.mean, published: 359.89s, tolerance: 10%, source: table 2}
+    - {quantity: start of a worker, class: prediction, metric: fuxi.worker_start_s, published: 11.84s, tolerance: 20%, source: "table 2; measured on 5,000 machines, simulated on 1,000, and it grows with the cluster"}
+    - {quantity: overheads over the time of a job, class: calibrated, metric: fuxi.overhead_ratio, published: 0.039, tolerance: {absolute: 0.01}, source: table 2}
+    - {quantity: memory planned by the FuxiMaster, class: calibrated, metric: fuxi.memory_planned_ratio, published: 0.971, tolerance: {absolute: 0.02}, source: figure 10}
+    - {quantity: memory obtained by applications, class: calibrated, metric: fuxi.memory_obtained_ratio, published: 0.959, tolerance: {absolute: 0.02}, source: figure 10}
+    - {quantity: memory used by processes, class: calibrated, metric: fuxi.memory_used_ratio, published: 0.952, tolerance: {absolute: 0.02}, source: figure 10}

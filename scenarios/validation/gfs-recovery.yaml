@@ -40,18 +40,20 @@ validation:
   source: Ghemawat, Gobioff, Leung, "The Google File System", SOSP 2003, section 6.2.5
   quantities:
     - quantity: time to restore all chunks
+      class: calibrated
       metric: pangu.restore_after_detection_s
       published: 23.2m
       tolerance: 10%
-      calibrated: true
       source: SOSP 2003, section 6.2.5
     - quantity: effective replication rate
+      class: calibrated
       metric: pangu.repair_bytes_per_s
       published: 440MiB/s
       tolerance: 10%
-      calibrated: true
       source: SOSP 2003, section 6.2.5, GB of 1024 MB
     - quantity: chunks on the killed chunkserver
+      # Restates an input: the dataset was sized from this number.
+      class: calibrated
       metric: pangu.replicas_affected_count
       published: 15000
       tolerance: 5%

@@ -41,37 +41,41 @@ validation:
   quick: false
   quantities:
     - quantity: read rate of one client
+      class: calibrated
       metric: pangu.read_bytes_per_s
       published: 10MB/s
       tolerance: 5%
-      calibrated: true
       source: SOSP 2003, section 6.1.1
     - quantity: read rate of 16 clients together
+      class: prediction
       metric: pangu.read_bytes_per_s
       given: {"load[0].clients": 16}
       published: 94MB/s
       tolerance: 10%
       source: SOSP 2003, section 6.1.1
     - quantity: write rate of one client
+      class: calibrated
       metric: pangu.write_span_bytes_per_s
       given: {"load[0]": {kind: write, name: writers, clients: 1, limit: 1, file_size: 1GiB, write_size: 1MiB}}
       published: 6.3MB/s
       tolerance: 5%
-      calibrated: true
       source: SOSP 2003, section 6.1.2
     - quantity: write rate of 16 clients together
+      class: prediction
       metric: pangu.write_span_bytes_per_s
       given: {"load[0]": {kind: write, name: writers, clients: 16, limit: 16, file_size: 1GiB, write_size: 1MiB}}
       published: 35MB/s
       tolerance: 10%
       source: SOSP 2003, section 6.1.2
     - quantity: append rate of one client
+      class: prediction
       metric: pangu.write_bytes_per_s
       given: {"load[0]": {kind: append, name: appenders, clients: 1, record_size: 1MiB}}
       published: 6.0MB/s
       tolerance: 10%
       source: SOSP 2003, section 6.1.3
     - quantity: append rate of 16 clients to one file together
+      class: prediction
       metric: pangu.write_bytes_per_s
       given: {"load[0]": {kind: append, name: appenders, clients: 16, record_size: 1MiB}}
       published: 4.8MB/s

@@ -65,6 +65,7 @@ validation:
   quick: false
   quantities:
     - quantity: time of the sort
+      class: prediction
       metric: fuxi.job_completion_s.max
       published: 173m
       tolerance: 10%

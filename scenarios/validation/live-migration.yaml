@@ -40,16 +40,19 @@ validation:
   source: Clark and others, "Live migration of virtual machines", NSDI 2005, section 3; the sums are geometric series
   quantities:
     - quantity: duration with a fifth of the memory written again in each round
+      class: analytic
       metric: ecs.migration_s.mean
       published: 5.079s
       tolerance: 1%
       source: (M / B) (1 - r^3) / (1 - r)
     - quantity: pause with a fifth of the memory written again in each round
+      class: analytic
       metric: ecs.migration_downtime_s.mean
       published: 163.8ms
       tolerance: 5%
       source: M r^2 / B; the switch-over, of a few milliseconds, comes on top
     - quantity: duration with half of the memory written again in each round
+      class: analytic
       metric: ecs.migration_s.mean
       published: 12.902s
       tolerance: 1%
@@ -59,6 +62,7 @@ validation:
         load[0].memory_write: 625
       source: (M / B) (1 - r^6) / (1 - r)
     - quantity: pause with half of the memory written again in each round
+      class: analytic
       metric: ecs.migration_downtime_s.mean
       published: 204.8ms
       tolerance: 5%
@@ -68,6 +72,8 @@ validation:
         load[0].memory_write: 625
       source: M r^5 / B
     - quantity: duration for an idle machine of 8 GB over 9.5 Gbit/s
+      # Restates the inputs: the memory over the rate, both taken from the same measurement.
+      class: calibrated
       metric: ecs.migration_s.mean
       published: 7.5s
       tolerance: 10%

@@ -64,10 +64,10 @@ validation:
   quick: false
   quantities:
     - quantity: time of the sort
+      class: calibrated
       metric: fuxi.job_completion_s.max
       published: 891s
       tolerance: 10%
-      calibrated: true
       source: section 5.3
       known_gap:
         simulated: 761.6s

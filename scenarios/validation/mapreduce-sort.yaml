@@ -75,19 +75,20 @@ validation:
   quick: false
   quantities:
     - quantity: time of the sort
+      class: calibrated
       metric: fuxi.job_completion_s.max
       published: 891s
       tolerance: 10%
-      calibrated: true
       source: section 5.3
     - quantity: time without backup instances
+      class: calibrated
       metric: fuxi.job_completion_s.max
       published: 1283s
       given: {fuxi.jobs.backup.enabled: false}
       tolerance: 10%
-      calibrated: true
       source: section 5.4, 44 % more
     - quantity: time when 20 of 170 workers are lost
+      class: prediction
       metric: fuxi.job_completion_s.max
       published: 933s
       given:

@@ -23,6 +23,7 @@ validation:
   source: Bertsekas and Gallager, Data Networks, 2nd ed., section 6.5.2 (definition of max-min fairness), solved by hand
   quantities:
     - quantity: largest difference of a finish time
+      class: analytic
       table: {fact: hardware.flow, key: id, column: finish_s, file: max-min-finish.csv}
       tolerance: {absolute: 1us}
       source: closed form, in this scenario's description

@@ -21,6 +21,7 @@ validation:
   source: "Kleinrock, Queueing Systems, vol. 1, section 3.2: W = rho / (mu - lambda), rho = 0.8, mu = 100/s"
   quantities:
     - quantity: mean waiting time of M/M/1 at 80 % load
+      class: analytic
       metric: workloads.request_wait_s.mean
       published: 40ms
       tolerance: {confidence: 99%}

@@ -21,6 +21,7 @@ validation:
   source: "Kleinrock, Queueing Systems, vol. 1, section 3.5 (Erlang C): c = 4, mu = 100/s, lambda = 320/s"
   quantities:
     - quantity: mean waiting time of M/M/4 at 80 % load
+      class: analytic
       metric: workloads.request_wait_s.mean
       published: 7.4554ms
       tolerance: {confidence: 99%}

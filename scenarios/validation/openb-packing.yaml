@@ -25,48 +25,56 @@ validation:
   quick: false
   quantities:
     - quantity: GPUs given away by Random, 100 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       given: {"load[0].demand": 100%, "load[0].policy": random}
       published: "0.863"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by Random, 130 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       given: {"load[0].policy": random}
       published: "0.875"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by DotProd, 100 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       given: {"load[0].demand": 100%, "load[0].policy": {kind: dot-product, resources: [cpu, gpu]}}
       published: "0.906"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by DotProd, 130 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       given: {"load[0].policy": {kind: dot-product, resources: [cpu, gpu]}}
       published: "0.909"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by BestFit, 100 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       given: {"load[0].demand": 100%, "load[0].policy": {kind: best-fit, resources: [cpu, gpu]}}
       published: "0.929"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by BestFit, 130 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       given: {"load[0].policy": {kind: best-fit, resources: [cpu, gpu]}}
       published: "0.931"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by FGD, 100 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       given: {"load[0].demand": 100%}
       published: "0.952"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by FGD, 130 % asked for
+      class: program
       metric: ecs.packing_gpu_ratio
       published: "0.954"
       tolerance: {absolute: "0.01"}

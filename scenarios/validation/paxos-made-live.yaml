@@ -29,21 +29,22 @@ validation:
   source: Chandra, Griesemer, Redstone, "Paxos made live", PODC 2007, table 1
   quantities:
     - quantity: files created per second by one worker
+      class: calibrated
       metric: nuwa.writes_per_s
       published: 91
       tolerance: 5%
-      calibrated: true
       source: PODC 2007, table 1
     - quantity: files created per second by ten workers
+      class: prediction
       metric: nuwa.writes_per_s
       given: {"load[0].clients": 10}
       published: 490
       tolerance: 10%
       source: PODC 2007, table 1
     - quantity: files created per second by twenty workers
+      class: calibrated
       metric: nuwa.writes_per_s
       given: {"load[0].clients": 20}
       published: 640
       tolerance: 5%
-      calibrated: true
       source: PODC 2007, table 1

@@ -26,24 +26,28 @@ validation:
   quick: false
   quantities:
     - quantity: "node rebuild hours scatterS (S=2, b_MBps=50.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 2}", pangu.repair.rate: 50MB/s}
       published: "1.864135111h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
     - quantity: "node rebuild hours scatterS (S=2, b_MBps=125.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 2}", pangu.repair.rate: 125MB/s}
       published: "0.7456540444h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
     - quantity: "node rebuild hours scatterS (S=10, b_MBps=125.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 10}", pangu.repair.rate: 125MB/s}
       published: "0.1491308089h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
     - quantity: "node rebuild hours scatterS (S=50, b_MBps=50.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 50}", pangu.repair.rate: 50MB/s}
       published: "0.07456540444h"
@@ -56,6 +60,7 @@ validation:
           the layout, that alone takes 1.27, 1.45 and 1.61 times as long at S = 50, 100 and 200. Also the planner looks at 64
           waiting copies only, and leaves senders idle. Without that limit the run takes 1.5, 1.7 and 1.9 times as long.
     - quantity: "node rebuild hours scatterS (S=50, b_MBps=125.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 50}", pangu.repair.rate: 125MB/s}
       published: "0.02982616178h"
@@ -65,6 +70,7 @@ validation:
         simulated: "0.04588h"
         reason: *shared-senders
     - quantity: "node rebuild hours scatterS (S=100, b_MBps=125.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 100}", pangu.repair.rate: 125MB/s}
       published: "0.01491308089h"
@@ -74,6 +80,7 @@ validation:
         simulated: "0.0251h"
         reason: *shared-senders
     - quantity: "node rebuild hours scatterS (S=200, b_MBps=125.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 200}", pangu.repair.rate: 125MB/s}
       published: "0.007456540444h"
@@ -83,6 +90,7 @@ validation:
         simulated: "0.01481h"
         reason: *shared-senders
     - quantity: "node rebuild hours scatterS (S=999, b_MBps=50.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: random, pangu.repair.rate: 50MB/s}
       published: "0.003732002224h"
@@ -95,6 +103,7 @@ validation:
           looks at 64 waiting copies only, and leaves senders idle. Without that limit the run takes 1.2 to 1.9 times
           as long.
     - quantity: "node rebuild hours scatterS (S=999, b_MBps=125.0, chunks=10000)"
+      class: analytic
       estimate: {metric: repair-time, method: plain}
       given: {pangu.placement: random, pangu.repair.rate: 125MB/s}
       published: "0.001492800890h"
@@ -104,11 +113,13 @@ validation:
         simulated: "0.004325h"
         reason: *few-each
     - quantity: "bytes rereplicated per node failure TiB (chunks=10000)"
+      class: analytic
       estimate: {metric: repaired-bytes, method: plain}
       published: "0.6103515625TiB"
       tolerance: 3%
       source: "chunks*64MiB"
     - quantity: "crossrack fraction HDFSdefault avg (racks=25)"
+      class: analytic
       estimate: {metric: cross-rack-share, method: plain}
       given:
         runs: 10
@@ -124,6 +135,7 @@ validation:
       published: "0.3333333333"
       source: "lost lone replica -> copy crosses racks; lost one of the paired replicas -> can copy inside the pair's rack"
     - quantity: "crossrack fraction HDFSdefault avg (racks=125)"
+      class: analytic
       estimate: {metric: cross-rack-share, method: plain}
       given:
         runs: 10
@@ -137,11 +149,13 @@ validation:
       published: "0.3333333333"
       source: "lost lone replica -> copy crosses racks; lost one of the paired replicas -> can copy inside the pair's rack"
     - quantity: "crossrack fraction rack distinct (racks=250)"
+      class: analytic
       estimate: {metric: cross-rack-share, method: plain}
       given: {cluster.racks: 250, cluster.machines_per_rack: 4, pangu.dataset.bytes: 20TB}
       published: "1.000000000"
       source: "source rack != target rack"
     - quantity: "SimEDC in C++, expected failures per iter 1024disks 10y AFR1.16pct"
+      class: analytic
       metric: faults.injected_count
       given:
         runs: 30
@@ -154,6 +168,7 @@ validation:
       tolerance: {confidence: 99.73%}
       source: "1,024 disks for ten years at an AFR of 1.16 %"
     - quantity: "SimEDC in C++, observed failures per iter"
+      class: program
       metric: faults.injected_count
       given:
         runs: 30

@@ -31,41 +31,49 @@ validation:
   quick: false
   quantities:
     - quantity: "probability that 2 of 1,000 nodes are down: 6.51e-7"
+      class: analytic
       estimate: {metric: lost-share-in-a-year, method: biasing}
       given: {cluster.racks: 25, pangu.replicas: 3, pangu.dataset.bytes: 1GiB}
       published: "3.91e-13"
       source: "Table 1, as the yearly loss of a chunk of 3 replicas: times the rate of one more failure, over C(N,3)"
     - quantity: "probability that 3 of 1,000 nodes are down: 2.48e-10"
+      class: analytic
       estimate: {metric: lost-share-in-a-year, method: biasing}
       given: {cluster.racks: 25, pangu.replicas: 4, pangu.dataset.bytes: 1GiB}
       published: "5.97e-19"
       source: "Table 1, as the yearly loss of a chunk of 4 replicas: times the rate of one more failure, over C(N,4)"
     - quantity: "probability that 4 of 1,000 nodes are down: 7.07e-14"
+      class: analytic
       estimate: {metric: lost-share-in-a-year, method: biasing}
       given: {cluster.racks: 25, pangu.replicas: 5, pangu.dataset.bytes: 1GiB}
       published: "8.54e-25"
       source: "Table 1, as the yearly loss of a chunk of 5 replicas: times the rate of one more failure, over C(N,5)"
     - quantity: "probability that 2 of 5,000 nodes are down: 1.62e-5"
+      class: analytic
       estimate: {metric: lost-share-in-a-year, method: biasing}
       given: {cluster.racks: 125, pangu.replicas: 3, pangu.dataset.bytes: 1GiB}
       published: "3.89e-13"
       source: "Table 1, as the yearly loss of a chunk of 3 replicas: times the rate of one more failure, over C(N,3)"
     - quantity: "probability that 3 of 5,000 nodes are down: 3.08e-8"
+      class: analytic
       estimate: {metric: lost-share-in-a-year, method: biasing}
       given: {cluster.racks: 125, pangu.replicas: 4, pangu.dataset.bytes: 1GiB}
       published: "5.92e-19"
       source: "Table 1, as the yearly loss of a chunk of 4 replicas: times the rate of one more failure, over C(N,4)"
     - quantity: "probability that 4 of 5,000 nodes are down: 4.40e-11"
+      class: analytic
       estimate: {metric: lost-share-in-a-year, method: biasing}
       given: {cluster.racks: 125, pangu.replicas: 5, pangu.dataset.bytes: 1GiB}
       published: "8.46e-25"
       source: "Table 1, as the yearly loss of a chunk of 5 replicas: times the rate of one more failure, over C(N,5)"
     - quantity: "MTTF under independent failures, random"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.placement: random}
       published: "1.5e5year"
       source: "the paper's chain: rate of failures x P(2 down) x share of the sets of three in use"
     - quantity: "MTTF under a burst of 1 % each year, random"
+      class: analytic
       estimate: {metric: mttdl, method: counting}
       given:
         pangu.placement: random
@@ -73,11 +81,13 @@ validation:
       published: "1.0year"
       source: "1 / P(any loss in the burst)"
     - quantity: "MTTF under independent failures, Facebook"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.placement: "{kind: node-group, machine_window: 10}"}
       published: "1.1e7year"
       source: "the paper's chain: rate of failures x P(2 down) x share of the sets of three in use"
     - quantity: "MTTF under a burst of 1 % each year, Facebook"
+      class: analytic
       estimate: {metric: mttdl, method: counting}
       given:
         pangu.placement: "{kind: node-group, machine_window: 10}"
@@ -89,11 +99,13 @@ validation:
         reason: >-
           Neighbouring sets share two servers and fail together, so that any loss is rarer than the formula says.
     - quantity: "MTTF under independent failures, copysets"
+      class: analytic
       estimate: {metric: mttdl, method: biasing}
       given: {pangu.placement: "{kind: copyset, scatter_width: 10}"}
       published: "3.1e8year"
       source: "the paper's chain: rate of failures x P(2 down) x share of the sets of three in use"
     - quantity: "MTTF under a burst of 1 % each year, copysets"
+      class: analytic
       estimate: {metric: mttdl, method: counting}
       given:
         pangu.placement: "{kind: copyset, scatter_width: 10}"

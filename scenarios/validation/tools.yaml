@@ -31,6 +31,7 @@ validation:
   quick: false
   quantities:
     - quantity: "P disk has undetected LSE (ttl_h=9259.0, scrub_h=168.0)"
+      class: analytic
       estimate: {metric: lost-groups, method: biasing}
       given:
         cluster.racks: 2
@@ -44,6 +45,7 @@ validation:
       published: "9.017631494e-05"
       source: "1-(ttl/T)(1-exp(-T/ttl)) time-average over scrub interval T; times the 0.01 failures of the disk with the other copy"
     - quantity: "SimEDC disk weibull P fail 10y"
+      class: analytic
       estimate: {metric: any-loss, method: plain}
       given:
         runs: 300
@@ -57,6 +59,7 @@ validation:
       published: "0.6321205588"
       source: "1-exp(-(t/eta)^beta), as the loss of data without redundancy"
     - quantity: "SimEDC disk weibull AFR year1"
+      class: analytic
       estimate: {metric: any-loss, method: plain}
       given:
         runs: 2000
@@ -70,6 +73,7 @@ validation:
       published: "0.07305195141"
       source: "1-exp(-(t/eta)^beta), as the loss of data without redundancy"
     - quantity: "Backblaze annual loss prob (n=20, d=17, afr=0.00405, days=6.5)"
+      class: program
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
@@ -82,6 +86,7 @@ validation:
       published: "7.353799499e-12"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=20, d=17, afr=0.00405, days=6.5), each shard replaced that long after its failure"
+      class: analytic
       estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
@@ -94,6 +99,7 @@ validation:
       published: "2.941519800e-11"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25)"
+      class: program
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
@@ -106,6 +112,7 @@ validation:
       published: "3.002316097e-11"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25), each shard replaced that long after its failure"
+      class: analytic
       estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
@@ -118,6 +125,7 @@ validation:
       published: "9.006948291e-11"
       source: "3 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25)"
+      class: program
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
@@ -130,6 +138,7 @@ validation:
       published: "2.713969170e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25), each shard replaced that long after its failure"
+      class: analytic
       estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
@@ -142,6 +151,7 @@ validation:
       published: "1.085587668e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0)"
+      class: program
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
@@ -154,6 +164,7 @@ validation:
       published: "3.434509650e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0), each shard replaced that long after its failure"
+      class: analytic
       estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
@@ -166,6 +177,7 @@ validation:
       published: "1.373803860e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "SimEDC PDL 10y intended model (bw_MBps=4)"
+      class: program
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 8
@@ -178,6 +190,7 @@ validation:
       tolerance: {absolute: 0.012}
       source: "an independent simulation of SimEDC's model: 1,500 runs, standard error 0.004"
     - quantity: "HDFS-1094 scheme1 P loss given 3 failures (B=30000000, N=1000)"
+      class: analytic
       estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 25
@@ -187,6 +200,7 @@ validation:
       published: "0.165"
       source: "HDFS-1094: 1-(1-1/C(N,r))^B"
     - quantity: "HDFS-1094 scheme1 (B=30000000, N=1000)"
+      class: analytic
       estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 25
@@ -196,14 +210,17 @@ validation:
       published: "0.1651817673"
       source: "HDFS-1094: 1-(1-1/C(N,r))^B"
     - quantity: "clyso nines default PG loss rate"
+      class: program
       estimate: {metric: any-loss, method: counting}
       published: "0.00609"
       source: "clyso-nines: tool output (seed 42): 10 hosts x16 OSDs, size 3, 4096 PGs, 3 random OSD failures"
     - quantity: "clyso nines default PG loss rate"
+      class: analytic
       estimate: {metric: any-loss, method: counting}
       published: "0.006088763993"
       source: "clyso-nines: C(H,f)n^f/C(N,f)*(1-(1-p)^PGs), p=C(H-f,r-f)/C(H,r)/n^f"
     - quantity: "clyso nines 8 3 20hosts PG loss rate"
+      class: program
       estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 20
@@ -214,6 +231,7 @@ validation:
       published: "0.00157"
       source: "clyso-nines: tool output: 20 hosts x16, 8+3, 2048 PGs, 4 failures"
     - quantity: "clyso nines 8 3 20hosts PG loss rate"
+      class: analytic
       estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 20
@@ -224,11 +242,13 @@ validation:
       published: "0.001574585339"
       source: "clyso-nines: its formula"
     - quantity: "clyso nines 1024osd PG loss rate"
+      class: analytic
       estimate: {metric: any-loss, method: counting}
       given: {cluster.racks: 32, cluster.machines_per_rack: 32, pangu.placement.groups: 32768, pangu.dataset.bytes: 1TiB}
       published: "0.0001836246249"
       source: "clyso-nines: its formula"
     - quantity: "SimEDC PDL 10y leading order (bw_MBps=10)"
+      class: analytic
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 8
@@ -240,6 +260,7 @@ validation:
       published: "0.004082647246"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "SimEDC PDL 10y leading order (bw_MBps=40)"
+      class: analytic
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 8
@@ -251,6 +272,7 @@ validation:
       published: "0.0002551654529"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "mlec sim 7+3 nines 2 concurrent (j=2)"
+      class: program
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10
@@ -264,6 +286,7 @@ validation:
       tolerance: 5.7%
       source: "mlec-sim: 1.811 nines; ten pools of ten disks, AFR 5 %; README, whose standard error is 0.008 nines"
     - quantity: "mlec sim 7+3 nines 3 concurrent (j=3)"
+      class: analytic
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10
@@ -276,6 +299,7 @@ validation:
       published: "3.979e-05"
       source: "mlec-sim: 4.4 nines; ten pools of ten disks, AFR 5 %; the leading order of its chain"
     - quantity: "mlec sim 7+3 nines 4 concurrent (j=4)"
+      class: program
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10
@@ -294,6 +318,7 @@ validation:
           The tool lies 5 % above the leading order of its own chain. A year that begins with whole stripes, as here, lies
           2 % below it.
     - quantity: "mlec sim 7+3 nines 4 concurrent (j=4)"
+      class: analytic
       estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10

@@ -33,11 +33,13 @@ validation:
   source: TPC Benchmark C, revision 5.11, clauses 5.2.3 and 5.2.5; the ceiling as worked out at zedware.github.io
   quantities:
     - quantity: new orders a minute of ten warehouses
+      class: analytic
       metric: rds.new_orders_per_minute
       published: 128.6
       tolerance: 5%
       source: 12.86 a minute and warehouse, without any time of the database
     - quantity: fail-over with a lease of 30 s that is renewed every 10 s
+      class: analytic
       metric: rds.failover_s.max
       published: 25s
       tolerance: 20%

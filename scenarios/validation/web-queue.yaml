@@ -36,11 +36,13 @@ validation:
   source: Erlang C; Gross and others, Fundamentals of Queueing Theory, section 2.3
   quantities:
     - quantity: response time with ten instances at 8 requests/s
+      class: analytic
       metric: ace.page_latency_s.mean
       published: 1.2046s
       tolerance: 5%
       source: 1 + 0.409 / (10 - 8)
     - quantity: response time with four instances at 3 requests/s
+      class: analytic
       metric: ace.page_latency_s.mean
       published: 1.5094s
       tolerance: 5%

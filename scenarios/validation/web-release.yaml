@@ -37,17 +37,21 @@ validation:
   source: deis/controller issue 1254; kubernetes-sigs/aws-load-balancer-controller issue 2106
   quantities:
     - quantity: errors without a wait
+      class: analytic
       metric: ace.errors_count
       published: 1280
       tolerance: 8%
       source: 4 x 200/s / 5 x 8s
     - quantity: errors with a wait of four seconds
+      class: analytic
       metric: ace.errors_count
       published: 640
       tolerance: 10%
       given: {'ace.applications[0].rollout.drain': 4s}
       source: 4 x 200/s / 5 x (8s - 4s)
     - quantity: errors with a wait of ten seconds
+      # Follows from the inputs: the wait is longer than the routers need.
+      class: analytic
       metric: ace.errors_count
       published: 0
       tolerance: 0%

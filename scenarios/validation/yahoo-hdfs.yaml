@@ -28,6 +28,7 @@ validation:
   quick: false
   quantities:
     - quantity: "blocks lost if 0.5 % of the nodes do not survive a restart, in 100"
+      class: analytic
       estimate: {metric: lost-groups, method: biasing}
       given:
         faults: "[{kind: machine-loss, at: 1h, target: {role: pangu.chunkserver, mode: fixed, value: 18}}]"
@@ -35,6 +36,7 @@ validation:
       published: "0.072"
       source: "a handful of blocks; 63e6 C(18,3)/C(3500,3) = 7.2"
     - quantity: "blocks lost if 1 % do not, in 100"
+      class: analytic
       estimate: {metric: lost-groups, method: counting}
       given:
         faults: "[{kind: machine-loss, at: 1h, target: {role: pangu.chunkserver, mode: fixed, value: 35}}]"
@@ -42,12 +44,16 @@ validation:
       published: "0.5775"
       source: "63e6 C(35,3)/C(3500,3) = 57.75"
     - quantity: "blocks lost in a year by uncorrelated failures, in 100, if a node is restored in 12 minutes"
+      # The operators' estimate, not a measurement.
+      class: analytic
       estimate: {metric: lost-groups, method: biasing}
       given: {durability.repair.time: 12m}
       published: "0.00005"
       tolerance: {bound: lower}
       source: "the probability of losing a block in a year is less than .005"
     - quantity: "replicas on a node"
+      # Restates an input: the dataset was sized from this number.
+      class: calibrated
       estimate: {metric: pieces-mean, method: layout}
       given:
         pangu.dataset.bytes: 3276TB
@@ -56,6 +62,7 @@ validation:
       published: "54000"
       source: "63 million blocks, three replicas, 3,500 nodes"
     - quantity: "time to restore the replicas of a node, after it was declared dead"
+      class: prediction
       estimate: {metric: repair-time, method: plain}
       given:
         pangu.dataset.bytes: 3276TB
@@ -65,6 +72,8 @@ validation:
       tolerance: 25%
       source: "about two minutes; the ten minutes until a node is dead are not in it"
     - quantity: "nodes lost in 100 days"
+      # Restates an input: the rate of the fault is this number.
+      class: calibrated
       metric: faults.injected_count
       given: {runs: 5, duration: 100d, pangu.dataset.bytes: 1GiB}
       published: "92"

@@ -35,20 +35,22 @@ validation:
   source: Hunt et al., "ZooKeeper", USENIX ATC 2010, section 5
   quick: false
   quantities:
-    - {quantity: reads with 3 servers, metric: nuwa.reads_per_s, published: 87000, tolerance: 5%, calibrated: true, source: "ATC 2010, table 1"}
-    - {quantity: reads with 5 servers, metric: nuwa.reads_per_s, given: {nuwa.servers: 5}, published: 165000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: reads with 7 servers, metric: nuwa.reads_per_s, given: {nuwa.servers: 7}, published: 257000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: reads with 9 servers, metric: nuwa.reads_per_s, given: {nuwa.servers: 9}, published: 296000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: reads with 13 servers, metric: nuwa.reads_per_s, given: {nuwa.servers: 13}, published: 460000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 3 servers, metric: nuwa.writes_per_s, given: {"load[0].ratios": {put: 1}}, published: 21000, tolerance: 5%, calibrated: true, source: "ATC 2010, table 1"}
-    - {quantity: writes with 5 servers, metric: nuwa.writes_per_s, given: {nuwa.servers: 5, "load[0].ratios": {put: 1}}, published: 18000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 7 servers, metric: nuwa.writes_per_s, given: {nuwa.servers: 7, "load[0].ratios": {put: 1}}, published: 14000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 9 servers, metric: nuwa.writes_per_s, given: {nuwa.servers: 9, "load[0].ratios": {put: 1}}, published: 12000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 13 servers, metric: nuwa.writes_per_s, given: {nuwa.servers: 13, "load[0].ratios": {put: 1}}, published: 8000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: creates of 1 worker, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 1, "load[0].outstanding": 1}, published: 776, tolerance: 10%, calibrated: true, source: "ATC 2010, table 2"}
-    - {quantity: creates of 10 workers, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 10, "load[0].outstanding": 1}, published: 2074, tolerance: 20%, source: "ATC 2010, table 2", known_gap: {simulated: 3562, reason: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}}
-    - {quantity: creates of 20 workers, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 20, "load[0].outstanding": 1}, published: 2740, tolerance: 20%, source: "ATC 2010, table 2", known_gap: {simulated: 6636, reason: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}}
+    - {quantity: reads with 3 servers, class: calibrated, metric: nuwa.reads_per_s, published: 87000, tolerance: 5%, source: "ATC 2010, table 1"}
+    - {quantity: reads with 5 servers, class: prediction, metric: nuwa.reads_per_s, given: {nuwa.servers: 5}, published: 165000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: reads with 7 servers, class: prediction, metric: nuwa.reads_per_s, given: {nuwa.servers: 7}, published: 257000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: reads with 9 servers, class: prediction, metric: nuwa.reads_per_s, given: {nuwa.servers: 9}, published: 296000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: reads with 13 servers, class: prediction, metric: nuwa.reads_per_s, given: {nuwa.servers: 13}, published: 460000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 3 servers, class: calibrated, metric: nuwa.writes_per_s, given: {"load[0].ratios": {put: 1}}, published: 21000, tolerance: 5%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 5 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 5, "load[0].ratios": {put: 1}}, published: 18000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 7 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 7, "load[0].ratios": {put: 1}}, published: 14000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 9 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 9, "load[0].ratios": {put: 1}}, published: 12000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 13 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 13, "load[0].ratios": {put: 1}}, published: 8000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: creates of 1 worker, class: calibrated, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 1, "load[0].outstanding": 1}, published: 776, tolerance: 10%, source: "ATC 2010, table 2"}
+    - {quantity: creates of 10 workers, class: prediction, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 10, "load[0].outstanding": 1}, published: 2074, tolerance: 20%, source: "ATC 2010, table 2", known_gap: {simulated: 3562, reason: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}}
+    - {quantity: creates of 20 workers, class: prediction, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 20, "load[0].outstanding": 1}, published: 2740, tolerance: 20%, source: "ATC 2010, table 2", known_gap: {simulated: 6636, reason: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}}
     - quantity: pause of writes when the leader is killed
+      # The default election timeout was derived from this number.
+      class: calibrated
       metric: nuwa.write_pause_s
       given:
         "load[0]": {kind: nuwa, name: clients, ratios: {put: 1}, arrival: {kind: poisson, rate: 2000/s}, sessions: 50}

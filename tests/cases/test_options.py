@@ -333,7 +333,10 @@ def test_place_warns_of_an_axis_that_cannot_change_a_layout(file, capsys):
 
 def test_validate_prints_the_warnings_of_its_variants(queue, monkeypatch, capsys):
     quantity = {"quantity": "q", "metric": "workloads.dropped_count", "published": "1", "tolerance": "5%", "source": "-"}
-    validation = {"source": "none", "quantities": [{**quantity, "given": {"kuafu.retry.attempts": "9"}}]}
+    validation = {
+        "source": "none",
+        "quantities": [{**quantity, "class": "analytic", "given": {"kuafu.retry.attempts": "9"}}],
+    }
     queue.write_text(f"{queue.read_text()}validation: {json.dumps(validation)}\n", encoding="utf-8")
     monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.validations", lambda _: [queue])
     invoke(["validate", "-q"])

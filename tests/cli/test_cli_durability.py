@@ -201,8 +201,10 @@ def test_a_validation_names_its_method_and_what_it_cannot_express(cell: Path):
     rows = """\
 validation:
   quantities:
-    - {quantity: right, estimate: {metric: mttdl, method: biasing}, published: 2.562e10year, source: a chain}
-    - {quantity: wrong, estimate: {metric: mttdl, method: biasing}, published: 1.281e10year, source: another chain}
+    - {quantity: right, class: analytic, estimate: {metric: mttdl, method: biasing},
+       published: 2.562e10year, source: a chain}
+    - {quantity: wrong, class: analytic, estimate: {metric: mttdl, method: biasing},
+       published: 1.281e10year, source: another chain}
   not_expressed:
     - {quantity: beauty, published: 1, reason: It has no unit.}
 """

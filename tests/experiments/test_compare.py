@@ -62,7 +62,8 @@ class Emptiest(PlacementPolicy):
 PUBLISHED = f"""
 validation:
   quantities:
-    - {{quantity: M/M/2, metric: {WAIT}, given: {{cluster.machine.cores: 2}}, published: 19.05ms, source: Erlang C}}
+    - {{quantity: M/M/2, class: analytic, metric: {WAIT}, given: {{cluster.machine.cores: 2}},
+       published: 19.05ms, source: Erlang C}}
 """
 
 

@@ -9,6 +9,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.shipped_scenarios import validations
 from feitian_sim.experiments.validation.validate import Validated, validate
 from feitian_sim.kernel import ScenarioError
 
@@ -17,8 +18,8 @@ validation:
   source: a test
   quick: {quick}
   quantities:
-    - {{quantity: crashes, metric: hardware.machine_crashes_count, published: "{published}", tolerance: {tolerance},
-       source: none is injected}}
+    - {{quantity: crashes, class: analytic, metric: hardware.machine_crashes_count, published: "{published}",
+       tolerance: {tolerance}, source: none is injected}}
 """
 
 
@@ -32,7 +33,7 @@ def test_a_value_within_its_tolerance_holds(queue: Path) -> None:
     (row,) = _validated(queue, "0", "{absolute: 0.5}")
     assert (row.name, row.published, row.simulated, row.tolerance, row.ok) == ("queue", 0.0, 0.0, 0.5, True)
     assert set(row.document()) == {
-        "name", "quantity", "published", "simulated", "unit", "tolerance", "calibrated", "source", "ok",
+        "name", "quantity", "published", "simulated", "unit", "tolerance", "class", "verdict", "source", "ok",
     }  # fmt: skip
 
 
@@ -53,7 +54,8 @@ def test_what_had_not_ended_agrees_with_nothing_published(queue: Path) -> None:
     text = queue.read_text().replace("mean: 100ms", "mean: 1h")
     assert "mean: 1h" in text
     quantity = (
-        "{quantity: r, metric: workloads.request_response_s.max, published: 10s, tolerance: {absolute: 1h}, source: s}"
+        "{quantity: r, class: analytic, metric: workloads.request_response_s.max, published: 10s, "
+        "tolerance: {absolute: 1h}, source: s}"
     )
     queue.write_text(f"{text}\nvalidation: {{quick: true, quantities: [{quantity}]}}\n")
     (row,) = validate(queue, quick=True, data=(), listener=None)
@@ -119,7 +121,7 @@ def test_a_column_is_held_against_a_file(queue: Path) -> None:
         "name: one-flow\nduration: 10s\ncluster: {racks: 1, machines_per_rack: 2, machine: {nic: 10Gbit/s}}\n"
         "load: [{kind: flows, file: flows.csv}]\n"
         "validation:\n  quantities:\n"
-        "    - {quantity: finish, table: {fact: hardware.flow, column: finish_s, file: finish.csv},\n"
+        "    - {quantity: finish, class: analytic, table: {fact: hardware.flow, column: finish_s, file: finish.csv},\n"
         "       tolerance: {absolute: 1us}, source: by hand}\n"
     )
     (row,) = validate(queue, quick=False, data=(), listener=None)
@@ -145,8 +147,10 @@ VARIANTS = """
 validation:
   source: a test
   quantities:
-    - {quantity: response, metric: workloads.request_response_s.mean, published: 10ms, tolerance: 50%, source: none}
+    - {quantity: response, class: analytic, metric: workloads.request_response_s.mean, published: 10ms,
+       tolerance: 50%, source: none}
     - quantity: response of a machine ten times as fast
+      class: analytic
       metric: workloads.request_response_s.mean
       given: {"load[0].service": {kind: exponential, mean: 1ms}}
       published: 1ms
@@ -173,10 +177,10 @@ DIFFERENCES = f"""
 validation:
   source: a test
   quantities:
-    - {{quantity: slow, {MEAN}, published: 10ms, tolerance: 50%}}
-    - {{quantity: fast, {MEAN}, given: {FAST}, published: 1ms, tolerance: 50%}}
-    - {{quantity: more, {MEAN}, more_than: {FAST}, published: 9ms, tolerance: {{absolute: 5ms}}}}
-    - {{quantity: share, {MEAN}, more_than: {FAST}, published: 900%, tolerance: 50%}}
+    - {{quantity: slow, class: analytic, {MEAN}, published: 10ms, tolerance: 50%}}
+    - {{quantity: fast, class: analytic, {MEAN}, given: {FAST}, published: 1ms, tolerance: 50%}}
+    - {{quantity: more, class: analytic, {MEAN}, more_than: {FAST}, published: 9ms, tolerance: {{absolute: 5ms}}}}
+    - {{quantity: share, class: analytic, {MEAN}, more_than: {FAST}, published: 900%, tolerance: 50%}}
 """
 
 
@@ -190,8 +194,8 @@ cluster: {{racks: 1, machines_per_rack: 2, machine: {{nic: 10Gbit/s}}}}
 load: [{{kind: flows, file: {flows}}}]
 validation:
   quantities:
-    - {{quantity: crashes, metric: hardware.machine_crashes_count, published: "{published}", tolerance: {{absolute: 0.5}},
-       source: none is injected}}
+    - {{quantity: crashes, class: analytic, metric: hardware.machine_crashes_count, published: "{published}",
+       tolerance: {{absolute: 0.5}}, source: none is injected}}
 """
 
 
@@ -211,7 +215,7 @@ def test_a_missing_trace_leaves_out_its_own_validation_and_no_other(
     shelf: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert invoke(["validate", "-q", "--json"]) == ExitCode.DONE
-    missing, there = json.loads(capsys.readouterr().out)
+    missing, there = json.loads(capsys.readouterr().out)["rows"]
     assert (there["name"], there["ok"], "left_out" in there) == ("there", True, False)
     assert (missing["name"], missing["ok"], missing["simulated"], missing["published"]) == ("missing", False, None, 0)
     assert "published/flows.csv was not found" in missing["left_out"]
@@ -237,10 +241,60 @@ def test_a_missing_solution_is_said_before_the_simulation(queue: Path) -> None:
     with queue.open("a", encoding="utf-8") as file:
         file.write(
             "validation:\n  quantities:\n"
-            "    - {quantity: finish, table: {fact: hardware.flow, column: finish_s, file: finish.csv},\n"
-            "       tolerance: {absolute: 1us}, source: by hand}\n"
+            "    - {quantity: finish, class: analytic, table: {fact: hardware.flow, column: finish_s,\n"
+            "       file: finish.csv}, tolerance: {absolute: 1us}, source: by hand}\n"
         )
     reported: list[object] = []
     (row,) = validate(queue, quick=False, data=(), listener=reported.append)
     assert "finish.csv was not found" in str(row.left_out)
     assert not reported
+
+
+# Classes and files
+
+
+def _with_rows(queue: Path, *rows: str) -> str:
+    """Add rows about the number of crashes, which is 0, and return the path of the scenario."""
+    common = "quantity: q, metric: hardware.machine_crashes_count, tolerance: {absolute: 0.5}, source: s"
+    with queue.open("a", encoding="utf-8") as file:
+        file.write("validation:\n  quantities:\n" + "".join(f"    - {{{common}, {row}}}\n" for row in rows))
+        file.write("  not_expressed: [{quantity: other, published: 1, reason: not modelled}]\n")
+    return str(queue)
+
+
+def test_rows_of_a_file_are_counted_by_class_and_verdict(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    path = _with_rows(
+        queue,
+        "class: prediction, published: 0",
+        "class: prediction, published: 3, known_gap: {simulated: 0, reason: r}",
+        "class: calibrated, published: 3",
+        *["class: analytic, published: 0"] * 2,
+    )
+    assert invoke(["validate", "-q", "--json", path]) == ExitCode.FAILED
+    none = {"ok": 0, "gap": 0, "FAILED": 0, "left out": 0}
+    assert json.loads(capsys.readouterr().out)["counts"] == {
+        "prediction": {**none, "ok": 1, "gap": 1},
+        "calibrated": {**none, "FAILED": 1},
+        "program": none,
+        "analytic": {**none, "ok": 2},
+    }
+    invoke(["validate", "-q", path])
+    printed = " ".join(capsys.readouterr().out.split())
+    for line in ("prediction 2 1 1 0 0", "calibrated 1 0 0 1 0", "program 0 0 0 0 0", "analytic 2 2 0 0 0"):
+        assert line in printed
+
+
+@pytest.mark.parametrize("row", ["published: 0", "class: measured", "calibrated: true", "class: [analytic, program]"])
+def test_a_row_needs_exactly_one_class(row: str, queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert invoke(["validate", "-q", _with_rows(queue, row)]) == ExitCode.REJECTED
+    message = capsys.readouterr().err
+    assert "validation.quantities[0]" in message
+    assert "class" in message
+
+
+def test_names_and_files_can_be_mixed(shelf: Path) -> None:
+    Path("there.yaml").touch()
+    found = validations(("there", "validation/there", "there.yaml"))
+    assert [path.resolve() for path in found] == [shelf / "there.yaml"] * 2 + [Path("there.yaml").resolve()]
+    with pytest.raises(ScenarioError, match=r"there is no file missing\.yaml"):
+        validations(("missing.yaml",))

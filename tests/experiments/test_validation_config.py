@@ -14,6 +14,7 @@ def _published(**given: Any) -> Published:
     fields = {
         "quantity": "time to restore",
         "metric": "pangu.restore_after_detection_s",
+        "class": "calibrated",
         "published": "23.2m",
         "source": "SOSP 2003",
     }

@@ -9,7 +9,8 @@ from __future__ import annotations
 import csv
 import math
 import re
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -25,9 +26,11 @@ from feitian_sim.kernel.metric import AtLeast, Tables, upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.validation_config import (
+    CLASSES,
     DurabilityEstimate,
     Published,
     TableOracle,
+    ValidationClass,
     ValidationConfig,
     parse_published,
     reference_of,
@@ -37,7 +40,7 @@ from feitian_sim.scenario.validation_config import (
 #: Changes to the scenario file, in the form of ``--set``.
 Variant = tuple[str, ...]
 Warn = Callable[[str], object]
-FAILED, GAP, LEFT_OUT = "FAILED", "gap", "left out"
+OK, GAP, FAILED, LEFT_OUT = VERDICTS = ("ok", "gap", "FAILED", "left out")
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +57,8 @@ class Validated:
     simulated: float | None
     unit: str
     tolerance: float | None
-    calibrated: bool
+    #: None if the quantity cannot be expressed, since nothing is compared.
+    class_: ValidationClass | None
     source: str
     #: Whether the value is within its tolerance.
     ok: bool
@@ -89,7 +93,7 @@ class Validated:
             return LEFT_OUT
         if not self.as_expected:
             return FAILED
-        return "ok" if self.ok else GAP
+        return OK if self.ok else GAP
 
     def document(self) -> dict[str, Any]:
         """Return this result as a JSON-serialisable dict."""
@@ -100,7 +104,8 @@ class Validated:
             "simulated": None if self.simulated is None else plain(self.simulated),
             "unit": self.unit,
             "tolerance": None if self.tolerance is None else plain(self.tolerance),
-            "calibrated": self.calibrated,
+            "class": self.class_,
+            "verdict": self.verdict,
             "source": self.source,
             "ok": self.ok if self.not_expressed is None else None,
             **({} if self.method is None else {"method": self.method}),
@@ -110,6 +115,12 @@ class Validated:
             **({} if self.known_gap is None else {"known_gap": self.known_gap, "accepted": self.accepted}),
             **({} if self.left_out is None else {"left_out": self.left_out}),
         }
+
+
+def count_verdicts(rows: Iterable[tuple[str | None, str]]) -> dict[str, dict[str, int]]:
+    """Count (class, verdict) pairs as ``{class: {verdict: rows}}``, zeros included. Rows without a class are skipped."""
+    counts = Counter(rows)
+    return {name: {verdict: counts[name, verdict] for verdict in VERDICTS} for name in CLASSES}
 
 
 def validate(
@@ -148,7 +159,7 @@ def left_out_rows(loaded: Loaded, reason: str) -> list[Validated]:
 def _not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validated]:
     return [
         Validated(
-            loaded.scenario.name, entry.quantity, entry.published, None, "", None, False, validation.source, False, None,
+            loaded.scenario.name, entry.quantity, entry.published, None, "", None, None, validation.source, False, None,
             not_expressed=entry.reason,
         )
         for entry in validation.not_expressed
@@ -255,7 +266,7 @@ def _validated(
     reference = reference_of(loaded.path, published)
     simulated = mean(values) if values else None
     allowed = _allowed(published, reference, unit, values)
-    if published.tolerance.standard_errors is not None:
+    if published.tolerance.standard_errors is not None and left_out is None:
         allowed = published.tolerance.standard_errors * error + _rounding(published, reference)
     bound = published.tolerance.bound
     # If the simulated value is a lower bound, all possible values must agree.
@@ -270,7 +281,7 @@ def _validated(
         simulated=simulated,
         unit=unit,
         tolerance=allowed,
-        calibrated=published.calibrated,
+        class_=published.class_,
         source=published.source or (loaded.scenario.validation.source if loaded.scenario.validation else ""),
         ok=ok,
         known_gap=published.known_gap.reason if published.known_gap else None,
