@@ -1,6 +1,6 @@
 """The registry of fault kinds: each class defines one kind's scenario keys and effect.
 
-The ids of the kinds are fixed by the design.
+The ids of the kinds are part of the scenario format.
 """
 
 from __future__ import annotations

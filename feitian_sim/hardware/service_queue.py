@@ -1,7 +1,7 @@
 """A FIFO queue with identical servers: the common model of CPU cores and disk heads.
 
 Each job belongs to an owner (a simulated process). When the owner dies, its waiting and running jobs are dropped, and the
-freed servers take the next jobs at once (DESIGN rule 4).
+freed servers take the next jobs at once (design rule 4).
 """
 
 from __future__ import annotations

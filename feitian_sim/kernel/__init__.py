@@ -3,9 +3,9 @@
 The lowest layer: it knows nothing of clouds. One :class:`Simulation` is one run. Its clock counts integer nanoseconds.
 Its queue holds SimPy events and plain timers. Every random draw comes from a :class:`Stream` that is keyed by identity.
 Whatever a simulated process schedules belongs to its :class:`Owner` and ends with it. What happens is published as a
-:class:`Fact`, and tables, metrics, figures and the digest are computed from facts. This layer upholds the seven rules
-of the design: one clock; the same scenario and seed give the same digest; decisions are pure; a process dies whole; one
-model; every number is in the scenario; what happens is a fact.
+:class:`Fact`, and tables, metrics, figures and the digest are computed from facts. This layer implements design rule 1
+(one clock), design rule 2 (the same digest), design rule 4 (a crash is total) and design rule 7 (models emit facts).
+All nine rules are in ``docs/explanation/architecture.md``.
 """
 
 from feitian_sim.kernel.callbacks import Steps, noop

@@ -1,4 +1,4 @@
-"""Facts: typed records of what happened, in the past tense; the only output of a model (DESIGN rule 7).
+"""Facts: typed records of what happened, in the past tense; the only output of a model (design rule 7).
 
 Tables, metrics, figures, invariants and the digest subscribe to them. *Canonical* facts are always built and make up
 the digest. The others are observations (samples, messages), built only if there is a subscriber. Fields are plain

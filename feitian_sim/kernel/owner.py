@@ -1,4 +1,4 @@
-"""Owners: each is one simulated operating-system process, whose activity ends all at once (DESIGN rule 4).
+"""Owners: each is one simulated operating-system process, whose activity ends all at once (design rule 4).
 
 Timers and SimPy processes belong to an owner. After :meth:`Owner.kill` no timer fires. It ends the generators (their
 ``finally`` blocks run, but nothing that they schedule or send has an effect), releases the SimPy requests that they

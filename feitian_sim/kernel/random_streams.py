@@ -1,4 +1,4 @@
-"""Random streams: random numbers keyed by identity, not by order (DESIGN rule 2).
+"""Random streams: random numbers keyed by identity, not by order (design rule 2).
 
 The n-th draw of a stream depends on the seed, the run, the stream's name, its entity, its purpose and n, and on nothing
 else. A new component, another policy or a re-ordered message changes no draws of other streams. The key is a BLAKE2b hash

@@ -59,7 +59,7 @@ class NuwaConfig(StrictModel):
     elide: bool = Field(
         default=True,
         description="Whether pings that cannot be missed take no events (equal times of expiry); default true. "
-        "Source: the design, rule 5.",
+        "Source: design rule 5.",
     )
     value_limit: Size = Field(
         default=written("1MiB"),

@@ -1,4 +1,4 @@
-"""Heartbeat elision: skips simulating the pings of idle clients (DESIGN rule 5).
+"""Heartbeat elision: skips simulating the pings of idle clients (design rule 5).
 
 A healthy client pings its server three times per session timeout, and the server informs the leader. While client, server
 and leader are alive and the paths between them have no fault, no ping can be missed, and each would change only the

@@ -1,4 +1,4 @@
-"""Configuration of planned operations: one model per ``kind``. The kind names are fixed by the design."""
+"""Configuration of planned operations: one model per ``kind``. The kind names are part of the scenario format."""
 
 from __future__ import annotations
 

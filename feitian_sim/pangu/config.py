@@ -33,7 +33,7 @@ class HeartbeatConfig(StrictModel):
     elide: bool = Field(
         default=True,
         description="Whether heartbeats that certainly arrive take no events (equal detection times); default true. "
-        "Source: the design, rule 5.",
+        "Source: design rule 5.",
     )
 
 
@@ -407,7 +407,7 @@ class PanguConfig(StrictModel):
         default="explicit",
         description="How the cell is simulated: explicit, with all its processes and messages; or batched, for years and "
         "petabytes: the dataset, failures, repairs and moves without messages, loads or other subsystems; default "
-        "explicit. Source: the design, rule 5.",
+        "explicit. Source: design rule 5.",
     )
     masters: int = Field(
         default=3,

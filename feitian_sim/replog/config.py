@@ -13,8 +13,8 @@ class ReplogConfig(PaxosConfig):
 
     elide: bool = Field(
         default=True,
-        description="Whether heartbeats of an idle group that cannot be missed take no events; default true. Source: the "
-        "design, rule 5.",
+        description="Whether heartbeats of an idle group that cannot be missed take no events; default true. Source: "
+        "design rule 5.",
     )
     propose_cpu: Duration = Field(
         default=written("10us"),

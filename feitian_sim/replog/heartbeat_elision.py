@@ -1,4 +1,4 @@
-"""Heartbeat elision: skip the events for the heartbeats of an idle, healthy Paxos group (DESIGN rule 5).
+"""Heartbeat elision: skip the events for the heartbeats of an idle, healthy Paxos group (design rule 5).
 
 A heartbeat that is certain to arrive has only two effects: it renews the leader's lease, and it restarts the followers'
 election timers. Heartbeats are elided while every running member is reachable over fault-free paths, follows the leader,

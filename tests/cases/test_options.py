@@ -1,4 +1,4 @@
-"""The audit of options (DESIGN rule 8): an accepted option has an effect, or gets a warning that names its key."""
+"""The audit of options (design rule 8): an accepted option has an effect, or gets a warning that names its key."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Daemons: a process dies whole (rule 4) and boots with its machine."""
+"""Daemons: a process dies whole (design rule 4) and boots with its machine."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Rule 4: a process dies whole."""
+"""Design rule 4: a process dies whole."""
 
 from __future__ import annotations
 

@@ -224,7 +224,7 @@ class FuxiBeatConfig(StrictModel):
     elide: bool = Field(
         default=True,
         description="Whether heartbeats that certainly arrive take no events (equal detection times); default true. "
-        "Source: the design, rule 5.",
+        "Source: design rule 5.",
     )
 
 

@@ -70,7 +70,7 @@ class ShuffleConfig(StrictModel):
         default=20_000,
         ge=0,
         description="Transfers of an edge (producers' machines times consumers) above which they go in bundles, one per "
-        "pair of racks (count); default 20000. Source: the design, rule 5.",
+        "pair of racks (count); default 20000. Source: design rule 5.",
     )
     window: Duration = Field(
         default=written("1s"),

@@ -2,7 +2,7 @@
 
 A consumer runs a few transfers at a time, each from one producer's disk through both NICs and the inter-rack links. A
 large shuffle would need a million transfers, so consumers in one rack that start within a time window share *bundles*:
-one network flow per source rack (DESIGN rule 5). A bundle carries the bytes of the transfers that it replaces over the
+one network flow per source rack (design rule 5). A bundle carries the bytes of the transfers that it replaces over the
 same inter-rack links. It gets their combined bandwidth share, limited by the receivers' NICs. A rack's NICs are modelled
 as one link with their total capacity, and so are its disks; all bundles share these links.
 

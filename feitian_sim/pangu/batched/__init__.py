@@ -1,6 +1,6 @@
 """The batched model of Pangu: simulates years of failures on petabytes, accounting for every repair.
 
-It is the cheaper representation of a cell (DESIGN rule 5), chosen by ``pangu.model: batched``. It shares the hardware,
+It is the cheaper representation of a cell (design rule 5), chosen by ``pangu.model: batched``. It shares the hardware,
 faults, clock, random streams, placement policies, repair order and repair limits with the explicit model. There are no
 messages and no clients.
 

@@ -1,4 +1,4 @@
-"""Warnings for options that are accepted but have no effect in the rest of the scenario (DESIGN rule 8).
+"""Warnings for options that are accepted but have no effect in the rest of the scenario (design rule 8).
 
 :data:`RULES` lists the ineffective combinations; each tenant service lists its own in its ``lint.py``. A key gets a
 warning only if its value differs from the default. The keys that the batched model ignores are in :mod:`.batched_limits`,

@@ -1,4 +1,4 @@
-"""Shuffles: who pulls what, what is lost, and that bundles stand for the transfers they replace (DESIGN rule 5)."""
+"""Shuffles: who pulls what, what is lost, and that bundles stand for the transfers they replace (design rule 5)."""
 
 from __future__ import annotations
 
