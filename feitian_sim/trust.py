@@ -35,7 +35,7 @@ class Trust(IntEnum):
 
 
 #: The end of every message about something that ``Trust.NONE`` forbids.
-NEEDS_TRUST = "pass --trust if you trust the author (see SECURITY.md)"
+NEEDS_TRUST = "pass --trust if you trust the author (see `feitian --help`)"
 
 _level = ContextVar("trust_level", default=Trust.NAMED)
 #: The files of code that were announced so far; None if nothing is announced.

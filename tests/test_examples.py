@@ -18,7 +18,7 @@ QUICK = (
     "quickstart", "fuxi/hot-input", "fuxi/locality", "fuxi/machine-loss", "fuxi/own-program", "fuxi/quota-and-preemption",
     "fuxi/stragglers", "fuxi/wordcount", "kuafu/flow-control", "nuwa/election-and-locks", "nuwa/service-discovery",
     "shennong/master-loss", "templates/applications", "templates/empty", "templates/flows", "templates/instances",
-    "templates/jobs", "templates/objects", "templates/queries", "templates/tables", "templates/trace",
+    "templates/jobs", "templates/objects", "templates/tables", "templates/trace",
     "templates/upgrade",
 )  # fmt: skip
 LATE_FAULT = "faults: [{kind: machine-crash, at: 1h, target: {machine: r1/m1}}]\n"

@@ -9,7 +9,6 @@ import pytest
 
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.init import TEMPLATES
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.scenario import load, scenario_schema
@@ -23,7 +22,7 @@ def test_it_lints_clean(name: str, capsys: pytest.CaptureFixture[str]):
     assert "0 problems" in capsys.readouterr().err
 
 
-_TEMPLATES = [Path(feitian_sim.__file__).parent / "cli" / "templates" / files[0] for files, _ in TEMPLATES.values()]
+_TEMPLATES = sorted((Path(feitian_sim.__file__).parent / "cli" / "templates").glob("*.yaml"))
 
 
 @pytest.mark.parametrize("path", [*map(path_of, shipped()), *_TEMPLATES], ids=lambda path: "/".join(path.parts[-2:]))

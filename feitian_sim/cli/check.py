@@ -20,7 +20,8 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.check.seed_search import Hunt, SearchProgress
     from feitian_sim.experiments.check.trial import TrialGenerator
 
-_DEFAULT = Path("scenarios/check/platform.yaml")
+#: The shipped scenario that is checked if no file is given.
+_DEFAULT = "check/platform"
 #: Number of failing seeds that are shrunk; the others are only named.
 _SHRUNK = 3
 #: Maximum number of faults, events or situations printed in one list.
@@ -81,17 +82,19 @@ def check_command(
 ) -> ExitCode:
     """Run each FILE under random faults and report the invariants that did not hold; the exit code is then 1.
 
-    A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE,
-    scenarios/check/platform.yaml is checked. `feitian explain ID` explains an invariant.
+    A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE, the
+    example check/platform is checked. `feitian explain ID` explains an invariant.
     """
     from feitian_sim.experiments.check.seed_search import check_without_faults, hunt, reject_idle_invariants
     from feitian_sim.experiments.check.trial import TrialGenerator
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.results.store import probe, wrapping_os_errors
+    from feitian_sim.experiments.shipped_scenarios import shipped_scenario
     from feitian_sim.scenario import load
 
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
-    generators = [TrialGenerator(load(file, overrides), profile) for file in _scenarios(files or (_DEFAULT,))]
+    files = files or (shipped_scenario(_DEFAULT).path,)
+    generators = [TrialGenerator(load(file, overrides), profile) for file in _scenarios(files)]
     for generator in generators:
         for warning in generator.loaded.warnings:
             click.echo(f"warning: {warning}", err=True)

@@ -1,70 +1,128 @@
-"""``feitian init``: writes an example scenario."""
+"""``feitian init``: copies a template or an example, with the files that it needs."""
 
 from __future__ import annotations
 
+import re
+import shlex
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
-#: Templates in this package: their files, and a description of each.
-TEMPLATES: dict[str, tuple[tuple[str, ...], str]] = {
-    "quickstart": (("quickstart.yaml",), "40 machines lose a rack while clients write; under 20 s"),
-    "rack-loss": (("rack-loss.yaml",), "100 machines, a rack lost for good, three runs, readers and writers"),
-    "disk-failures": (("disk-failures.yaml",), "three months of random disk failures"),
-    "corruption": (("corruption.yaml",), "silent data corruption while clients read"),
-    "flows": (("flows.yaml", "flows.csv"), "a flow trace over the network alone"),
-    "jobs": (("jobs.yaml",), "MapReduce jobs of two quota groups; a machine fails"),
-    "trace": (("trace.yaml", "trace.csv"), "a trace of jobs in Alibaba's format, to be replaced by yours"),
-    "service": (("service.yaml",), "a service whose partitions split and move; a machine fails"),
-    "tables": (("tables.yaml",), "tables of OTS under YCSB; a machine that serves them fails"),
-    "objects": (("objects.yaml",), "the object store while one of its servers is down"),
-    "instances": (("instances.yaml",), "virtual machines on shared hosts; a host fails"),
-    "databases": (("databases.yaml",), "a database with a standby and a replica; the machine of its primary fails"),
-    "applications": (("applications.yaml",), "a web application that grows with a flash crowd, and a new version of it"),
-    "queries": (("queries.yaml", "sales.csv"), "queries in SQL on a table from a file; machines fail"),
-    "coordination": (("coordination.yaml",), "reads and writes of Nuwa while its leader fails"),
-    "monitoring": (("monitoring.yaml",), "monitoring with alarm rules, beside the faults that they should notice"),
-    "upgrade": (("upgrade.yaml",), "a new version of the file system that fails under load, and is rolled back"),
-    "platform": (("platform.yaml", "sales.csv"), "all services together; a rack loses power, and its users notice"),
-    "empty": (("empty.yaml",), "the smallest possible scenario"),
+if TYPE_CHECKING:
+    from feitian_sim.experiments.shipped_scenarios import ShippedScenario
+
+#: The description of each template. Its source is ``templates/NAME.yaml``, unless :data:`_EXAMPLES` names an example.
+TEMPLATES = {
+    "quickstart": "a rack loses power while clients write and read",
+    "placement": "four placement policies after the loss of a rack, for `feitian compare`",
+    "rack-loss": "100 machines, a rack lost for good, three runs, readers and writers",
+    "disk-failures": "three months of random disk failures",
+    "corruption": "silent data corruption while clients read",
+    "flows": "a flow trace over the network alone",
+    "jobs": "MapReduce jobs of two quota groups; a machine fails",
+    "trace": "a trace of jobs in Alibaba's format, to be replaced by yours",
+    "service": "a service whose partitions split and move; a machine fails",
+    "tables": "tables of OTS under YCSB; a machine that serves them fails",
+    "objects": "the object store while one of its servers is down",
+    "instances": "virtual machines on shared hosts; a host fails",
+    "databases": "a database with a standby and a replica; the machine of its primary fails",
+    "applications": "a web application that grows with a flash crowd, and a new version of it",
+    "queries": "queries in SQL and a MapReduce program on tables from files",
+    "coordination": "reads and writes of Nuwa while its leader fails",
+    "monitoring": "monitoring with alarm rules, beside the faults that they should notice",
+    "upgrade": "a new version of the file system that fails under load, and is rolled back",
+    "platform": "all services together; a rack loses power, and its users notice",
+    "empty": "the smallest possible scenario",
+}
+#: The templates that are other names for examples.
+_EXAMPLES = {
+    "quickstart": "quickstart",
+    "corruption": "pangu/corruption",
+    "queries": "services/odps-queries",
+    "platform": "platform/rack-loss-end-to-end",
 }
 _FOLDER = Path(__file__).parent / "templates"
 
 
 def _described() -> str:
-    return "\b\nTemplates:\n" + "\n".join(f"  {name:<14} {what}" for name, (_, what) in TEMPLATES.items())
+    return "\b\nTemplates:\n" + "\n".join(f"  {name:<14} {what}" for name, what in TEMPLATES.items())
 
 
 @click.command("init", short_help="Write an example scenario to start from.", epilog=_described())
 @click.argument("place", type=click.Path(path_type=Path), default=".", metavar="[DIR|FILE.yaml]")
 @click.option(
-    "-t", "--template", type=click.Choice(list(TEMPLATES)), default="quickstart", show_default=True, help="Template."
+    "-t", "--template", type=click.Choice(list(TEMPLATES)), metavar="NAME", help="A template; default: quickstart."
 )
-def init_command(place: Path, template: str) -> None:
-    """Write the files of a template into DIR (by default the current folder).
+@click.option("-e", "--example", metavar="NAME", help="A scenario from `feitian list scenarios`, such as pangu/burst.")
+def init_command(place: Path, template: str | None, example: str | None) -> None:
+    """Copy a template or an example into DIR (by default the current folder).
 
-    Given FILE.yaml, write the scenario under that name and the other files beside it. Existing files are never
-    overwritten.
+    Given FILE.yaml, write the scenario under that name. The files that it needs are written beside it, and so is
+    feitian.schema.json, with which editors complete and check keys. Existing files are never overwritten.
     """
-    files, _ = TEMPLATES[template]
-    paths = _paths(place, files)
-    there = next((path for path in paths if path.exists()), None)
-    if there is not None:
-        raise click.UsageError(f"{there} exists already and is not overwritten: choose another name, or move it away")
+    if template is not None and example is not None:
+        raise click.UsageError("give --template or --example, not both")
     from feitian_sim.experiments.results.confinement import make_folder, write_file
     from feitian_sim.experiments.results.store import wrapping_os_errors
+    from feitian_sim.experiments.shipped_scenarios import SCHEMA, folder, shipped_scenario
 
-    with wrapping_os_errors(paths[0].parent):
-        make_folder(paths[0].parent)
-        for name, path in zip(files, paths, strict=True):
-            write_file(path.parent, path.name, (_FOLDER / name).read_bytes())
-            click.echo(str(path))
-    click.echo(f"Next: feitian run {paths[0]}", err=True)
+    template = template or "quickstart"
+    source = _template(template) if example is None else shipped_scenario(example)
+    target = _target(place, f"{template}.yaml" if example is None else source.path.name)
+    files = source.copied_as(target.name)
+    with wrapping_os_errors(target.parent):
+        new = {name: content for name, content in files.items() if _is_new(target.with_name(name), content, target)}
+        if not _exists(target.with_name(SCHEMA)):
+            new[SCHEMA] = (folder() / SCHEMA).read_bytes()
+        make_folder(target.parent)
+        for name, content in new.items():
+            click.echo(str(write_file(target.parent, name, content)))
+    if outside := source.outside_data:
+        click.echo(
+            f"This scenario needs published data that is not shipped: {', '.join(outside)}. "
+            "Name the folder that has it with --data DIR or the environment variable FEITIAN_DATA.",
+            err=True,
+        )
+    click.echo(f"Next: feitian {_command(source, files[target.name].decode())} {shlex.quote(str(target))}", err=True)
 
 
-def _paths(place: Path, files: tuple[str, ...]) -> list[Path]:
+def _template(name: str) -> ShippedScenario:
+    from feitian_sim.experiments.shipped_scenarios import ShippedScenario, shipped_scenario
+
+    return shipped_scenario(_EXAMPLES[name]) if name in _EXAMPLES else ShippedScenario(name, _FOLDER / f"{name}.yaml")
+
+
+def _target(place: Path, default_name: str) -> Path:
     if place.suffix in (".yaml", ".yml") and not place.is_dir():
-        return [place, *(place.parent / name for name in files[1:])]
+        return place
     if place.exists() and not place.is_dir():
         raise click.UsageError(f"{place} is a file: name a folder, or a new file that ends in .yaml")
-    return [place / name for name in files]
+    return place / default_name
+
+
+def _exists(path: Path) -> bool:
+    return path.exists() or path.is_symlink()
+
+
+def _is_new(path: Path, content: bytes, scenario: Path) -> bool:
+    """Return whether ``path`` is to be written. An identical input is shared; any other existing file is an error."""
+    if not _exists(path):
+        return True
+    if path == scenario:
+        raise click.UsageError(f"{path} exists already and is not overwritten: choose another name, or move it away")
+    if path.is_file() and path.read_bytes() == content:
+        return False
+    raise click.UsageError(
+        f"{scenario.name} needs {path}, which exists already with other content and is not overwritten: "
+        "choose another folder, or move it away"
+    )
+
+
+def _command(source: ShippedScenario, text: str) -> str:
+    """The subcommand that the scenario is written for."""
+    if command := {"check": "check", "validation": "validate"}.get(source.id.partition("/")[0]):
+        return command
+    if named := re.search(r"`feitian\s+(compare|sweep|durability)\b", text):
+        return named[1]
+    return "sweep" if re.search(r"^sweep:", text, re.MULTILINE) else "run"

@@ -9,18 +9,22 @@ import click
 from feitian_sim.cli.output import print_json, print_table
 
 if TYPE_CHECKING:
+    from feitian_sim.experiments.shipped_scenarios import ShippedScenario
     from feitian_sim.scenario.explain import Explanation
 
-KINDS = ("scenarios", "faults", "policies", "workloads", "metrics", "gauges", "invariants")
+KINDS = ("scenarios", "faults", "policies", "workloads", "roles", "metrics", "gauges", "invariants")
+#: The number of search results that are printed.
+_MATCHES = 12
 
 
 @click.command("list", short_help="List scenarios, faults, policies, workloads, metrics and more.")
 @click.argument("kind", type=click.Choice(KINDS), metavar="|".join(KINDS))
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def list_command(kind: str, as_json: bool) -> None:
-    """List all scenarios, faults, policies, workloads, metrics, gauges (metrics for alarm rules) or invariants.
+    """List all scenarios, faults, policies, workloads, roles, metrics, gauges or invariants.
 
-    `feitian explain NAME` explains each.
+    Roles are the processes that faults can target, and gauges are the metrics for alarm rules. `feitian explain NAME`
+    explains each entry, and `feitian init --example NAME` copies a scenario.
     """
     rows = _rows(kind)
     if as_json:
@@ -39,7 +43,11 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "scenarios":
         from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
 
-        return [(found.id, found.question) for found in shipped_scenarios()]
+        return [(found.id, _summary(found)) for found in shipped_scenarios()]
+    if kind == "roles":
+        from feitian_sim.scenario.glossary import ROLES
+
+        return list(ROLES.items())
     if kind == "metrics":
         from feitian_sim.scenario.metrics import library
 
@@ -59,6 +67,11 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
 
     found = explain("faults" if kind == "faults" else "load").inside
     return sorted((name, meaning.replace("``", "")) for name, meaning in found)
+
+
+def _summary(scenario: ShippedScenario) -> str:
+    sources = dict.fromkeys(name.partition("/")[0] for name in scenario.outside_data)
+    return scenario.question + (f" (Needs data that is not shipped: {', '.join(sources)}.)" if sources else "")
 
 
 def _policies() -> list[tuple[str, ...]]:
@@ -84,16 +97,46 @@ def explain_command(key: str, as_json: bool) -> None:
     """Explain KEY: a scenario key, a metric, a table of facts, or an id.
 
     Examples: pangu.placement (a scenario key), pangu.read_latency_s.p95 (a metric), pangu.repair (a table of facts), and
-    disk-fail, copyset or quickstart (the id of a fault, a load, a policy or a scenario).
+    disk-fail, copyset or quickstart (the id of a fault, a load, a policy or a scenario). Any other word, such as
+    throughput, is searched for in all names and descriptions.
     """
     from dataclasses import asdict
 
-    found = _found(key)
+    from feitian_sim.kernel import ScenarioError
+
+    try:
+        found = _found(key)
+    except ScenarioError as error:
+        # A dotted path was meant as a key, and an old name has an exact answer.
+        if "." in key or " was renamed to " in str(error) or not _print_matches(key, as_json):
+            raise
+        return
     if as_json:
         first, *others = map(asdict, found)
         print_json({"schema_version": 1, **first, "others": others})
     else:
         click.echo("\n\n".join(map(str, found)))
+
+
+def _print_matches(query: str, as_json: bool) -> bool:
+    """Print the best matches of a search, or all of them as JSON. Return whether there are any."""
+    from dataclasses import asdict, astuple
+
+    from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
+    from feitian_sim.scenario.search import Entry, entries, search
+
+    examples = (Entry(scenario.id, "scenario", scenario.question) for scenario in shipped_scenarios())
+    matches = search(query, [*entries(), *examples])
+    if not matches:
+        return False
+    if as_json:
+        print_json({"schema_version": 1, "query": query, "matches": [asdict(match) for match in matches]})
+        return True
+    click.echo(f"Nothing is called {query!r}. These mention it; `feitian explain NAME` explains each.\n")
+    print_table(("name", "kind", "meaning"), [astuple(match) for match in matches[:_MATCHES]])
+    if len(matches) > _MATCHES:
+        click.echo(f"\n{len(matches) - _MATCHES} more: add a word (in quotes), or use --json for all.")
+    return True
 
 
 def _found(key: str) -> tuple[Explanation, ...]:
@@ -114,7 +157,8 @@ def _found(key: str) -> tuple[Explanation, ...]:
     except ScenarioError:
         for scenario in shipped_scenarios():
             if key == scenario.id:
-                return (Explanation(key, f"a scenario: feitian run {scenario.path}", "", "", "", scenario.question),)
+                kind = f"a scenario; to copy it: feitian init --example {key}"
+                return (Explanation(key, kind, "", "", "", _summary(scenario)),)
         raise
 
 

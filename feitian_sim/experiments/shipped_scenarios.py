@@ -1,27 +1,36 @@
-"""Finds the scenarios that the repository contains."""
+"""Finds the scenarios that are distributed with the package, and the files that each needs."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from difflib import get_close_matches
 from pathlib import Path
 
 from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.shipped_files import folder as folder
+from feitian_sim.kernel.shipped_files import names_like
 
 VALIDATION = "validation"
+SCHEMA = "feitian.schema.json"
 #: Folders whose scenarios are the input of ``feitian check`` and ``feitian validate``; all others are examples.
 _NOT_EXAMPLES = ("check", VALIDATION)
 #: A top-level ``question`` or ``description`` with its indented continuation lines.
 _SUMMARY_KEYS = re.compile(r"^(?:question|description):.*\n?(?:(?:[ \t].*)?\n)*", re.MULTILINE)
+# Files are found in the text, because loading a scenario takes seconds and imports its code. A test compares the result
+# with what the loader reads, for every shipped scenario.
+_EXTENDS = re.compile(r"^extends: *(\S+)", re.MULTILINE)
+_INPUT = re.compile(r"[\w./-]+\.(?:csv|json|parquet|properties|py|sql)(?:\.gz)?\b")
+_DATA_FILE = re.compile(rf"\b(?:file|hosts|labels): *({_INPUT.pattern})")
 
 
 @dataclass(frozen=True, slots=True)
 class ShippedScenario:
-    """A scenario file from the repository. ``id``: its path under ``scenarios``, without ``.yaml``."""
+    """A shipped scenario file. ``id``: its path in the folder of scenarios, without ``.yaml``."""
 
     id: str
     path: Path
@@ -39,18 +48,52 @@ class ShippedScenario:
             return f"(cannot be read: see feitian lint {self.path})"
         return " ".join(str(keys.get("question") or keys.get("description") or "").split())
 
+    @property
+    def outside_data(self) -> tuple[str, ...]:
+        """The data files that the scenario needs and that are not shipped: published traces and measurements."""
+        names = (
+            name
+            for file in self._files()
+            if file.suffix == ".yaml"
+            for name in _DATA_FILE.findall(_without_comments(file))
+            if not (file.parent / name).is_file()
+        )
+        return tuple(dict.fromkeys(names))
 
-def folder() -> Path:
-    """The folder of scenarios: ``scenarios`` in the current directory, or in the checkout that this code runs from."""
-    here = Path("scenarios")
-    if here.is_dir():
-        return here
-    checkout = Path(__file__).resolve().parents[2] / "scenarios"
-    if checkout.is_dir():
-        return checkout
-    raise ScenarioError(
-        "there is no folder `scenarios` here: run this in a checkout of the repository, or start with `feitian init`"
-    )
+    def copied_as(self, name: str) -> dict[str, bytes]:
+        """Return the content of the scenario and of each shipped file that it needs, by name, for one flat folder.
+
+        The scenario comes first, under ``name``. Raises ScenarioError if it needs another file of that name.
+        """
+        _, *needed = self._files()
+        if name in (file.name for file in needed):
+            raise ScenarioError(f"{self.id} needs another file that is called {name}: choose another name")
+        own = _relocated(self.path).replace(f"scenarios/{self.id}.yaml".encode(), name.encode())
+        return {name: own} | {file.name: _relocated(file) for file in needed}
+
+    def _files(self) -> list[Path]:
+        """The scenario's file, then the shipped files that it names or extends, directly or not."""
+        files = [self.path]
+        for file in files:
+            if file.suffix == ".yaml":
+                text = _without_comments(file)
+                named = (file.parent / name for name in (*_EXTENDS.findall(text), *_INPUT.findall(text)))
+                files += [
+                    path for path in dict.fromkeys(map(Path.resolve, named)) if path.is_file() and path not in files
+                ]
+        return files
+
+
+def _without_comments(file: Path) -> str:
+    return re.sub(r"(?:^|\s)#.*", "", file.read_text(encoding="utf-8", errors="replace"))
+
+
+def _relocated(file: Path) -> bytes:
+    """The content of a file for a folder that also has its inputs and the schema."""
+    if file.suffix != ".yaml":
+        return file.read_bytes()
+    text = file.read_text(encoding="utf-8").replace(f"$schema=../{SCHEMA}", f"$schema=./{SCHEMA}")
+    return _INPUT.sub(lambda name: Path(name[0]).name if (file.parent / name[0]).is_file() else name[0], text).encode()
 
 
 def shipped_scenarios() -> Iterator[ShippedScenario]:
@@ -59,6 +102,20 @@ def shipped_scenarios() -> Iterator[ShippedScenario]:
     paths = [path.relative_to(root) for path in root.rglob("*.yaml")]
     for path in sorted(paths, key=lambda path: (path.parts[0] in _NOT_EXAMPLES, len(path.parts) > 1, path)):
         yield ShippedScenario(path.with_suffix("").as_posix(), root / path)
+
+
+def shipped_scenario(name: str) -> ShippedScenario:
+    """The shipped scenario with this id, or with this last part of an id. Raises ScenarioError with similar ids."""
+    ids = names_like(Path(name))
+    if len(ids) == 1:
+        return ShippedScenario(ids[0], folder() / f"{ids[0]}.yaml")
+    if not ids:
+        every = [scenario.id for scenario in shipped_scenarios()]
+        near = get_close_matches(name, {part for id_ in every for part in (id_, id_.rpartition("/")[2])}, cutoff=0.7)
+        ids = [id_ for part in near for id_ in every if part in (id_, id_.rpartition("/")[2])]
+        ids = list(dict.fromkeys([*ids, *(id_ for id_ in every if name and name in id_)]))
+    hint = f"; did you mean {' or '.join(map(repr, ids[:5]))}?" if ids else "."
+    raise ScenarioError(f"there is no example {name!r}{hint} `feitian list scenarios` prints all names")
 
 
 def validations(names: tuple[str, ...] = ()) -> list[Path]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal, get_args, get_origin
 
@@ -75,6 +75,29 @@ def keys(prefix: str = "") -> list[str]:
     return [name for name, _ in _explain_key(prefix).inside] if prefix else list(field_names(platform_model()))
 
 
+def described_keys() -> Iterator[tuple[str, str]]:
+    """Yield each scenario key and kind with its description. One that occurs in many places has its shortest path."""
+    pending = [("", [Branch(None, platform_model())])]
+    models: set[type[BaseModel]] = set()
+    described: set[tuple[str, str]] = set()
+    for key, found in pending:
+        items = _items(found)
+        for branch in items:
+            if branch.model is None:
+                pending += [(f"{key}.NAME", list(branches(value))) for value in inner(branch, "NAME")]
+            elif branch.model not in models:
+                models.add(branch.model)
+                parent = f"{key}.{branch.tag}" if branch.tag and len(items) > 1 else key
+                if parent != key:
+                    yield parent, _doc(branch.model)
+                for name, field in field_names(branch.model).items():
+                    path, text = f"{parent}.{name}".lstrip("."), format_text(field.description)
+                    pending.append((path, list(branches(annotation_of(field)))))
+                    if text and (name, text) not in described:
+                        described.add((name, text))
+                        yield path, text
+
+
 def _explain_key(key: str) -> Explanation:
     path = key_path(key.replace("[]", ""))
     if path is None:
@@ -82,17 +105,20 @@ def _explain_key(key: str) -> Explanation:
     found, field = [Branch(None, platform_model())], None
     # Defaults that the enclosing mapping sets for its keys, where they differ from the keys' own defaults.
     given: dict[str, Any] = {}
-    own = ""
+    own, chosen = "", False
     for depth, part in enumerate(path):
         if isinstance(part, int):
             continue
-        steps = [(step, at) for branch in _items(found) for step, at in _named(branch, part)]
+        # A kind hides the keys of the same name in other kinds: ``load.read`` is the load, not the weight of reads.
+        items = [branch for branch in _items(found) if branch.tag == part] or _items(found)
+        steps = [(step, at) for branch in items for step, at in _named(branch, part, chosen)]
         if not steps and depth + 1 < len(path) and _is_name_of_item(found, part):
             continue
         if not steps:
             raise ScenarioError(_no_such_key(dotted(path[:depth]), str(part), found))
         # A kind in a list has no default: the list has.
         is_kind = all(at is None and step.tag == part for step, at in steps)
+        chosen = is_kind
         field = None if is_kind else next((at for _, at in steps if at is not None), field)
         found = [step for step, _ in steps]
         here = given.get(str(part))
@@ -145,8 +171,9 @@ def _is_name_of_item(found: list[Branch], part: str) -> bool:
     return "name" in names and nearest(part, names) is None
 
 
-def _named(branch: Branch, part: str) -> list[tuple[Branch, FieldInfo | None]]:
-    if branch.tag == part:
+def _named(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, FieldInfo | None]]:
+    # Once a kind is chosen, its name again is one of its keys.
+    if branch.tag == part and not chosen:
         return [(branch, None)]
     if branch.model is not None:
         field = field_names(branch.model).get(part)

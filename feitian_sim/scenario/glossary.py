@@ -1,4 +1,4 @@
-"""All names that ``explain`` knows: scenario keys, metrics, fact tables, policies, faults and workloads.
+"""All names that ``explain`` knows: scenario keys, metrics, fact tables, policies, roles, faults and workloads.
 
 One name can mean several things: ``pangu.repair`` is both a scenario section and a fact table.
 """
@@ -27,6 +27,33 @@ _OTHER_MODULES = ("kernel.simulation", "kernel.stalled", "kernel.unfinished")
 #: The ids of policies by the key at which they are named.
 CHOICES: Mapping[str, Mapping[str, type[BaseModel]]] = {
     choice.key: choice.table for subsystem in SUBSYSTEMS for choice in subsystem.choices
+}
+#: The roles that a fault's target can name, and what their processes do.
+ROLES: Mapping[str, str] = {
+    "nuwa.server": "A server of the coordination service; the servers keep a replicated log",
+    "kuafu.proxy": "The proxy that carries the remote calls of a machine, if kuafu.proxies is set",
+    "zhongkui.authority": "A server that issues and revokes capabilities; one is elected",
+    "zhongkui.agent": "The agent on every machine that fetches keys and revocations",
+    "pangu.master": "A metadata server of the file system; the masters keep a replicated log",
+    "pangu.chunkserver": "The server on every storage machine that keeps replicas of chunks",
+    "fuxi.master": "The FuxiMaster, which grants the resources of machines to applications; one is elected",
+    "fuxi.tubo": "Tubo, the agent on every server that starts, watches and kills the processes of applications",
+    "fuxi.jobmaster": "The master of one job or service, which requests resources and assigns work",
+    "fuxi.worker": "A process that does the work of a job or a service",
+    "shennong.master": "A master of the monitoring system, which tracks agents and subscriptions; one is elected",
+    "shennong.monitor": "A server that evaluates alarm rules; one is elected",
+    "shennong.analysis": "A server that aggregates metrics and finds the root causes of alarms; one is elected",
+    "shennong.agent": "The agent on every server that samples metrics",
+    "dayu.master": "A server of the configuration database; the leader controls rollouts",
+    "dayu.source": "The server from which all software packages come",
+    "dayu.node": "The daemon on every server that installs and restarts processes",
+    "oss.server": "A front-end server of the object store",
+    "ecs.master": "A master that places and manages virtual machines; one is elected",
+    "ecs.host": "The agent on every host that runs virtual machines",
+    "rds.agent": "The agent on every host that runs database members; its leader is on a machine with a primary",
+    "odps.master": "A master that accepts queries and runs them as jobs; one is elected",
+    "ace.control": "A control server that scales and releases web applications; one is elected",
+    "ace.router": "A load balancer for the requests of web applications",
 }
 #: Lists of the scenario whose items have a kind.
 _LISTS = ("faults", "load")
@@ -63,6 +90,8 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         found.append(_explain_facts(fact_kinds()[name]))
     if figure := METRICS.get(name) or GAUGES.get(name):
         found.append(Explanation(name, f"a figure of each {subject_of(name)}", figure.unit, "", "", figure.definition))
+    if name in ROLES:
+        found.append(Explanation(name, f"a role, as in target: {{role: {name}}}", "", "", "", ROLES[name]))
     for invariant in known_invariants():
         if invariant.is_among([name]):
             subject = "recovery" if invariant.when == "liveness" else "safety"
@@ -93,7 +122,8 @@ def _with_nearest(name: str, rejection: str) -> str:
         return rejection
     ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
     near = nearest(
-        name, [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ids, *ids_and_names(known_invariants())]
+        name,
+        [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ROLES, *ids, *ids_and_names(known_invariants())],
     )
     # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
     key = re.search(r"did you mean '([^']+)'", rejection)

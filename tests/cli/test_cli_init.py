@@ -9,13 +9,18 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.init import TEMPLATES
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.shipped_scenarios import shipped_scenario
+from feitian_sim.scenario import load
+from feitian_sim.scenario.inputs import data_file_names
+from tests.digests import path_of, shipped
 
 
 @pytest.mark.parametrize("template", list(TEMPLATES))
 def test_every_template_is_right(template: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["init", str(tmp_path), "--template", template]) == ExitCode.DONE
     written = [Path(line) for line in capsys.readouterr().out.split()]
-    assert [path.name for path in written] == list(TEMPLATES[template][0])
+    assert written[0].name == f"{template}.yaml"
+    assert sorted(written) == sorted(tmp_path.iterdir())
     assert invoke(["lint", str(written[0])]) == ExitCode.DONE
 
 
@@ -23,7 +28,7 @@ def test_a_scenario_may_have_a_name_of_its_own(tmp_path: Path, capsys: pytest.Ca
     """What it reads lies beside it."""
     mine = tmp_path / "new" / "mine.yaml"
     assert invoke(["init", "--template", "trace", str(mine)]) == ExitCode.DONE
-    assert sorted(path.name for path in mine.parent.iterdir()) == ["mine.yaml", "trace.csv"]
+    assert sorted(path.name for path in mine.parent.iterdir()) == ["feitian.schema.json", "mine.yaml", "trace.csv"]
     assert invoke(["lint", str(mine)]) == ExitCode.DONE
     assert invoke(["init", "--template", "jobs", str(mine)]) == ExitCode.REJECTED
     assert "mine.yaml exists already" in capsys.readouterr().err
@@ -42,3 +47,50 @@ def test_init_never_overwrites(tmp_path: Path, capsys: pytest.CaptureFixture[str
 def test_an_unknown_template_names_those_there_are(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["init", str(tmp_path), "--template", "racks"]) == ExitCode.REJECTED
     assert "rack-loss" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", shipped())
+def test_a_copied_example_has_all_that_it_needs(name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    copy = tmp_path / "mine.yaml"
+    assert invoke(["init", "--example", name, str(copy)]) == ExitCode.DONE
+    assert invoke(["lint", "--trust", str(copy)]) == ExitCode.DONE
+    assert "0 problems" in capsys.readouterr().err
+    text = copy.read_text(encoding="utf-8")
+    assert (tmp_path / text.partition("\n")[0].partition("$schema=")[2]).is_file()
+    assert "scenarios/" not in text
+    original, copied = load(path_of(name)), load(copy)
+    assert sorted(copied.inputs.values()) == sorted(original.inputs.values())
+    missing = {file for file in data_file_names(copied.scenario) if not (tmp_path / file).is_file()}
+    assert missing == set(shipped_scenario(name).outside_data)
+
+
+def test_examples_share_identical_files_only(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert invoke(["init", "-e", "check/leases", str(tmp_path)]) == ExitCode.DONE
+    assert invoke(["init", "-e", "check/watches", str(tmp_path)]) == ExitCode.DONE
+    (tmp_path / "three.yaml").write_text("mine")
+    assert invoke(["init", "-e", "check/sessions", str(tmp_path)]) == ExitCode.REJECTED
+    assert "three.yaml, which exists already" in capsys.readouterr().err
+    assert (tmp_path / "three.yaml").read_text() == "mine"
+    assert not (tmp_path / "sessions.yaml").exists()
+    assert invoke(["init", "-e", "check/sessions", str(tmp_path / "new" / "three.yaml")]) == ExitCode.REJECTED
+
+
+@pytest.mark.parametrize("wrong", ["pangu/master-failovr", "master-failover", "mastr-failover", "pangu/master"])
+def test_an_unknown_example_names_similar_ones(wrong: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert invoke(["init", "--example", wrong, str(tmp_path)]) == ExitCode.REJECTED
+    assert "'pangu/master-failover'" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("given", "name"),
+    [("pangu/burst", "pangu/burst"), ("scenarios/quickstart.yaml", "quickstart"), ("mm1.yaml", "validation/mm1")],
+)
+def test_a_missing_file_with_the_name_of_an_example_says_how_to_copy_it(
+    given: str, name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "scenarios").mkdir()
+    assert invoke(["run", given]) == ExitCode.REJECTED
+    assert f"`feitian init --example {name}`" in capsys.readouterr().err
+    assert invoke(["init", "--example", name]) == ExitCode.DONE

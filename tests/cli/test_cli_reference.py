@@ -24,6 +24,8 @@ def _document(arguments: list[str], capsys: pytest.CaptureFixture[str]) -> dict[
         ("faults", "rack-power-loss"),
         ("policies", "copyset"),
         ("workloads", "flows"),
+        ("roles", "fuxi.tubo"),
+        ("scenarios", "pangu/master-failover"),
         ("metrics", "pangu.chunks_lost"),
     ],
 )
@@ -44,12 +46,33 @@ def test_a_key_a_metric_and_an_id_are_explained(key: str, capsys: pytest.Capture
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", ["policies", "scenarios"])
+@pytest.mark.parametrize("kind", ["policies", "roles", "scenarios"])
 def test_what_is_listed_is_explained(kind: str, capsys: pytest.CaptureFixture[str]) -> None:
     rows = _document(["list", kind], capsys)[kind]
     assert isinstance(rows, list)
     for row in rows:
         assert _document(["explain", row["name"]], capsys)["key"] == row["name"].rpartition(": ")[2]
+
+
+@pytest.mark.parametrize(
+    ("word", "best"), [("Tubo", "fuxi.tubo"), ("throughput", "_per_s"), ("rack power", "rack-power")]
+)
+def test_a_word_that_is_no_key_is_searched_for(word: str, best: str, capsys: pytest.CaptureFixture[str]) -> None:
+    matches = _document(["explain", word], capsys)["matches"]
+    assert isinstance(matches, list)
+    assert best in matches[0]["name"]
+    for match in matches[:12]:
+        meanings = _document(["explain", match["name"]], capsys)
+        assert "matches" not in meanings
+
+
+def test_a_search_prints_few_matches_and_fails_without_any(capsys: pytest.CaptureFixture[str]) -> None:
+    assert invoke(["explain", "latency"]) == ExitCode.DONE
+    shown = capsys.readouterr().out
+    assert " more: " in shown
+    assert len(shown.splitlines()) < 45
+    assert invoke(["explain", "copysett"]) == ExitCode.REJECTED
+    assert "did you mean 'copyset'" in capsys.readouterr().err
 
 
 def test_an_unknown_key_names_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:

@@ -203,6 +203,7 @@ def shelf(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (folder / "flows.csv").write_text("id,start_s,src,dst,bytes\n0,0.5,0,1,1250000000\n")
     (folder / "there.yaml").write_text(FLOWS.format(name="there", flows="flows.csv", published=0))
     (folder / "missing.yaml").write_text(FLOWS.format(name="missing", flows="published/flows.csv", published=0))
+    monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.folder", lambda: folder.parent)
     monkeypatch.chdir(tmp_path)
     return folder
 

@@ -10,8 +10,11 @@ import pytest
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.scenario import keys
 from feitian_sim.scenario.explain import Explanation, explain
-from feitian_sim.scenario.glossary import CHOICES, fact_kinds, meanings
+from feitian_sim.scenario.glossary import CHOICES, ROLES, fact_kinds, meanings
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.roles import PROXY_ROLE
+from feitian_sim.scenario.search import Entry, search
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 PYTHON = re.compile(r"<class|<func|typing|Annotated|Literal|feitian_sim\.|NoneType|FieldInfo|\b(dict|tuple|list)\[|``")
 
@@ -90,3 +93,28 @@ def test_keys_inside_lists_and_mappings(key: str, words: str) -> None:
 def test_an_unknown_name_gives_the_nearest_of_any_kind(wrong: str, right: str) -> None:
     with pytest.raises(ScenarioError, match=f"did you mean '{re.escape(right)}'"):
         meanings(wrong)
+
+
+def test_a_kind_is_not_confused_with_a_key_of_another_kind() -> None:
+    found = [explain(f"{section}.{kind}") for section in ("load", "faults") for kind in keys(section)]
+    assert [one.key for one in found if (one.type, one.default) != ("a mapping", "")] == []
+    assert "part" in dict(explain("load.fuxi-jobs.jobs.job.sort.sort").inside)
+    assert explain("load.read").description == "Reads of existing files."
+
+
+def test_exactly_the_declared_roles_are_described() -> None:
+    assert set(ROLES) == {PROXY_ROLE, *(role for subsystem in SUBSYSTEMS for role in subsystem.roles)}
+
+
+def test_a_search_ranks_names_before_descriptions_and_matches_starts_of_words() -> None:
+    among = [
+        Entry("late", "key", "Filler words. " * 20 + "Limits the rate."),
+        Entry("early", "key", "Rates of disks."),
+        Entry("none", "key", "Separate disks."),
+        Entry("a.b.read_rate", "key", ""),
+        Entry("a.rate", "key", ""),
+    ]
+    found = search("RATE", among)
+    assert [entry.name for entry in found] == ["a.rate", "a.b.read_rate", "early", "late"]
+    assert found[-1].meaning.endswith("Limits the rate.")
+    assert [entry.name for entry in search("disk rate", among)] == ["early"]

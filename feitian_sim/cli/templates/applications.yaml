@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: applications
 question: What do the users of a web application notice of a flash crowd, and of a new version?
 seed: 42

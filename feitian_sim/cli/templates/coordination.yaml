@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: coordination
 question: How long do writes and reads pause when the leader of the coordination service loses power?
 seed: 42

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: databases
 question: How long is a database unavailable when the machine of its primary crashes, and is anything lost?
 seed: 42

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: disk-failures
 question: Disks fail at a yearly rate of their own for a quarter. Is anything lost, and how long do repairs take?
 seed: 42

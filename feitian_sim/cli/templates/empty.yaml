@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: my-scenario
 question: What do I want to learn?
 duration: 10m

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: flows
 question: How long do the flows of flows.csv take when they share the network max-min fairly?
 seed: 42

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: instances
 question: How long are users without their virtual machines when a host crashes, and how much do neighbours slow each other down?
 seed: 42

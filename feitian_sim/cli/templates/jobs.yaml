@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: jobs
 question: How much longer does a MapReduce job take when a machine is lost while it runs?
 seed: 42

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: monitoring
 question: How soon is a slow disk noticed, beside a machine that crashes, and how often is monitoring wrong?
 seed: 42

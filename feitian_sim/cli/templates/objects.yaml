@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: objects
 question: How long do reads and writes of objects take while one of the store's servers is down?
 seed: 42

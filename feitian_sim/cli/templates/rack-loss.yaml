@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: rack-loss
 question: Which placement brings the chunks of a lost rack back sooner? Try placement random, hdfs or copyset.
 seed: 42

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: service
 question: What do a service's users feel when its hot partitions are split and a machine of it is lost?
 seed: 42

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: tables
 question: How long do users of a table wait when a machine that serves some of its partitions crashes?
 seed: 42

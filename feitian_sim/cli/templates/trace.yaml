@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: trace
 question: How long do the jobs of trace.csv wait and run, and how full are the machines?
 seed: 42

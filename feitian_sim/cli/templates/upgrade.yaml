@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=./feitian.schema.json
-# (write the schema once with: feitian schema > feitian.schema.json)
 name: upgrade
 question: Is a new version that fails under load noticed before many machines have it?
 seed: 42

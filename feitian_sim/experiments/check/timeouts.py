@@ -44,7 +44,7 @@ def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
     if check.faults_until + needed_ns < scenario.duration:
         return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_seconds(needed_ns)} here"
     return check.model_copy(update={"invariants": safety}), (
-        f"recovery is NOT checked, only safety: {reason}. Shorten these as scenarios/check/everything.yaml does, or make "
+        f"recovery is NOT checked, only safety: {reason}. Shorten these as the example check/everything does, or make "
         f"duration longer than {_seconds(check.faults_until + needed_ns)}"
     )
 

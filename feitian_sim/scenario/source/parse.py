@@ -17,6 +17,7 @@ from ruamel.yaml.error import MarkedYAMLError, YAMLError
 from ruamel.yaml.nodes import Node
 from ruamel.yaml.reader import ReaderError
 
+from feitian_sim.kernel.shipped_files import names_like
 from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import Position, Problem, nearest
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, mark, rejected
@@ -67,7 +68,7 @@ def _text(path: Path, name: str) -> str:
             raise rejected(whole, f"the file has {size}; a scenario has at most 1 MiB (large inputs are traces)")
         raw = path.read_bytes()
     except FileNotFoundError:
-        raise rejected(whole, f"there is no such file{_neighbours(path)}") from None
+        raise rejected(whole, f"there is no such file{_neighbours(path)}{_shipped(path)}") from None
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
         raise rejected(whole, f"the file cannot be read: {reason}") from None
@@ -88,6 +89,11 @@ def _neighbours(path: Path) -> str:
         return f" (nor the folder {path.parent})"
     near = nearest(path.name, names)
     return f"; did you mean {path.with_name(near)}?" if near else ""
+
+
+def _shipped(path: Path) -> str:
+    commands = " or ".join(f"`feitian init --example {name}`" for name in names_like(path))
+    return f" (an example has this name: {commands} copies it to {path.stem}.yaml)" if commands else ""
 
 
 def _compose(text: str, name: str) -> Node | None:

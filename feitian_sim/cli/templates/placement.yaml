@@ -1,0 +1,33 @@
+# yaml-language-server: $schema=./feitian.schema.json
+name: placement
+question: A rack of a cluster that is 30% full has no power for 12 hours. How long are chunks at risk under each placement policy?
+description: >-
+  Run this with `feitian compare`. With random, about 60 chunks have all replicas in that rack and must wait for it to
+  return. With copyset, fewer servers can take part in the repair; in return it loses data less often when machines of
+  several racks fail together, which `feitian place` evaluates. The fill is three replicas of 16 TB on 160 TB. Repair times
+  grow with the data, so set cluster and pangu.dataset to your own before you quote a number. The batched model simulates
+  repairs without clients, so the times are those of an idle cluster.
+seed: 42
+runs: 3
+duration: 1d
+
+cluster:
+  racks: 8
+  machines_per_rack: 5
+  machine: {cores: 24, memory: 96GiB, disks: 2, disk: hdd-2tb, nic: 10Gbit/s}
+  network: {kind: tree, oversubscription: 4}
+
+pangu:
+  model: batched
+  replicas: 3
+  chunk_size: 256MiB
+  repair: {rate: 50MB/s}
+  dataset: {bytes: 16TB, file_size: 1GiB}
+
+faults:
+  - {kind: rack-power-loss, at: 10m, duration: 12h, target: {rack: r3}}
+
+show: [pangu.time_at_risk_s]
+
+sweep:
+  pangu.placement: [rack-spread, random, hdfs, copyset]       # the first is the baseline; see `feitian list policies`
