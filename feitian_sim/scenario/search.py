@@ -34,7 +34,7 @@ def entries() -> Iterator[Entry]:
     for table in CHOICES.values():
         yield from (Entry(name, "policy", format_text(policy.__doc__)) for name, policy in table.items())
     yield from (Entry(name, "facts", format_text(what.__doc__)) for name, what in fact_kinds().items())
-    yield from (Entry(name, "gauge", gauge.definition) for name, gauge in {**METRICS, **GAUGES}.items())
+    yield from (Entry(name, "gauge", gauge.definition) for gauges in (METRICS, GAUGES) for name, gauge in gauges.items())
     yield from (Entry(item.name, "invariant", item.claim) for item in known_invariants())
 
 

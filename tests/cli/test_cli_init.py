@@ -61,7 +61,9 @@ def test_a_copied_example_has_all_that_it_needs(name: str, tmp_path: Path, capsy
     assert "scenarios/" not in text
     original, copied = load(path_of(name)), load(copy)
     assert sorted(copied.inputs.values()) == sorted(original.inputs.values())
-    missing = {file for file in data_file_names(copied.scenario) if not (tmp_path / file).is_file()}
+    # OTS has a key `file` whose value is a size.
+    named = {file for file in data_file_names(copied.scenario) if not file.endswith("B")}
+    missing = {file for file in named if not (tmp_path / file).is_file()}
     assert missing == set(shipped_scenario(name).outside_data)
 
 
