@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import shlex
-from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -15,31 +14,13 @@ from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.progress import progress_listener
 
 if TYPE_CHECKING:
+    from feitian_sim.experiments.check.checked import Checked
     from feitian_sim.experiments.check.coverage import Coverage
-    from feitian_sim.experiments.check.failure_scenario import SavedFailure
     from feitian_sim.experiments.check.seed_search import Hunt, SearchProgress
-    from feitian_sim.experiments.check.trial import TrialGenerator
 
 _DEFAULT = Path("scenarios/check/platform.yaml")
-#: Number of failing seeds that are shrunk; the others are only named.
-_SHRUNK = 3
 #: Maximum number of faults, events or situations printed in one list.
 _LINES = 8
-
-
-@dataclass(frozen=True, slots=True)
-class _Checked:
-    """Result of checking one scenario: the seed search, its minimized failures, and nondeterministic seeds."""
-
-    generator: TrialGenerator
-    found: Hunt
-    kept: list[SavedFailure]
-    leaks: list[str]
-
-    @property
-    def failed(self) -> bool:
-        """Whether an invariant was violated or (despite enough seeds) never evaluated, or a rerun diverged."""
-        return bool(self.found.failed or self.leaks or _unevaluated(self.found))
 
 
 @click.command("check", short_help="Search for failures under random faults, with many seeds.")
@@ -84,10 +65,10 @@ def check_command(
     A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE,
     scenarios/check/platform.yaml is checked. `feitian explain ID` explains an invariant.
     """
-    from feitian_sim.experiments.check.seed_search import check_without_faults, hunt, reject_idle_invariants
+    from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
+    from feitian_sim.experiments.check.seed_search import hunt
     from feitian_sim.experiments.check.trial import TrialGenerator
     from feitian_sim.experiments.results.signals import interruptible
-    from feitian_sim.experiments.results.store import probe, wrapping_os_errors
     from feitian_sim.scenario import load
 
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
@@ -95,14 +76,10 @@ def check_command(
     for generator in generators:
         for warning in generator.loaded.warnings:
             click.echo(f"warning: {warning}", err=True)
-    if not no_shrink:
-        with wrapping_os_errors(output):
-            probe(output)
+    folder = None if no_shrink else output
     with interruptible():
-        for generator in generators:
-            reject_idle_invariants(generator)
-            check_without_faults(generator)
-    results: list[_Checked] = []
+        prepare(generators, folder)
+    results: list[Checked] = []
     for generator in generators:
         if len(generators) > 1 and not as_json:
             click.echo(f"\n{generator.loaded.path}" if results else generator.loaded.path)
@@ -110,15 +87,14 @@ def check_command(
             with progress_listener(quiet, _describe) as reported:
                 try:
                     found = hunt(
-                        generator, first, seeds, jobs, reported, None if keep_going else _SHRUNK, coverage=coverage
+                        generator, first, seeds, jobs, reported, None if keep_going else SHRUNK, coverage=coverage
                     )
                 except KeyboardInterrupt as error:
                     partial: Hunt | None = getattr(error, "found", None)
                     for finding in partial.failed if partial is not None else ():
                         click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
                     raise
-            leaks = _leaks(generator, first, min(double, seeds), found)
-            results.append(_Checked(generator, found, [] if no_shrink else _kept(generator, found, output), leaks))
+            results.append(conclude(generator, found, double, folder, lambda text: click.echo(text, err=True)))
         if not as_json:
             _print(results[-1], first, overrides)
     _finish(results, coverage, as_json)
@@ -136,7 +112,7 @@ def _scenarios(paths: tuple[Path, ...]) -> list[Path]:
     return files
 
 
-def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None:
+def _finish(results: list[Checked], with_coverage: bool, as_json: bool) -> None:
     """Print the combined results and coverage of all checked scenarios."""
     from feitian_sim.experiments.check.coverage import Coverage
 
@@ -144,7 +120,7 @@ def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None
     for checked in results:
         coverage.join(checked.found.coverage)
     if as_json:
-        documents = [_document(checked) for checked in results]
+        documents = [checked.document() for checked in results]
         whole = documents[0] if len(documents) == 1 else {"schema_version": 1, "checks": documents}
         print_json(whole | _coverage_document(coverage) if with_coverage else whole)
         return
@@ -185,40 +161,7 @@ def _coverage_document(coverage: Coverage) -> dict[str, Any]:
     return {"coverage": counts, "never_exercised": {group: coverage.never(group) for group in GROUPS}}
 
 
-def _unevaluated(found: Hunt) -> tuple[str, ...]:
-    from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS
-
-    return found.unevaluated if found.seeds >= ENOUGH_SEEDS else ()
-
-
-def _leaks(generator: TrialGenerator, first: int, double: int, found: Hunt) -> list[str]:
-    """Rerun the first ``double`` seeds, and describe each rerun that yields a different digest."""
-    from feitian_sim.experiments.check.repeatability import repeated
-
-    return [
-        where for seed in range(first, first + double) if seed in found.digests for where in repeated(generator, seed)
-    ]
-
-
-def _kept(generator: TrialGenerator, found: Hunt, output: Path) -> list[SavedFailure]:
-    from feitian_sim.experiments.check.failure_scenario import keep
-    from feitian_sim.experiments.check.shrink import Shrinker
-
-    kept = []
-    for finding in found.failed[:_SHRUNK]:
-        click.echo(f"seed {finding.seed} violates {finding.label}; shrinking it ...", err=True)
-        shrinker = Shrinker(generator, generator.trial(finding.seed), finding)
-        try:
-            shrunk = shrinker.run()
-        except KeyboardInterrupt as error:
-            best = keep(generator, shrinker.best, finding, output)
-            error.add_note(f"the smallest failure so far is in {best.path}")
-            raise
-        kept.append(keep(generator, shrunk, finding, output))
-    return kept
-
-
-def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
+def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
     from feitian_sim.scenario.invariants import known_invariants
 
@@ -257,7 +200,7 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     is_cut_short = len(found.failed) * 2 > found.seeds
     for name, (claim, remedy) in remedies(generator, () if is_cut_short else found.unevaluated).items():
         click.echo(f"never evaluated: {name}: {claim}")
-        click.echo(f"  to have it evaluated: {'' if _unevaluated(found) else 'run more seeds, or '}{remedy}")
+        click.echo(f"  to have it evaluated: {'' if checked.unevaluated else 'run more seeds, or '}{remedy}")
     if unreached := found.unreached:
         more = f"; {len(unreached) - _LINES} more with --json" if len(unreached) > _LINES else ""
         click.echo(f"never reached (situations that no seed met): {'; '.join(unreached[:_LINES])}{more}")
@@ -267,47 +210,10 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
         ("checks", f"{sum(found.evaluated.values()):,}", f"by {len(found.evaluated)} invariants"),
         ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
     ]
-    if unevaluated := _unevaluated(found):
+    if unevaluated := checked.unevaluated:
         rows.append(("never evaluated", str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
     click.echo("")
     print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
-
-
-def _document(checked: _Checked) -> dict[str, Any]:
-    from feitian_sim.experiments.check.seed_search import remedies
-    from feitian_sim.experiments.results.manifest import total_digest
-
-    generator, found, kept, leaks = checked.generator, checked.found, checked.kept, checked.leaks
-    paths = {saved.finding.seed: (str(saved.path), saved) for saved in kept}
-    failed = []
-    for finding in found.failed:
-        path, saved = paths.get(finding.seed, ("", None))
-        row = {
-            "seed": finding.seed,
-            "invariant": finding.invariant,
-            "name": finding.name,
-            "time_s": finding.time_ns / 1e9,
-            "text": finding.text,
-        }
-        if saved is not None:
-            row |= {"scenario": path, "faults": saved.shrunk.faults, "operations": saved.shrunk.operations}
-            row |= {"replays": saved.replays}
-        failed.append(row)
-    return {
-        "schema_version": 1,
-        "scenario": generator.loaded.scenario.name,
-        "profile": generator.profile,
-        "seeds": found.seeds,
-        "digest": total_digest([found.digests[seed] for seed in sorted(found.digests)]),
-        "failed": failed,
-        "note": generator.note,
-        "not_repeatable": leaks,
-        "judged": dict(sorted(found.evaluated.items())),
-        "never_judged": list(found.unevaluated),
-        "remedies": {name: remedy for name, (_, remedy) in remedies(generator, found.unevaluated).items()},
-        "reached": dict(sorted(found.reached.items())),
-        "never_reached": list(found.unreached),
-    }
 
 
 def _describe(reported: SearchProgress) -> tuple[float, str]:

@@ -32,7 +32,7 @@ def input_hashes(
     for part in parts:
         name = part.reference.rpartition(":")[0]
         found[name] = part.own.source_hash
-        for path in imported_beside(part.file):
+        for path in () if part.own.is_in_session else imported_beside(part.file):
             found[f"{name} imports {path.relative_to(part.file.parent).as_posix()}"] = _hash(path)
     for name in data_file_names(scenario):
         try:

@@ -27,6 +27,7 @@ from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.source.extends import read_extended
+from feitian_sim.scenario.source.in_memory import NAME, InMemory, Origin, origin_of
 from feitian_sim.scenario.source.overrides import apply, put
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.schema_walk import default_at
@@ -69,6 +70,13 @@ class Loaded:
     own: Mapping[str, Any] = field(default_factory=dict)
     #: Its input hashes at the start of an experiment; None: use the current ones.
     inputs_then: Mapping[str, str] | None = None
+    #: The scenario as it was given, if it has no file.
+    in_memory: InMemory | None = None
+
+    @property
+    def origin(self) -> Origin:
+        """What to pass to :func:`load` to read the scenario again."""
+        return self.in_memory or self.path
 
     @property
     def inputs(self) -> Mapping[str, str]:
@@ -135,7 +143,7 @@ class Loaded:
 
 
 def load(
-    path: str | Path,
+    path: str | Origin,
     overrides: Iterable[str] = (),
     seed: int | None = None,
     runs: int | None = None,
@@ -150,11 +158,13 @@ def load(
 
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
-    file, model = Path(path), scenario_model(tuple(subsystems))
-    source, problems = read_extended(file, str(path))
+    origin, model = origin_of(path), scenario_model(tuple(subsystems))
+    file, in_memory = (Path(NAME), origin) if isinstance(origin, InMemory) else (origin, None)
+    source, problems = read_extended(origin, str(path))
     overrides, own = tuple(overrides), _own(source)
     problems = _with_options(source, model, problems, overrides, seed, runs)
-    return replace(_checked(source, model, problems, file, file.parent, data), overrides=overrides, own=own)
+    loaded = _checked(source, model, problems, file, origin.parent, data)
+    return replace(loaded, overrides=overrides, own=own, in_memory=in_memory)
 
 
 def load_text(text: str, base_dir: Path = Path(), name: str = "scenario", **options: Any) -> Loaded:

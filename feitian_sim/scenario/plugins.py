@@ -10,21 +10,23 @@ or later in the simulation, is reported as a ScenarioError with file, line and r
 from __future__ import annotations
 
 import ast
+import copy
 import re
 import sys
 import traceback
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, fields, is_dataclass
 from hashlib import sha256
 from pathlib import Path
-from types import CodeType, ModuleType
+from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, nearest, suggestion
+from feitian_sim.scenario.session_classes import PREFIX, active_classes
 from feitian_sim.trust import NEEDS_TRUST, Trust, announce, trust_level
 
 _REFERENCE = re.compile(r"^(?P<file>[^:\n]+\.py):(?P<name>[A-Za-z_]\w*)$")
@@ -47,6 +49,13 @@ class OwnClass:
     source_hash: str
     #: False at ``Trust.READ``: the file was only parsed, and ``made`` and ``module`` are placeholders.
     is_imported: bool = True
+    #: The object that the caller passed in place of a class; each run gets a copy.
+    prototype: Any = None
+
+    @property
+    def is_in_session(self) -> bool:
+        """Whether the class was passed from Python. Its ``file`` is then only a name in tracebacks."""
+        return self.reference.startswith(PREFIX)
 
     @property
     def place(self) -> tuple[str, int]:
@@ -54,6 +63,8 @@ class OwnClass:
         return str(self.file), getattr(self.made, "__firstlineno__", 0) or self._first_line()
 
     def _first_line(self) -> int:
+        if self.is_in_session:
+            return next((code.co_firstlineno for code in _methods(self.made)), 1)
         tree = ast.parse(self.file.read_text(encoding="utf-8"))
         name = self.made.__name__
         return next((node.lineno for node in ast.walk(tree) if isinstance(node, ast.ClassDef) and node.name == name), 1)
@@ -70,6 +81,8 @@ def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
     file = base_dir / match["file"]
     if trust_level() is Trust.NONE:
         raise _rejected(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
+    if reference.startswith(PREFIX):
+        return _from_session(reference, position)
     text = _source_text(file, match["file"], position)
     code, source_hash = _compiled(file, text), sha256(text.encode()).hexdigest()
     if trust_level() is Trust.READ:
@@ -90,18 +103,42 @@ def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
     return OwnClass(reference, file, made, module, source_hash)
 
 
+def _from_session(reference: str, position: Position) -> OwnClass:
+    classes = active_classes()
+    if classes is None or reference not in classes.given:
+        message = (
+            f"{reference.removeprefix(PREFIX)} was passed from a Python session and is not stored: pass it again, or "
+            "save the class in a file and name it as file.py:Class"
+        )
+        raise _rejected(position, message)
+    given = classes.given[reference]
+    made, prototype = (given, None) if isinstance(given, type) else (type(given), given)
+    file = Path(next((code.co_filename for code in _methods(made)), "<python>"))
+    return OwnClass(reference, file, made, ModuleType("session"), classes.token, trust_level() > Trust.READ, prototype)
+
+
+def _methods(made: type[Any]) -> Iterator[CodeType]:
+    """Yield the code of the methods that are written in the class, without those that a decorator generates."""
+    functions = (value for value in vars(made).values() if isinstance(value, FunctionType))
+    return (method.__code__ for method in functions if method.__code__.co_qualname.startswith(made.__qualname__))
+
+
 def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> Any:
     """An object of the user's class made with ``options`` as its fields. Raises ScenarioProblems."""
     if not own.is_imported:
         raise _rejected(position, f"{own.reference} was not imported: {NEEDS_TRUST}")
+    if own.prototype is not None and options:
+        raise _rejected(position, f"{own.reference} is an object and takes no options: pass its class as the kind")
     unknown = sorted(set(options) - set(fields_of(own.made) or options))
     if unknown:
         hint = suggestion(unknown[0], fields_of(own.made))
         raise _rejected(position, f"{own.reference} has no field {unknown[0]!r}{hint}")
     try:
+        if own.prototype is not None:
+            return copy.deepcopy(own.prototype)
         if not fields_of(own.made):
             return own.made(**options)
-        with _visible(own.module, own.file.parent):
+        with nullcontext() if own.is_in_session else _visible(own.module, own.file.parent):
             return TypeAdapter(own.made).validate_python(options)
     except ValidationError as error:
         raise ScenarioProblems(

@@ -238,8 +238,8 @@ def test_bad_questions_are_rejected(queue: Path, tmp_path: Path, capsys: pytest.
         assert words in capsys.readouterr().err
     with pytest.raises(ScenarioError, match="at least two variants"):
         compare(queue, SweepOptions(axes={"cluster.machine.cores": ("1",)}, output=tmp_path))
-    with pytest.raises(ScenarioError, match=r"write where it is.*'file\.py:Path'"):
-        feitian_sim.compare(queue, {"pangu.placement": [Path]}, output=tmp_path)
+    with pytest.raises(ScenarioError, match=r"Path exists only in this process.*'file\.py:Path'"):
+        feitian_sim.compare(queue, {"pangu.placement": [Path]}, jobs=2, output=tmp_path)
     assert not list((tmp_path / "out").glob("*")) if (tmp_path / "out").exists() else True
 
 

@@ -16,7 +16,7 @@ from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.confinement import child, make_folder, write_file
 from feitian_sim.kernel import EnvironmentFailure, InvariantError
-from feitian_sim.scenario import Loaded, load_text
+from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.platform.wiring import Platform
 
 #: Number of facts that are shown before a violation.
@@ -33,6 +33,10 @@ class SavedFailure:
     #: Whether the file, read and run again, violates the same invariant.
     replays: bool
     facts: tuple[str, ...]
+
+    def replay(self) -> str:
+        """Run the file with the present code. Return the id of the invariant that it violates; empty if all hold."""
+        return replayed(load(self.path))
 
 
 def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path) -> SavedFailure:

@@ -9,11 +9,14 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.runs.same_code import environment
 from feitian_sim.scenario import load
+from feitian_sim.scenario.session_classes import active_classes
+from feitian_sim.scenario.source.in_memory import NAME, InMemory
 
 _HASH_SEEDS = ("11", "12")
 
@@ -24,8 +27,10 @@ def repeated(generator: TrialGenerator, seed: int) -> list[str]:
     digests = {
         "this process": evaluate_trial(generator, trial).digest,
         "this process again": evaluate_trial(generator, trial).digest,
-        "another process": _elsewhere(generator, seed),
     }
+    # A class that was passed from Python exists in no other process.
+    if not ((classes := active_classes()) and classes.given):
+        digests["another process"] = _elsewhere(generator, seed)
     if len({*digests.values()}) == 1:
         return []
     text = ", ".join(f"{where} {digest[:16]}" for where, digest in digests.items())
@@ -40,19 +45,21 @@ def _elsewhere(generator: TrialGenerator, seed: int) -> str:
         sys.executable,
         "-m",
         __name__,
-        str(generator.loaded.path),
+        str(generator.loaded.origin),
         generator.profile,
         str(seed),
         *generator.loaded.overrides,
     ]
-    done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+    text = generator.loaded.in_memory.text if generator.loaded.in_memory else ""
+    done = subprocess.run(command, input=text, env=variables, capture_output=True, text=True, check=False)
     return done.stdout.strip() if not done.returncode else f"failed: {done.stderr[-200:]}"
 
 
 def main() -> None:
     """Entry point of the determinism check's subprocess: print the digest of one seed."""
     path, profile, seed, *overrides = sys.argv[1:]
-    generator = TrialGenerator(load(path, overrides), profile)
+    origin = InMemory(sys.stdin.read(), Path(path).parent) if Path(path).name == NAME else path
+    generator = TrialGenerator(load(origin, overrides), profile)
     sys.stdout.write(evaluate_trial(generator, generator.trial(int(seed))).digest)
 
 

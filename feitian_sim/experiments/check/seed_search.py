@@ -12,7 +12,6 @@ from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from dataclasses import dataclass, field
 from functools import cache
-from pathlib import Path
 from time import monotonic
 from typing import Any
 
@@ -26,6 +25,7 @@ from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.invariants import known_invariants
 from feitian_sim.scenario.platform.wiring import checker_of
+from feitian_sim.scenario.source.in_memory import Origin
 
 #: Maximum seeds per batch, and minimum batches per worker: all workers then end at about the same time.
 _BATCH = 25
@@ -133,7 +133,7 @@ def _run_in_workers(generator: TrialGenerator, first: int, seeds: int, jobs: int
     def launch(pool: ProcessPoolExecutor) -> None:
         batch = next(waiting, None)
         if batch is not None:
-            running[pool.submit(evaluate_batch, loaded.path, loaded.overrides, generator.profile, *batch, coverage)] = (
+            running[pool.submit(evaluate_batch, loaded.origin, loaded.overrides, generator.profile, *batch, coverage)] = (
                 pool
             )
 
@@ -154,12 +154,12 @@ def _run_in_workers(generator: TrialGenerator, first: int, seeds: int, jobs: int
 
 
 @cache
-def _generator(path: Path, overrides: tuple[str, ...], profile: str) -> TrialGenerator:
+def _generator(path: Origin, overrides: tuple[str, ...], profile: str) -> TrialGenerator:
     return TrialGenerator(load(path, overrides), profile)
 
 
 def evaluate_batch(
-    path: Path, overrides: tuple[str, ...], profile: str, first: int, seeds: int, coverage: bool
+    path: Origin, overrides: tuple[str, ...], profile: str, first: int, seeds: int, coverage: bool
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
     generator = _generator(path, overrides, profile)

@@ -347,7 +347,7 @@ def _plain(value: Any) -> Any:
 
 def _parsed(loaded: Loaded, key: str, value: Any) -> Any:
     """Parse ``value`` as the scenario setting ``key``. Raises ScenarioError if it is invalid."""
-    found: Any = load(loaded.path, [f"{key}={value}"]).scenario
+    found: Any = load(loaded.origin, [f"{key}={value}"]).scenario
     for part in key.split("."):
         found = getattr(found, part)
     return found

@@ -30,6 +30,7 @@ from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
 from feitian_sim.scenario.resolved import resolved_overrides
+from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import replaying
 
 DOCUMENT = "durability.json"
@@ -56,7 +57,7 @@ class Options:
     resolved_overrides: tuple[tuple[str, ...], ...] = ()
 
 
-def assessed(path: Path, options: Options, notify: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
+def assessed(path: Origin, options: Options, notify: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
     """Assess all variants and return the study's JSON document.
 
     Raises ScenarioError for a mistake in any variant, or if every variant fails.
@@ -98,7 +99,7 @@ def assessed(path: Path, options: Options, notify: Callable[[str], None] = lambd
     }
 
 
-def _variants(path: Path, options: Options) -> tuple[Loaded, Axes, list[tuple[Point, Loaded]]]:
+def _variants(path: Origin, options: Options) -> tuple[Loaded, Axes, list[tuple[Point, Loaded]]]:
     base = load(path, options.overrides, options.seed, options.runs, options.data)
     runs = RUNS if options.runs is None and base.scenario.runs == 1 else options.runs
     base = load(path, options.overrides, options.seed, runs, options.data)
@@ -187,7 +188,7 @@ def _reaches(figures: Mapping[str, Any], answer: Finding | None, target: float) 
 
 
 def study(
-    path: Path, options: Options, output: Path, render: Callable[[Path], Sequence[Path]] | None,
+    path: Origin, options: Options, output: Path, render: Callable[[Path], Sequence[Path]] | None,
     notify: Callable[[str], None] = lambda _: None,
 ) -> tuple[dict[str, Any], Path]:  # fmt: skip
     """Assess the variants and write the results; returns the document and its folder. Raises as :func:`assessed`."""

@@ -10,7 +10,7 @@ from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.reader import BASE, Results
 from feitian_sim.experiments.results.stored_scenario import load_stored, recorded_dirs
 from feitian_sim.experiments.runs.run_folder import run_folder
-from feitian_sim.experiments.studies.study import points_of
+from feitian_sim.experiments.studies.study import stored_points
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.scenario import Loaded
 from feitian_sim.trust import replaying
@@ -36,7 +36,7 @@ def made(results: Results) -> list[FinishedRun]:
             for number, digest in enumerate(results.digests)
         ]
     failed = [(failure["axes"], failure["run"]) for failure in results.document["failed"]]
-    points = points_of(axes)
+    points = stored_points(results.manifest)
     settings = dict(zip(points, results.manifest.get("resolved_overrides", ()), strict=False))
     finished = (
         (point, number)

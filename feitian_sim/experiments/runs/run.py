@@ -32,6 +32,7 @@ from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.plugins import imported_beside
+from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 BASELINE = "baseline"
@@ -81,7 +82,7 @@ class Experiment:
         return sum(record.events for record in self.records)
 
 
-def run(path: str | Path, options: Options | None = None, listener: Listener | None = None) -> Experiment:
+def run(path: str | Origin, options: Options | None = None, listener: Listener | None = None) -> Experiment:
     """Load the scenario at ``path``, run it and store the results.
 
     Raises ScenarioError for mistakes in the scenario, EnvironmentFailure for problems such as a folder that cannot be
@@ -155,7 +156,7 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
     """Copy user-defined classes and their imports into the results folder, to make it self-contained."""
     for part in parts:
         relative = Path(part.reference.rpartition(":")[0])
-        if not relative.is_absolute() and ".." not in relative.parts:
+        if not part.own.is_in_session and not relative.is_absolute() and ".." not in relative.parts:
             for file in (part.file, *imported_beside(part.file)):
                 target = relative.parent / file.relative_to(part.file.parent)
                 make_folder(folder, *target.parent.parts)

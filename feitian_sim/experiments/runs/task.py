@@ -17,6 +17,7 @@ from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import Trust, trust_level, trusting
 
 #: Result of a run: its record, or the reason why it failed.
@@ -30,7 +31,7 @@ class Task:
     ``run_hash`` is the hash of the scenario as the parent process read it; the run fails if a file has changed since.
     """
 
-    path: Path
+    path: Origin
     overrides: tuple[str, ...]
     seed: int | None
     runs: int | None
@@ -79,7 +80,7 @@ def other_code(found: str) -> str:
 
 @lru_cache(maxsize=8)
 def _loaded(
-    path: Path, overrides: tuple[str, ...], seed: int | None, runs: int | None, data: tuple[Path, ...], run_hash: str
+    path: Origin, overrides: tuple[str, ...], seed: int | None, runs: int | None, data: tuple[Path, ...], run_hash: str
 ) -> Loaded:
     """Load a scenario, cached per process. Raises ValueError if its contents do not match ``run_hash``."""
     loaded = load(path, overrides, seed, runs, data)

@@ -30,6 +30,7 @@ from feitian_sim.experiments.studies.sweep import (
 )
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.source.in_memory import Origin
 
 #: Default number of runs of each variant: fewer say little about how much runs vary.
 RUNS = 5
@@ -56,7 +57,7 @@ class Compared:
 
 
 def compare(
-    path: str | Path,
+    path: str | Origin,
     options: SweepOptions,
     baseline: str | None = None,
     precision: Precision | None = None,
@@ -136,10 +137,12 @@ def compare_results(directories: Sequence[Path]) -> Comparison:
         # Runs of different seeds are independent and are not paired.
         records = [(label, replace(record, run=record.run + 10**6 * labels.index(label))) for label, record in records]
     comparison = comparison_of(records, labels, labels[0], summaries.units_of(tuple(library())))
-    return replace(comparison, verdicts={label: _verdicts(result) for label, result in zip(labels, results, strict=True)})
+    return replace(
+        comparison, verdicts={label: stored_verdicts(result) for label, result in zip(labels, results, strict=True)}
+    )
 
 
-def _verdicts(results: Results) -> list[summaries.Verdict]:
+def stored_verdicts(results: Results) -> list[summaries.Verdict]:
     """The expectations of a stored result, as they were evaluated when it ran."""
     return [
         summaries.Verdict(

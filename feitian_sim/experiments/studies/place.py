@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from feitian_sim.experiments.results.statistics import lowest
-from feitian_sim.experiments.studies.study import Axes, Point, points_of
+from feitian_sim.experiments.studies.study import Axes, Point, axes_of, points_of
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation
 from feitian_sim.operations import wiring as operations
@@ -24,6 +24,7 @@ from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
 from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.source.in_memory import Origin
 
 PLACEMENT = "pangu.placement"
 _DEPEND_ON_FILL = "loss probabilities, copysets, scatter width and imbalance"
@@ -53,7 +54,7 @@ class Failed:
 
 
 def placed(
-    path: Path, overrides: tuple[str, ...], axes: Axes, seed: int | None, data: tuple[Path, ...]
+    path: Origin, overrides: tuple[str, ...], axes: Axes, seed: int | None, data: tuple[Path, ...]
 ) -> tuple[list[Placed], list[Failed]]:
     """Place a scenario's dataset with each policy in ``axes``, or with its own policy if ``axes`` is empty.
 
@@ -77,6 +78,12 @@ def placed(
     if not done:
         raise ScenarioError("\n".join(f"{failure.label}: {failure.reason}" for failure in failed))
     return done, failed
+
+
+def own_axes(path: Origin, overrides: tuple[str, ...], seed: int | None, data: tuple[Path, ...]) -> Axes:
+    """Return the axes of the scenario's own sweep; empty if it has none. Raises ScenarioError."""
+    loaded = load(path, overrides, seed, None, data)
+    return axes_of(loaded, {}) if loaded.scenario.sweep else {}
 
 
 def ineffective_axes(axes: Axes) -> list[str]:

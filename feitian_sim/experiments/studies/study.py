@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import itertools
 import json
+import math
 import os
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any, Literal, get_args
@@ -27,7 +28,9 @@ from feitian_sim.kernel.data_files import is_within
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.resolved import resolved_overrides
+from feitian_sim.scenario.session_classes import PREFIX
 from feitian_sim.scenario.source.extends import read_extended
+from feitian_sim.scenario.source.in_memory import Origin, origin_of
 from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
@@ -36,6 +39,7 @@ Kind = Literal["sweep", "compare"]
 PLAN = "plan.json"
 #: The scenario as written, with ``extends`` merged in. A study is resumed from this copy.
 SOURCE = "scenario.source.yaml"
+_LISTED = "listed_points"
 #: Characters of a value in the name of a folder.
 _FOLDER_LENGTH_MAX = 80
 
@@ -54,13 +58,14 @@ class Point:
     @property
     def folder(self) -> str:
         """Path under ``runs/``, with one level per axis."""
-        return "/".join(f"{key}={_safe(value)}" for key, value in self.values)
+        return "/".join(f"{key}={_safe(value)}" for key, value in self.values) or "unchanged"
 
     @property
     def label(self) -> str:
         """The point's display name: its values, with the key's name added to ``true`` and ``false``."""
         return ", ".join(
-            f"{key.rpartition('.')[2]}: {value}" if value in ("true", "false") else value for key, value in self.values
+            f"{key.rpartition('.')[2]}: {value}" if value in ("true", "false") else value.replace(PREFIX, "")
+            for key, value in self.values
         )
 
 
@@ -69,7 +74,7 @@ class Study:
     """Plan of a sweep or comparison. ``seed`` and ``runs`` are None if the scenario file's values apply."""
 
     kind: Kind
-    path: Path
+    path: Origin
     overrides: tuple[str, ...]
     axes: Axes
     seed: int | None
@@ -86,13 +91,26 @@ class Study:
     #: The names of all input files of all points.
     input_names: tuple[str, ...]
     #: The scenario file that the user named; ``path`` is its copy when the study is resumed.
-    origin: Path
+    origin: Origin
     #: For each point, the settings that turn the resolved scenario into that of the point.
     resolved_overrides: tuple[tuple[str, ...], ...]
     #: The point that the others of a comparison are compared with.
     baseline: int = 0
     #: Condition until which runs are added, as text; empty where their number is given.
     until: str = ""
+    #: The listed points that give no valid scenario and are not run, each with the reason.
+    rejected: Mapping[Point, str] = field(default_factory=dict)
+
+    @property
+    def is_grid(self) -> bool:
+        """Whether the points are all combinations of the axes, in order."""
+        size = math.prod(map(len, self.axes.values()))
+        return size == len(self.points) and list(self.points) == points_of(self.axes)
+
+    @property
+    def listing(self) -> dict[str, Any]:
+        """The entry from which :func:`stored_points` restores points that do not follow from the axes."""
+        return {} if self.is_grid else {_LISTED: [dict(point.values) for point in self.points]}
 
     @property
     def run_count(self) -> int:
@@ -152,6 +170,7 @@ class Study:
                 "scenario_file": str(self.path),
                 "overrides": list(self.overrides),
                 "axes": {key: list(values) for key, values in self.axes.items()},
+                **self.listing,
                 "seed": self.seed,
                 "runs": self.runs,
                 "runs_of_each": self.run_count,
@@ -168,28 +187,42 @@ class Study:
 
 def study_of(
     kind: Kind,
-    path: str | Path,
+    path: str | Origin,
     overrides: Sequence[str],
     axes: Axes,
     seed: int | None,
     runs: int | None,
     data: Sequence[Path],
     baseline: str | None = None,
+    listed: Sequence[Point] = (),
 ) -> Study:
     """Plan a study of a scenario over ``axes``, or over the scenario's own sweep if ``axes`` is empty.
 
-    Raises ScenarioError for mistakes in the scenario at any sweep point, before anything is run.
+    Raises ScenarioError for mistakes in the scenario at any sweep point, before anything is run. ``listed`` points take
+    the place of the axes. Those with mistakes become ``Study.rejected``, and raise only if no other point is left.
     """
-    path = Path(path).absolute()
+    path = origin_of(path).absolute()
     folders = tuple(Path(folder).absolute() for folder in data)
     base = load(path, overrides, seed, runs, folders)
     base = replace(base, inputs_then=base.inputs)
     # A worker, or ``feitian resume``, may start in another folder.
     folders = tuple(folder.absolute() for folder in base.data_dirs if folder.is_dir())
-    over = axes_of(base, axes)
-    points = points_of(over)
+    over = {} if listed else axes_of(base, axes)
     _check_folders(over)
-    loaded = [load(path, (*overrides, *point.overrides), seed, runs, folders) for point in points]
+    points, loaded, rejected = [], [], {}
+    for point in dict.fromkeys(listed) or points_of(over):
+        try:
+            loaded.append(load(path, (*overrides, *point.overrides), seed, runs, folders))
+            points.append(point)
+        except ScenarioError as error:
+            if not listed:
+                raise
+            rejected[point] = str(error)
+    if not points:
+        raise ScenarioError(f"no point gives a valid scenario; the first: {next(iter(rejected.values()))}")
+    if listed:
+        over = _axes_over(points)
+        _check_folders(over)
     stored = base.resolved_data()
     return Study(
         kind,
@@ -208,6 +241,7 @@ def study_of(
         origin=path,
         resolved_overrides=tuple(resolved_overrides(stored, variant.scenario) for variant in loaded),
         baseline=_position(points, baseline),
+        rejected=rejected,
     )
 
 
@@ -227,7 +261,7 @@ def planned(folder: Path) -> Study:
     elif path.is_file() and is_within(path, folder):
         data = input_dirs(path.parent, recorded)
         # List everything that needs trust at once; study_of stops at the first point with a problem.
-        points = [plan["overrides"], *([*plan["overrides"], *point.overrides] for point in points_of(axes))]
+        points = [plan["overrides"], *([*plan["overrides"], *point.overrides] for point in stored_points(plan))]
         load_stored(path, points, plan["seed"], recorded, plan.get("inputs", ()))
     elif origin.is_file():
         raise EnvironmentFailure(f"{folder} has no {SOURCE}, and {origin} is outside the folder: {NEEDS_TRUST}")
@@ -235,7 +269,8 @@ def planned(folder: Path) -> Study:
         raise EnvironmentFailure(
             f"{folder}: its scenario file {origin} is missing: restore it, or start again with feitian {plan['kind']}"
         )
-    study = study_of(plan["kind"], path, plan["overrides"], axes, plan["seed"], plan["runs"], data)
+    listed = stored_points(plan) if _LISTED in plan else []
+    study = study_of(plan["kind"], path, plan["overrides"], axes, plan["seed"], plan["runs"], data, listed=listed)
     if [planned_point["run_hash"] for planned_point in plan["points"]] != list(study.hashes):
         raise EnvironmentFailure(
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
@@ -281,6 +316,21 @@ def points_of(axes: Mapping[str, Sequence[str]]) -> list[Point]:
     """Return all combinations of the axis values, with the last axis varying fastest."""
     named = [[(key, value) for value in values] for key, values in axes.items()]
     return [Point(combination) for combination in itertools.product(*named)]
+
+
+def stored_points(document: Mapping[str, Any]) -> list[Point]:
+    """Return the points of a study from its plan or its manifest."""
+    if _LISTED in document:
+        return [Point(tuple(values.items())) for values in document[_LISTED]]
+    return points_of(document["axes"])
+
+
+def _axes_over(points: Sequence[Point]) -> Axes:
+    """Return the distinct values of each key, in order of appearance."""
+    values: dict[str, dict[str, None]] = {}
+    for key, value in (pair for point in points for pair in point.values):
+        values.setdefault(key, {})[value] = None
+    return {key: tuple(found) for key, found in values.items()}
 
 
 def _check_folders(axes: Axes) -> None:

@@ -33,6 +33,7 @@ from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
+from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.scenario.validation_config import reference_of
 from feitian_sim.trust import replaying
 
@@ -65,6 +66,8 @@ class SweepOptions:
     data: Path | None = None
     fail_fast: bool = False
     render: Render | None = None
+    #: Points to run in place of the combinations of the axes; see :func:`.study.study_of`.
+    points: tuple[Point, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,13 +161,15 @@ class SweepResult:
         return self.found.digest
 
 
-def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = None) -> SweepResult:
+def sweep(path: str | Origin, options: SweepOptions, listener: Listener | None = None) -> SweepResult:
     """Run the scenario at ``path`` over its axes and store the results.
 
     Raises ScenarioError for mistakes in the scenario at any point, before anything is run.
     """
     data = (options.data,) if options.data else ()
-    study = study_of("sweep", path, options.overrides, options.axes, options.seed, options.runs, data)
+    study = study_of(
+        "sweep", path, options.overrides, options.axes, options.seed, options.runs, data, listed=options.points
+    )
     started = wall_clock()
     with study_folder(options.output, study) as folder:
         outcomes = execute(study, folder, options, started, listener)
@@ -332,7 +337,8 @@ def _write(
     units = summaries.units_of(metrics)
     columns = {key: _column(key, values) for key, values in axes.items()}
     headers = [header for header, _ in columns.values()]
-    values = [tuple(columns[key][1][value] for key, value in point.values) for point, _ in records]
+    settings = [dict(point.values) for point, _ in records]
+    values = [tuple(columns[key][1][given[key]] if key in given else "" for key in axes) for given in settings]
     with wrapping_os_errors(folder.final):
         write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
         summaries.write_csv(folder.path / "summary.csv", [record for _, record in records], units, headers, values)
@@ -349,6 +355,7 @@ def _write(
             "scenario_file": str(study.origin),
             "base_dir": str(study.origin.parent),
             "axes": {key: list(given) for key, given in axes.items()},
+            **study.listing,
             "resolved_overrides": [list(settings) for settings in study.resolved_overrides],
             "cpu_seconds_of_points": [
                 {**dict(point.values), "cpu_seconds": record.cpu_seconds} for point, record in records
@@ -408,7 +415,7 @@ def _published(study: Study) -> dict[str, Reference]:
         label = labels.get(frozenset((key, format_value(value)) for key, value in published.given.items()))
         if label is not None and published.metric is not None and published.more_than is None:
             found.setdefault(published.metric, Reference(published.quantity, {})).values[label] = reference_of(
-                study.path, published
+                study.base.path, published
             )
     return found
 

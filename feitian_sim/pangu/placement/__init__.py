@@ -22,14 +22,14 @@ from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.placement.hdfs import HdfsPlacement
 from feitian_sim.pangu.placement.node_group import NodeGroupPlacement
 from feitian_sim.pangu.placement.pangu import PanguPlacement
-from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy
+from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, free_servers, on_other_domains
 from feitian_sim.pangu.placement.rack_spread import RackSpreadPlacement
 from feitian_sim.pangu.placement.random import RandomPlacement
 from feitian_sim.pangu.placement.rendezvous import RendezvousPlacement
 from feitian_sim.pangu.placement.tiered import TieredPlacement
 from feitian_sim.pangu.placement.two_choices import TwoChoicesPlacement
 
-__all__ = ["POLICIES", "PlacementImpossible", "PlacementPolicy", "placement_from"]
+__all__ = ["POLICIES", "PlacementImpossible", "PlacementPolicy", "free_servers", "on_other_domains", "placement_from"]
 
 POLICIES: Mapping[str, type[PlacementPolicy]] = MappingProxyType(
     {

@@ -14,6 +14,7 @@ from typing import Any
 from feitian_sim.kernel.data_files import is_within
 from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import KeyPath, Problem, ScenarioProblems
+from feitian_sim.scenario.source.in_memory import NAME, InMemory, Origin
 from feitian_sim.scenario.source.parse import read
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
@@ -21,16 +22,23 @@ from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
 KEY = "extends"
 
 
-def read_extended(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
+def read_extended(path: Origin, shown: str | None = None) -> tuple[Source, list[Problem]]:
     """Read the scenario at ``path`` and merge in the files that it extends. Return it and any problems.
 
     Raises ScenarioProblems when a file of the chain cannot be read, or extends itself.
     """
+    if isinstance(path, InMemory):
+        return _extended(path.source(), [], path.parent / NAME, NAME, ())
     return _read(path, shown or str(path), ())
 
 
 def _read(path: Path, shown: str, chain: tuple[Path, ...]) -> tuple[Source, list[Problem]]:
-    source, problems = read(path, shown)
+    return _extended(*read(path, shown), path, shown, chain)
+
+
+def _extended(
+    source: Source, problems: list[Problem], path: Path, shown: str, chain: tuple[Path, ...]
+) -> tuple[Source, list[Problem]]:
     if KEY not in source.data:
         return source, problems
     place = source.value((KEY,))

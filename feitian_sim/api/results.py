@@ -1,0 +1,271 @@
+"""The results that the Python API returns. Each prints, and displays in Jupyter, with its answer first."""
+
+from __future__ import annotations
+
+import html
+from abc import ABC, abstractmethod
+from dataclasses import asdict
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import pandas as pd
+
+from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.text import opening_sentences, verdict_sentence
+from feitian_sim.experiments.durability import formatting
+from feitian_sim.experiments.durability import results as durability_results
+from feitian_sim.experiments.results import comparison_results, reader
+from feitian_sim.experiments.studies import place_text
+from feitian_sim.experiments.studies.compare import stored_verdicts
+from feitian_sim.kernel.number_format import format_quantity
+
+if TYPE_CHECKING:
+    from feitian_sim.experiments.check.checked import Checked
+    from feitian_sim.experiments.check.failure_scenario import SavedFailure
+    from feitian_sim.experiments.replay.why import Why
+    from feitian_sim.experiments.studies.place import Failed, Placed
+    from feitian_sim.scenario.session_classes import SessionClasses
+
+#: Control characters as escapes: text from a results folder must not reach a terminal as commands.
+_ESCAPES = {code: f"\\u{code:04x}" for code in (*range(0x0A), *range(0x0B, 0x20), *range(0x7F, 0xA0))}
+_MAX_ROWS = 60
+
+
+class Displayed(ABC):
+    """Shows a result as its answer, one table, and notes."""
+
+    #: The policies that were passed as classes or objects, which ``why`` needs to repeat a run.
+    session_classes: SessionClasses | None = None
+
+    @property
+    @abstractmethod
+    def answer(self) -> str:
+        """The answer in a few sentences, one per line."""
+
+    @abstractmethod
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        """The table and the notes that follow the answer."""
+
+    def __repr__(self) -> str:
+        table, notes = self._details()
+        parts = (self.answer, "" if table.empty else table.to_string(max_rows=_MAX_ROWS), "\n".join(notes))
+        return "\n\n".join(filter(None, parts)).translate(_ESCAPES)
+
+    def _repr_html_(self) -> str:
+        table, notes = self._details()
+        with pd.option_context("display.max_colwidth", None):
+            body = "" if table.empty else table.to_html(max_rows=_MAX_ROWS, border=0, escape=True)
+        answer, footer = ("<br>".join(map(html.escape, lines)) for lines in (self.answer.splitlines(), notes))
+        return f"<div><p><strong>{answer}</strong></p>{body}<p><small>{footer}</small></p></div>"
+
+
+class Results(Displayed, reader.Results):
+    """Results of ``run``: metrics, tables of facts, expectations, figures and the digest."""
+
+    def __init__(self, directory: str | Path) -> None:
+        super().__init__(directory, _plots)
+
+    @cached_property
+    def _findings(self) -> Answer:
+        return Answer.from_document(self._summary.get("answer", {}))
+
+    @property
+    def _summary(self) -> dict[str, Any]:
+        # An interrupted run has no summary.
+        return {} if self.manifest.get("status") == "interrupted" else self.document
+
+    @property
+    def answer(self) -> str:
+        """Whether the expectations held, what happened, its effect on the loads, and the bottleneck."""
+        if not self._summary:
+            return f"{self.name} was interrupted after {len(self.digests)} runs."
+        if "points" in self._summary:
+            points, failed = len(self._summary["points"]), len(self._summary["failed"])
+            return f"A sweep of {self.name}: {points} points have results, {failed} runs failed. See .summary."
+        verdicts = stored_verdicts(self)
+        lines = [": ".join(verdict_sentence(verdicts))] if verdicts else []
+        return "\n".join([*lines, *opening_sentences(self._findings, verdicts)]) or f"{self.name} ran to its end."
+
+    @property
+    def timeline(self) -> pd.DataFrame:
+        """The incident of the first run, a row per step: ``layer``, ``what``, ``start_s``, ``end_s``, ``cause``."""
+        columns = ["layer", "what", "start_s", "end_s", "cause"]
+        return pd.DataFrame(
+            [[getattr(link, name) for name in columns] for link in self._findings.timeline], columns=columns
+        )
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        units = {row["name"]: row["unit"] for row in self._summary.get("metrics", ())}
+        rows = {
+            headline.name: (headline.label, format_quantity(self.metrics[headline.name], units[headline.name]))
+            for headline in self._findings.headlines
+            if headline.name in self.metrics
+        }
+        notes = [f"warning: {warning}" for warning in self.manifest.get("warnings", ())]
+        notes.append(f"{self.name}, seed {self.seed}, digest {self.digest[:12]}, in {self.directory}")
+        return pd.DataFrame(list(rows.values()), index=list(rows), columns=["label", "value"]), notes
+
+
+class ComparisonResults(Displayed, comparison_results.ComparisonResults):
+    """Results of ``compare``: every metric of every variant, with its difference to the baseline."""
+
+    def __init__(self, directory: str | Path) -> None:
+        super().__init__(directory, _comparison_plots)
+
+    @property
+    def answer(self) -> str:
+        """Which variant to choose and why, or that the runs show no clear difference."""
+        return "\n".join(self.document["answer"])
+
+    @property
+    def recommended(self) -> list[str]:
+        """The labels of the recommended variants; empty if there is no recommendation."""
+        return list(self.document["recommended"])
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        metrics = {row["name"]: row for row in self.document["metrics"]}
+        shown = [metrics[name] for name in (*self.document["cited"], *self.document["goals"]) if name in metrics]
+        rows = {
+            row["name"]: {label: format_quantity(cell["value"], row["unit"]) for label, cell in row["variants"].items()}
+            for row in shown
+        }
+        table = pd.DataFrame(list(rows.values()), index=list(rows), columns=self.document["variants"]).fillna("-")
+        return table, [f"Means; .table has the intervals. Digest {self.digest[:12]}, in {self.directory}"]
+
+
+class DurabilityResults(Displayed, durability_results.DurabilityResults):
+    """Results of ``durability``. ``document`` is the content of durability.json."""
+
+    def __init__(self, directory: str | Path) -> None:
+        super().__init__(Path(directory), _durability_plot)
+
+    @property
+    def answer(self) -> str:
+        """Which variants reach the target, which is the most durable, and which is the cheapest."""
+        return "\n".join(formatting.answer_lines(self.document))
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        return self.table, [*self.remarks, f"Digest {self.digest[:12]}, in {self.directory}"]
+
+
+class PlacementResults(Displayed):
+    """Results of ``place``: the layout of the dataset under each variant."""
+
+    def __init__(self, found: list[Placed], failed: list[Failed], warnings: list[str]) -> None:
+        self._found = found
+        #: The measures of each variant's layout, by label.
+        self.surveys = {variant.label: variant.survey for variant in found}
+        #: The reason for each variant that could not place the dataset, by label.
+        self.failed = {failure.label: failure.reason for failure in failed}
+        #: Warnings about the layouts, and about keys that have no effect.
+        self.warnings = [*warnings, *place_text.warning_lines(found)]
+
+    @property
+    def answer(self) -> str:
+        """Which variant is the cheapest, and which is the safest."""
+        return "\n".join(place_text.answer_lines(self._found))
+
+    @property
+    def table(self) -> pd.DataFrame:
+        """The table that ``feitian place`` prints, as text: a row per measure and a column per variant."""
+        return pd.DataFrame(place_text.table_rows(self._found), columns=["", *self.surveys]).set_index("")
+
+    @property
+    def summary(self) -> pd.DataFrame:
+        """The measures as numbers, a row per variant: ``copysets``, ``rack_lost.any_loss_ratio`` and others."""
+        table = pd.json_normalize([asdict(survey) for survey in self.surveys.values()]).drop(columns="bursts")
+        return table.set_axis(pd.Index(list(self.surveys), name="variant"))
+
+    @property
+    def bursts(self) -> pd.DataFrame:
+        """The risk when servers fail at once, a row per variant and number of ``failures``."""
+        return pd.DataFrame(
+            [{"variant": label, **asdict(risk)} for label, survey in self.surveys.items() for risk in survey.bursts]
+        )
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        failed = [f"failed: {label}: {reason}" for label, reason in self.failed.items()]
+        return self.table, [*failed, *(f"warning: {warning}" for warning in self.warnings)]
+
+
+class CheckResults(Displayed):
+    """Results of ``check``: the seeds that violated an invariant, and the smallest scenarios that do."""
+
+    def __init__(self, checked: Checked) -> None:
+        self._checked = checked
+        #: What ``feitian check --json`` prints.
+        self.document = checked.document()
+        #: Whether the check passed, as by the exit code of the command.
+        self.ok = not checked.failed
+        #: The number of seeds that were run.
+        self.seeds = checked.found.seeds
+        #: The shrunk failures. Each has the ``path`` of its scenario, the last ``facts``, and ``replay()``.
+        self.shrunk: list[SavedFailure] = checked.kept
+
+    @property
+    def answer(self) -> str:
+        """Whether the check passed, and if not, why."""
+        found = self._checked.found
+        if found.failed:
+            labels = ", ".join(dict.fromkeys(finding.label for finding in found.failed))
+            first = f"{len(found.failed)} of {self.seeds} seeds violate {labels}."
+        else:
+            first = f"no invariant was violated in {self.seeds} seeds."
+        leaks = [f"Not repeatable: {leak}" for leak in self._checked.leaks]
+        idle = [f"Never evaluated: {', '.join(found.unevaluated)}."] if found.unevaluated else []
+        return "\n".join([f"{'Passed' if self.ok else 'FAILED'}: {first}", *leaks, *idle])
+
+    @property
+    def failures(self) -> pd.DataFrame:
+        """A row per failing seed: ``seed``, ``invariant``, ``name``, ``time_s``, ``text``."""
+        return pd.DataFrame(self.document["failed"], columns=["seed", "invariant", "name", "time_s", "text"])
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        notes = [
+            f"Seed {saved.finding.seed}, shrunk to {saved.shrunk.faults} faults: {saved.path}" for saved in self.shrunk
+        ]
+        about = f"{self.document['scenario']}, profile {self.document['profile']}, digest {self.document['digest'][:12]}"
+        return self.failures.set_index("seed"), [*notes, *filter(None, [self.document["note"]]), about]
+
+
+class WhyResults(Displayed):
+    """Results of ``why``: one event and its chain of causes."""
+
+    def __init__(self, found: Why, *, unfolded: bool) -> None:
+        #: What ``feitian why --json`` prints.
+        self.document = found.document(unfolded=unfolded)
+        #: The event, with its time.
+        self.title = found.title
+        #: The root cause: a fault, the arrival of a request, or the start.
+        self.root = found.root
+        rows = [(line.time_s, line.took_s, "; ".join(line.texts)) for line in found.lines(unfolded=unfolded)]
+        #: The steps, the newest first: ``time_s``, ``took_s``, ``what``.
+        self.table = pd.DataFrame(rows, columns=["time_s", "took_s", "what"])
+
+    @property
+    def answer(self) -> str:
+        """The root cause, and the event that it led to."""
+        return f"Root cause: {self.root}\nEvent: {self.title}"
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        return self.table, []
+
+
+# matplotlib is imported only when a figure is drawn.
+def _plots(directory: Path) -> Any:
+    from feitian_sim.report import Plots
+
+    return Plots(directory)
+
+
+def _comparison_plots(directory: Path) -> Any:
+    from feitian_sim.report import ComparisonPlots
+
+    return ComparisonPlots(directory)
+
+
+def _durability_plot(directory: Path, name: str) -> Any:
+    from feitian_sim.report.durability import drawing
+
+    return drawing(directory, name)

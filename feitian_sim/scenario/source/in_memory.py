@@ -1,0 +1,52 @@
+"""A scenario that is given as a Python dict and has no file."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.runtime.lint import KeyPath, Position, dotted
+from feitian_sim.scenario.source.yaml_nodes import Source
+
+#: Takes the place of the file name in messages and manifests.
+NAME = "<dict>"
+
+
+@dataclass(frozen=True, slots=True)
+class InMemory:
+    """A scenario as JSON ``text``, which can be sent to a worker. Its file names are relative to ``parent``."""
+
+    text: str
+    parent: Path
+
+    def __str__(self) -> str:
+        return str(self.parent / NAME)
+
+    def absolute(self) -> InMemory:
+        """The same scenario, independent of the current folder."""
+        return InMemory(self.text, self.parent.absolute())
+
+    def source(self) -> Source:
+        """A new copy of the data. The position of each value is its key path."""
+        data = {key: value for key, value in json.loads(self.text).items() if not key.startswith("x-")}
+        places = {path: Position(f"{NAME} {dotted(path)}".rstrip()) for path in _paths(data, ())}
+        return Source(data, dict(places), places)
+
+
+#: Where a scenario is read from.
+Origin = Path | InMemory
+
+
+def origin_of(scenario: str | Origin) -> Origin:
+    """Convert a file name to a path, and pass anything else through."""
+    return scenario if isinstance(scenario, InMemory) else Path(scenario)
+
+
+def _paths(data: Any, path: KeyPath) -> Iterator[KeyPath]:
+    yield path
+    if isinstance(data, dict | list):
+        for key, value in data.items() if isinstance(data, dict) else enumerate(data):
+            yield from _paths(value, (*path, key))
