@@ -20,6 +20,8 @@ import feitian_sim
 from feitian_sim import ScenarioError
 from feitian_sim.cli.main import invoke
 from feitian_sim.pangu.placement import PlacementPolicy, free_servers
+from feitian_sim.runtime.subsystem import Choice
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.testing.paxos import Accepted, ReplicaContext, Send
 
 ROOT = Path(__file__).parents[1]
@@ -54,6 +56,7 @@ def test_importing_the_package_imports_no_library() -> None:
     assert all(getattr(feitian_sim, name).__name__ == name for name in feitian_sim.__all__)
 
 
+@pytest.mark.slow
 def test_a_dict_of_numpy_values_is_the_same_scenario_as_the_file() -> None:
     Path("cell.yaml").write_text(json.dumps(CELL))
     given = {
@@ -88,6 +91,7 @@ def test_mistakes_in_a_dict_name_their_key(change: dict[str, Any], message: str)
         feitian_sim.run(CELL | change)
 
 
+@pytest.mark.slow
 def test_a_sweep_keeps_order_and_duplicates_and_reports_failed_points() -> None:
     points = pd.DataFrame({TIMEOUT: [35, 20.1234567891234, 20, 35, 25], "pangu.replicas": [3, 2, 2.5, 3, np.nan]})
     with pytest.warns(RuntimeWarning, match=r"1 of 5 points failed.*point 2: .*pangu\.replicas"):
@@ -113,6 +117,7 @@ def test_workers_run_a_dict_and_a_grid_is_in_order() -> None:
     pd.testing.assert_frame_equal(table, own)
 
 
+@pytest.mark.slow
 def test_a_redefined_class_has_its_own_results() -> None:
     first, last = (feitian_sim.run(CELL, overrides={"pangu.placement": from_one_end(end)}) for end in (0, -1))
     assert first.directory != last.directory
@@ -219,3 +224,32 @@ def test_notebooks_import_nothing_private(path: Path) -> None:
 def test_private_names_are_found() -> None:
     code = "from feitian_sim.scenario import load\nimport feitian_sim.report\nfeitian_sim.kernel.SECOND\nfeitian_sim.run"
     assert private_names(code) == ["feitian_sim.report", "feitian_sim.scenario.load", "feitian_sim.kernel"]
+
+
+@pytest.mark.parametrize("choice", [choice for system in SUBSYSTEMS for choice in system.choices], ids=lambda c: c.key)
+def test_every_key_for_a_policy_takes_a_class(choice: Choice) -> None:
+    class Empty:
+        pass
+
+    value = [{"kind": Empty, "name": "mine", "metric": "cpu"}] if choice.key.endswith("rules") else Empty
+    with pytest.raises(ScenarioError, match=rf"Empty \(.*\) does not fit {re.escape(choice.key)}"):
+        feitian_sim.run(CELL, overrides={choice.key: value})
+
+
+def test_a_task_program_may_be_an_object() -> None:
+    class Slow:
+        def __init__(self, seconds: int) -> None:
+            self.seconds = seconds
+
+        def compute_ns(self, instance: Any) -> int:
+            return self.seconds * 10**9
+
+        def output_bytes(self, instance: Any) -> int:
+            return 0
+
+    def job_s(seconds: int) -> float:
+        job = {"name": "job", "tasks": {"map": {"instances": 1, "program": Slow(seconds)}}}
+        load = {"kind": "fuxi-jobs", "clients": 1, "limit": 1, "jobs": [job]}
+        return feitian_sim.run(CELL | {"faults": [], "fuxi": {}, "load": [load]}).metrics["fuxi.job_completion_s.max"]
+
+    assert job_s(25) - job_s(5) == pytest.approx(20, abs=1)

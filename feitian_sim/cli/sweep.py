@@ -236,7 +236,7 @@ def _print(done: SweepResult) -> None:
     verdicts = verdicts_of(done.study, done.found)
     rows = [
         (
-            *(value for _, value in point.values),
+            *(dict(point.values).get(key, "") for key in done.axes),
             *(_cell(name, units[name], records, verdicts[point]) for name in shown),
         )
         for point, records in done.found.by_point.items()

@@ -42,6 +42,8 @@ def draw(folder: Path) -> Drawing | Omitted:
     """The figure of a sweep's folder, or the reason why there is none."""
     summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
     points: Sequence[Mapping[str, Any]] = summary["points"]
+    if any(len(point["axes"]) < len(summary["axes"]) for point in points):
+        return Omitted("the points do not all set the same keys")
     varied = {key: values for key, values in summary["axes"].items() if len(values) > 1}
     numeric = [axis for axis in (_axis(key, values) for key, values in varied.items()) if axis is not None]
     if not numeric:
