@@ -1,4 +1,4 @@
-"""The functions of the Python API. :mod:`feitian_sim.api` describes the parameters that they share."""
+"""The functions of the Python API. :mod:`feitian_sim` describes the parameters that they share."""
 
 from __future__ import annotations
 

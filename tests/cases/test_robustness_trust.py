@@ -154,6 +154,7 @@ def test_only_known_modules_can_execute_code():
             if dangerous & {getattr(node, field, None) for field in ("id", "attr", "name", "module", "arg")}:
                 found.add(file.relative_to(package).as_posix())
     assert found <= {
+        "__init__.py",  # Imports the modules of the Python API, from a fixed list.
         *("scenario/plugins.py", "scenario/glossary.py", "cli/main.py", "runtime/subsystem.py", "kernel/record.py"),
         *("kernel/facts.py", "checking/determinism_guard.py"),
     }
