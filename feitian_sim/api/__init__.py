@@ -1,0 +1,1 @@
+"""The Python API. Use its names from the top level, :mod:`feitian_sim`, which describes their parameters."""
