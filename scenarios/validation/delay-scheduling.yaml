@@ -8,6 +8,8 @@ description: >-
   formula restarts the wait for each task; the published algorithm restarts it only after success, and so stays a little
   below.
 seed: 42
+# A run has about ten jobs, which gives the share a standard error of 0.02.
+runs: 3
 duration: 200s
 sample_every: 20s
 

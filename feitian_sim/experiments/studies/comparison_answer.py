@@ -219,9 +219,16 @@ def _caveats(
     if unfinished:
         who = _joined([label for label in finished if any(label == other for _, other in unfinished)])
         goal = unfinished[0][0]
+        has_loss = any(
+            values.get(loss.metric, 0) > 0
+            for loss in goals
+            for _, label in unfinished
+            for values in comparison.runs[label].values()
+            if loss.category == "loss"
+        )
         sentences.append(
             f"The run ended before {who} had finished: values with > ({goal.label}) are lower bounds and win nothing. "
-            "Increase `duration`."
+            + ("Lost data is never restored, however long the run." if has_loss else "Increase `duration`.")
         )
         cited.append(goal.metric)
     return sentences, cited
