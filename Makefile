@@ -11,7 +11,7 @@ PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-slow test-all check lint suite digests examples reference bench mutants fuzz histories validate determinism clean
+.PHONY: help run test test-slow test-all check lint suite docs digests examples reference bench mutants fuzz histories validate determinism clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 14
@@ -42,8 +42,15 @@ suite: $(DEVELOPING)
 test-slow: $(DEVELOPING)  ## the slow tier: notebooks, browser, planted bugs, statistical tests, quick examples
 	$(PYTEST) -m slow
 
-test-all: test  ## both tiers: everything that CI runs
+test-all: test  ## both tiers and the documentation: everything that CI runs
+	@$(MAKE) --no-print-directory docs
 	@$(MAKE) --no-print-directory test-slow
+
+# From scratch: an incremental build does not notice when the target of an unchanged page's link is gone.
+docs: $(DEVELOPING)  ## build the documentation into docs/_build/html; warnings and broken internal links are errors
+	rm -rf docs/_build
+	$(BIN)/python -m sphinx --quiet --fail-on-warning --conf-dir docs --doctree-dir docs/_build/doctrees . docs/_build/html
+	@echo "Open docs/_build/html/index.html"
 
 check: test  ## the same as test
 
@@ -82,5 +89,5 @@ determinism: $(DEVELOPING)  ## the same digest under other hash seeds, Pythons, 
 	$(BIN)/python -m tests.determinism.table
 
 clean:  ## remove what was built and run (the reference results stay)
-	rm -rf $(VENV) .venv-3.* .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis
+	rm -rf $(VENV) .venv-3.* .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis docs/_build
 	find results -mindepth 1 -maxdepth 1 ! -name reference -exec rm -rf {} +

@@ -116,6 +116,12 @@ def explain_model(name: str, model: type[BaseModel], kind: str) -> Explanation:
     return Explanation(name, kind, "", "", "", _doc(model), tuple(inside))
 
 
+def explain_options(model: type[BaseModel]) -> list[Explanation]:
+    """Explain each option of a pluggable policy in full."""
+    fields = field_names(model).items()
+    return [_explanation(name, list(branches(annotation_of(field))), field) for name, field in fields if name != "kind"]
+
+
 def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
     names = [name for name, _ in _inside(found)]
     before = f"{parent}." if parent else ""

@@ -1,0 +1,98 @@
+"""Sphinx configuration: ``make docs``.
+
+The source folder is the repository, not docs/. So relative links to the README, notebooks, scenarios and figures mean
+the same built and unbuilt, and no file is copied. The README is the start page.
+"""
+
+from __future__ import annotations
+
+import shutil
+import sys
+from importlib.metadata import version as installed_version
+from pathlib import Path
+
+from docutils import nodes
+from sphinx import addnodes
+from sphinx.application import Sphinx
+
+DOCS = Path(__file__).resolve().parent
+sys.path[:0] = [str(DOCS.parent), str(DOCS)]
+
+project = "Feitian simulator"
+release = installed_version("feitian-sim")
+extensions = ["myst_nb", "sphinx_click", "sphinx.ext.autodoc"]
+
+root_doc = "README"
+include_patterns = ["*.md", "docs/*.md", "docs/**/*.md", "notebooks/*.ipynb", "results/reference/README.md"]
+# Folders that are not searched at all; the hidden ones include virtual environments.
+exclude_patterns = [".*", "**/.*", "docs/_build", "feitian_sim", "tests", "results/[!r]*"]
+
+# The notebooks are committed with their outputs, and the slow tier of the tests executes them.
+nb_execution_mode = "off"
+myst_enable_extensions = ["deflist"]
+myst_heading_anchors = 4
+# Docstrings and help texts put commands in single backticks.
+default_role = "code"
+smartquotes = False
+highlight_language = "text"
+autodoc_member_order = "bysource"
+autodoc_preserve_defaults = True
+maximum_signature_line_length = 100
+toc_object_entries_show_parents = "hide"
+
+html_theme = "furo"
+html_title = project
+html_show_copyright = False
+html_copy_source = False
+html_static_path = ["_static"]
+html_css_files = ["site.css"]
+
+#: Entries that the sidebar shows below a page whose file is also read elsewhere, and so has no directive for them.
+_NAVIGATION = {
+    "README": (
+        "Overview </docs/index>",
+        "/docs/tutorials/index",
+        "/docs/how-to/index",
+        "/docs/explanation/index",
+        "/docs/validation",
+        "/docs/reference/index",
+        "/results/reference/README",
+        "/[!R]*",
+    ),
+    "docs/tutorials/index": ("/notebooks/*",),
+}
+
+
+def _generate(_: Sphinx) -> None:
+    from _generate import write_pages
+
+    write_pages(DOCS)
+
+
+def _add_navigation(_: Sphinx, name: str, source: list[str]) -> None:
+    if name in _NAVIGATION:
+        source[0] += "\n".join(("", "", "```{toctree}", ":hidden:", ":glob:", "", *_NAVIGATION[name], "```", ""))
+
+
+def _unlink_folders(app: Sphinx, page: nodes.document) -> None:
+    """Show a link to an existing folder of the repository as text: the site has no page for it."""
+    here = app.env.doc2path(app.env.docname).parent
+    for link in list(page.findall(addnodes.pending_xref)):
+        if link["reftype"] == "myst" and link["refdomain"] is None and (here / link["reftarget"]).is_dir():
+            link.replace_self(link.children)
+
+
+def _write_start_page(app: Sphinx, error: Exception | None) -> None:
+    if error is None and app.builder.name == "html":
+        shutil.copyfile(app.outdir / "README.html", app.outdir / "index.html")
+
+
+def setup(app: Sphinx) -> None:
+    """Connect the steps above to the build."""
+    from pygments.lexers.special import TextLexer
+
+    app.add_lexer("csv", TextLexer)
+    app.connect("builder-inited", _generate)
+    app.connect("source-read", _add_navigation)
+    app.connect("doctree-read", _unlink_folders)
+    app.connect("build-finished", _write_start_page)
