@@ -20,7 +20,7 @@ def page() -> str:
     """The Markdown of docs/reference/gallery.md."""
     paragraphs = [
         "# Gallery of scenarios",
-        "Each scenario answers one question. The first command copies it into the current folder, and the second runs it. "
+        "Each scenario answers one question. The first command copies it into the current folder; the second runs it. "
         "Some take minutes; `feitian estimate FILE` tells beforehand. The figures are from the "
         "[showcase](../../results/reference/README.md). Validation scenarios have [their own page](../validation.md).",
     ]

@@ -97,7 +97,7 @@ class _KeyTree:
             f"The items of a scenario's list `{section}`. Each has a `kind`, which is the last part of its heading here. "
             f"In a terminal: `{command}` and `feitian explain {section}.KIND`.",
             "## Keys of every kind" if common else "",
-            *self._entries(common, 2),
+            *self._entries([_explain_key(f"{section}.{_relative(child).key}") for child in common], 2),
             *(paragraph for kind in kinds for paragraph in self.section(kind, 2, omit)),
         )
 
@@ -145,8 +145,8 @@ def _part(name: str) -> str:
 def _invariants_page() -> str:
     paragraphs = [
         "# Invariants",
-        "What `feitian check` verifies. Safety invariants must hold at all times, and recovery invariants after the faults "
-        "have ended. An id is accepted wherever a name is. In a terminal: `feitian list invariants` and "
+        "What `feitian check` verifies. Safety invariants must hold at all times, and recovery invariants after the "
+        "faults have ended. An id is accepted wherever a name is. In a terminal: `feitian list invariants` and "
         "`feitian explain ID`.",
     ]
     for part, invariants in groupby(
