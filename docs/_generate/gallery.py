@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from itertools import groupby
 from pathlib import Path
 
-from ruamel.yaml import YAML
-
+from feitian_sim.cli.init import _command
 from feitian_sim.experiments.shipped_scenarios import VALIDATION, ShippedScenario, shipped_scenarios
 
 from .markup import escaped, joined
@@ -34,20 +32,10 @@ def page() -> str:
 def _entry(scenario: ShippedScenario) -> Iterator[str]:
     yield f"### `{scenario.id}`"
     yield f"{escaped(scenario.question)} ([file](../../scenarios/{scenario.id}.yaml))"
-    yield f"```sh\nfeitian init --example {scenario.id}\nfeitian {_command(scenario)}\n```"
+    command = _command(scenario, scenario.path.read_text(encoding="utf-8"))
+    yield f"```sh\nfeitian init --example {scenario.id}\nfeitian {command} {scenario.path.name}\n```"
+    if scenario.outside_data:
+        files = ", ".join(f"`{name}`" for name in scenario.outside_data)
+        yield f"Add `--data DIR`. The scenario needs published data that is not shipped: {files}."
     for figure in sorted(REPOSITORY.glob(f"results/reference/{scenario.id}/figures/*.svg")):
         yield f"![The figure {figure.stem} of {scenario.id}](../../{figure.relative_to(REPOSITORY).as_posix()})"
-
-
-def _command(scenario: ShippedScenario) -> str:
-    """The command that the scenario's description gives for it, or else the one that its keys call for."""
-    document = YAML(typ="safe").load(scenario.path)
-    file = scenario.path.name
-    given = re.search(rf"`feitian ([a-z ]+) \S*{re.escape(file)}([^`]*)`", document.get("description", ""))
-    if given:
-        return f"{given[1]} {file}{given[2]}"
-    if scenario.id.startswith("check/"):
-        return f"check {file}"
-    if "sweep" in document:
-        return f"{'compare' if document.get('runs', 1) > 1 else 'sweep'} {file}"
-    return f"run {file}"

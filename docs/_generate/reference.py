@@ -12,6 +12,7 @@ from feitian_sim.scenario.explain import Explanation, _explain_key, explain, exp
 from feitian_sim.scenario.glossary import CHOICES
 from feitian_sim.scenario.invariants import known_invariants
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.schema import scenario_schema
 
 from .markup import definition, escaped, joined, labelled
 
@@ -116,6 +117,8 @@ def _keys_page(sections: list[str]) -> str:
             _entry(_explain_key(key)) + (f" · *Keys:* [`{key}`]({targets[key]}.md)" if key in targets else "")
             for key in keys()
         ),
+        # The loader resolves this key before the model sees the scenario, so only the schema describes it.
+        definition("extends", scenario_schema()["properties"]["extends"]["description"], {}),
         "\n".join(("```{toctree}", ":hidden:", "", *(f"keys/{key}" for key in sections), "```")),
     )
 
