@@ -12,6 +12,7 @@ from importlib.metadata import version as installed_version
 from pathlib import Path
 
 from docutils import nodes
+from pygments.lexers.special import TextLexer
 from sphinx import addnodes
 from sphinx.application import Sphinx
 
@@ -47,19 +48,35 @@ html_copy_source = False
 html_static_path = ["_static"]
 html_css_files = ["site.css"]
 
-#: Entries that the sidebar shows below a page whose file is also read elsewhere, and so has no directive for them.
+#: What the site appends to a page: directives that would be noise in the unbuilt file.
 _NAVIGATION = {
-    "README": (
-        "Overview </docs/index>",
-        "/docs/tutorials/index",
-        "/docs/how-to/index",
-        "/docs/explanation/index",
-        "/docs/validation",
-        "/docs/reference/index",
-        "/results/reference/README",
-        "/[!R]*",
-    ),
-    "docs/tutorials/index": ("/notebooks/*",),
+    "README": """
+```{toctree}
+:hidden:
+:glob:
+
+Overview </docs/index>
+/docs/tutorials/index
+/docs/how-to/index
+/docs/explanation/index
+/docs/validation
+/docs/reference/index
+/results/reference/README
+/*
+```
+""",
+    "docs/tutorials/index": """
+## Notebooks
+
+Each answers one question from Python. To run one, open it from the folder `notebooks/` of a checkout.
+
+```{toctree}
+:glob:
+:titlesonly:
+
+/notebooks/*
+```
+""",
 }
 
 
@@ -70,8 +87,7 @@ def _generate(_: Sphinx) -> None:
 
 
 def _add_navigation(_: Sphinx, name: str, source: list[str]) -> None:
-    if name in _NAVIGATION:
-        source[0] += "\n".join(("", "", "```{toctree}", ":hidden:", ":glob:", "", *_NAVIGATION[name], "```", ""))
+    source[0] += _NAVIGATION.get(name, "")
 
 
 def _unlink_folders(app: Sphinx, page: nodes.document) -> None:
@@ -89,8 +105,6 @@ def _write_start_page(app: Sphinx, error: Exception | None) -> None:
 
 def setup(app: Sphinx) -> None:
     """Connect the steps above to the build."""
-    from pygments.lexers.special import TextLexer
-
     app.add_lexer("csv", TextLexer)
     app.connect("builder-inited", _generate)
     app.connect("source-read", _add_navigation)
