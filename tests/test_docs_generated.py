@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from markdown_it import MarkdownIt
 
+import feitian_sim
 from docs._generate import gallery, reference
 from docs._generate.markup import escaped
 from feitian_sim.scenario.schema import scenario_schema
@@ -55,3 +56,9 @@ def test_the_gallery_has_valid_commands_for_every_example(tmp_path: Path) -> Non
 def test_a_description_is_shown_as_it_is_written() -> None:
     html = MarkdownIt().renderInline(escaped("f<position>, 2*x*y, _a_, [r0](m), ``a_*``"))
     assert html == "f&lt;position&gt;, 2*x*y, _a_, [r0](m), <code>a_*</code>"
+
+
+def test_the_api_page_has_every_top_level_name() -> None:
+    page = (REPOSITORY / "docs/reference/python-api.md").read_text(encoding="utf-8")
+    names = re.findall(r"^\.\. auto(?:function|class|exception):: feitian_sim\.(\w+)(?:\(\))?$", page, re.MULTILINE)
+    assert sorted(names) == sorted(feitian_sim.__all__)
