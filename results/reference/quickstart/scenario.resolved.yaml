@@ -3,7 +3,7 @@ question: A rack loses power while clients write and read. How long are chunks a
   clients feel?
 seed: 42
 runs: 1
-duration: 30m
+duration: 7m
 warmup: 0s
 warmup_rule: given
 cluster:
@@ -138,7 +138,7 @@ pangu:
     retry_after: 30s
     linger: 1m
   dataset:
-    bytes: 160GB
+    bytes: 30GB
     file_size: 256MiB
   log_file:
     acknowledged_by: all
@@ -161,19 +161,17 @@ pangu:
 load:
 - name: ingest
   start: 0s
-  arrival:
-    kind: poisson
-    rate: 1.0/s
+  clients: 4
+  think: 4s
   ramp: 0s
   max_in_flight: 10000
   class: normal
   kind: write
-  file_size: 128MiB
+  file_size: 64MiB
 - name: serving
   start: 0s
-  arrival:
-    kind: poisson
-    rate: 3.0/s
+  clients: 4
+  think: 1s
   ramp: 0s
   max_in_flight: 10000
   class: normal
@@ -181,10 +179,9 @@ load:
   read_size: 64MiB
   over: dataset
   popularity:
-    kind: zipf
-    exponent: 0.9
+    kind: uniform
 faults:
-- at: 5m
+- at: 2m
   together: false
   age: 0s
   start: 0s
@@ -192,13 +189,13 @@ faults:
   kind: rack-power-loss
   target:
     rack: r3
-  duration: 20m
+  duration: 4m
   by: rack
   machine_loss_probability: 0.0
   replace_after: 7d
 operations: []
 expect:
-- pangu.time_at_risk_s < 20m
+- pangu.time_at_risk_s < 4m
 - pangu.chunks_lost == 0
 - pangu.wrong_bytes_count == 0
 show: []
