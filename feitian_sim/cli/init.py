@@ -125,4 +125,8 @@ def _command(source: ShippedScenario, text: str) -> str:
         return command
     if named := re.search(r"`feitian\s+(compare|sweep|durability)\b", text):
         return named[1]
-    return "sweep" if re.search(r"^sweep:", text, re.MULTILINE) else "run"
+    if not re.search(r"^sweep:", text, re.MULTILINE):
+        return "run"
+    # Variants with several runs each are there to be compared.
+    runs = re.search(r"^runs:\s*(\d+)", text, re.MULTILINE)
+    return "compare" if runs and int(runs[1]) > 1 else "sweep"

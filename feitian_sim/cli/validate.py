@@ -24,6 +24,10 @@ if TYPE_CHECKING:
 def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: Path | None, quiet: bool) -> ExitCode:
     """Compare simulated results with published ones, for shipped validations (all by default) or scenario files.
 
+    The shipped validations are installed with the package. NAME is one of those that `feitian list scenarios` shows as
+    validation/NAME; FILE is a scenario of your own with a `validation:` section. Published traces are not installed:
+    give their folder with --data.
+
     Each row has a class: prediction (of a measurement), calibrated, program (another program's output) or analytic. Only
     predictions are evidence about real systems. The output ends with the counts by class and verdict.
 

@@ -10,7 +10,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from hashlib import sha256
 from pathlib import Path
-from typing import Any
+
+from pydantic import BaseModel
 
 from feitian_sim.faults.trace_formats import resolved
 from feitian_sim.kernel import ScenarioError
@@ -44,7 +45,7 @@ def input_hashes(
 
 def data_file_names(scenario: Scenario) -> Iterator[str]:
     """Yield the names of the data files that the scenario's keys, loads and failure traces refer to."""
-    yield from _files_in(scenario.model_dump(mode="json", by_alias=True))
+    yield from _files_in(scenario)
     yield from (file.name for load in scenario.load for file in load.data_files())
     for fault in scenario.faults:
         trace = getattr(fault, "trace", None)
@@ -52,15 +53,16 @@ def data_file_names(scenario: Scenario) -> Iterator[str]:
             yield resolved(trace).file
 
 
-def _files_in(reported: Any) -> Iterator[str]:
-    if isinstance(reported, dict):
-        for key, value in reported.items():
-            if key in _FILE_KEYS:
-                yield from (name for name in (value if isinstance(value, list) else [value]) if isinstance(name, str))
-            yield from _files_in(value)
-    elif isinstance(reported, list):
-        for value in reported:
-            yield from _files_in(value)
+def _files_in(value: object, key: str = "") -> Iterator[str]:
+    """Walk the validated values, not their text: there a size such as ``file: 64MiB`` is a number."""
+    if isinstance(value, BaseModel | Mapping):
+        for name, inner in value.items() if isinstance(value, Mapping) else value:
+            yield from _files_in(inner, name)
+    elif isinstance(value, list | tuple):
+        for inner in value:
+            yield from _files_in(inner, key)
+    elif isinstance(value, str) and key in _FILE_KEYS:
+        yield value
 
 
 def _hash(path: Path) -> str:

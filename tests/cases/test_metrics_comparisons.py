@@ -199,3 +199,14 @@ def test_four_variants_with_many_expectations_fit_one_screen(capsys: pytest.Capt
     assert len(lines) <= 30
     assert max(map(len, lines)) <= 100
     assert any(line.count("PASS") == 3 and "FAILED" in line for line in lines)
+
+
+@pytest.mark.parametrize(("lost", "is_advised"), [((0, 0), True), ((0, 3), False)])
+def test_a_longer_run_is_advised_only_without_loss(lost: tuple[int, int], is_advised: bool) -> None:
+    """Only the losses of the unfinished variant count."""
+    values: dict[str, dict[str, Sequence[float]]] = {
+        "done": {READ: (50e9, 50e9), LOST: (1, 1)},
+        "open": {READ: (AtLeast(40e9), AtLeast(40e9)), LOST: lost},
+    }
+    advice = comparison(values).document({})["answer"][-1]
+    assert ("Increase `duration`" in advice, "never restored" in advice) == (is_advised, not is_advised)

@@ -62,7 +62,7 @@ def test_a_copied_example_has_all_that_it_needs(name: str, tmp_path: Path, capsy
     original, copied = load(path_of(name)), load(copy)
     assert sorted(copied.inputs.values()) == sorted(original.inputs.values())
     # OTS has a key `file` whose value is a size.
-    named = {file for file in data_file_names(copied.scenario) if not file.endswith("B")}
+    named = set(data_file_names(copied.scenario))
     missing = {file for file in named if not (tmp_path / file).is_file()}
     assert missing == set(shipped_scenario(name).outside_data)
 
@@ -96,3 +96,14 @@ def test_a_missing_file_with_the_name_of_an_example_says_how_to_copy_it(
     assert invoke(["run", given]) == ExitCode.REJECTED
     assert f"`feitian init --example {name}`" in capsys.readouterr().err
     assert invoke(["init", "--example", name]) == ExitCode.DONE
+
+
+@pytest.mark.parametrize(
+    ("name", "command"),
+    [("fuxi/stragglers", "compare"), ("platform/noisy-neighbour", "compare"), ("services/ots-ycsb", "sweep")],
+)
+def test_variants_with_several_runs_are_compared(
+    name: str, command: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert invoke(["init", "--example", name, str(tmp_path / "mine.yaml")]) == ExitCode.DONE
+    assert f"Next: feitian {command} " in capsys.readouterr().err
