@@ -64,7 +64,8 @@ def run(
 
     ``baseline`` adds a run without faults. ``subsystems`` is the table of subsystems,
     ``feitian_sim.scenario.subsystems.SUBSYSTEMS`` by default. Raises ScenarioError for mistakes in the scenario, and
-    InvariantError if the run violates an invariant.
+    InvariantError if a run violates an invariant. The results up to the violation are stored first, in the error's
+    ``directory``: see ``load(error.directory).violation`` and ``why(error.directory, fact="run.violated:0")``.
     """
     call = Call(scenario, overrides)
     options = running.Options(

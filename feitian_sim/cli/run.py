@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from feitian_sim.cli.error_handler import explained
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json
 from feitian_sim.cli.progress import shown_progress
@@ -42,12 +43,12 @@ def run_command(
 
     Running the same again replaces its results. With another seed, other settings or changed input files the results
     go to another folder, such as results/<name>-seed2-runs5-<hash>. The exit code is 1 when an expectation did not
-    hold.
+    hold, or when an invariant was violated. A violation stops the run; the results up to it are stored.
 
     Python code that FILE names (file.py:Class) is executed with your permissions, and its files are printed.
     """
     from feitian_sim.experiments.results.signals import interruptible
-    from feitian_sim.experiments.runs.run import Options, run
+    from feitian_sim.experiments.runs.run import Options, StoppedByViolation, run
 
     progress = ExitStack()
 
@@ -72,8 +73,12 @@ def run_command(
         render=None if no_figures else draw,
         on_results=show,
     )
-    with interruptible(), progress:
-        done = run(file, options, progress.enter_context(shown_progress(quiet)))
+    try:
+        with interruptible(), progress:
+            done = run(file, options, progress.enter_context(shown_progress(quiet)))
+    except StoppedByViolation as error:
+        done = error.experiment
+        explained(error)
     if as_json:
         print_json(run_document(done))
     else:
@@ -108,6 +113,7 @@ def run_document(done: Experiment) -> dict[str, Any]:
 
     return {
         "schema_version": SCHEMA_VERSION,
+        **({"violation": done.summary.violation} if done.summary.violation else {}),
         "scenario": done.summary.name,
         "seed": done.summary.seed,
         "runs": done.summary.runs,

@@ -44,6 +44,8 @@ def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: b
         "headlines": _headlines(done),
         "queries": _query_answers(done),
     }
+    if done.summary.violation:
+        sections = {"verdict": sections["verdict"], **sections}
     if everything:
         sections["headlines"] = [_all_metrics(done)]
     else:
@@ -76,6 +78,9 @@ def print_footer(done: Experiment) -> None:
     has_failed = any(verdict.runs_failed for verdict in done.summary.verdicts)
     has_errors = any(load.during and load.during.errors for load in done.answer.loads)
     command = "why" if has_failed else "explore" if done.answer.timeline else "why" if has_errors else "verify"
+    if done.violated_run is not None:
+        run = f" --run {done.violated_run}" if done.violated_run else ""
+        command, directory = "why", f"{directory}{run} --fact run.violated:0"
     click.echo(f"Next     feitian {command} {directory}")
 
 
@@ -122,8 +127,11 @@ def _cut(lines: Lines, keep: int) -> Lines:
 
 
 def _verdict(done: Experiment) -> list[Lines]:
-    from feitian_sim.experiments.answer.text import found_text, verdict_sentence, verdict_word
+    from feitian_sim.experiments.answer.text import found_text, verdict_sentence, verdict_word, violation_sentence
 
+    if done.summary.violation:
+        word, sentence = violation_sentence(done.summary.violation)
+        return [_packed(word, [sentence])]
     verdicts = done.summary.verdicts
     word, sentence = verdict_sentence(verdicts)
     missed = [(verdict_word(item), item.text, found_text(item)) for item in verdicts if not item.held]

@@ -163,10 +163,10 @@ class CausalSimulation(Simulation):
 
     def run(self, until: Any = None) -> Any:
         """See :class:`Simulation`. What is done between two runs has no cause."""
-        try:
-            return super().run(until)
-        finally:
-            self.cause = START
+        result = super().run(until)
+        # Not after an exception: the step that raised it is the cause of what is reported about it.
+        self.cause = START
+        return result
 
     def _call(self, cause: int, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
         self.cause = self.causes.add(self.now, cause, _call_label(callback, args))

@@ -7,6 +7,8 @@ codes. A :class:`ScenarioError` is a mistake of the user. A :class:`SimulatedErr
 
 from __future__ import annotations
 
+from pathlib import Path
+
 
 class FeitianError(Exception):
     """Base class of the errors that this package raises on purpose."""
@@ -34,3 +36,6 @@ class SimulatedError(FeitianError):
 
 class InvariantError(FeitianError):
     """A check found that the simulator itself violated an invariant."""
+
+    #: The results folder that holds the run up to the violation; None if nothing was stored.
+    directory: Path | None = None

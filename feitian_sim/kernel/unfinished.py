@@ -29,6 +29,13 @@ class Unfinished(Fact):
     count: int
 
 
+@fact("run.violated")
+class Violated(Fact):
+    """The run was stopped because an invariant did not hold. ``text`` names the invariant and what it found."""
+
+    text: str
+
+
 @fact("run.load_complete", canonical=False)
 class LoadComplete(Fact):
     """A workload reached its ``limit`` or ``stop``, so all operations that it issued are expected to finish."""

@@ -135,8 +135,11 @@ def _opening(data: RunData) -> dict[str, Any]:
             found = quantities.get(headline.name)
             value = format_quantity(found.value, found.unit) if found else "nothing to measure"
             results.append((headline.label, value, "", headline.name))
+    overall = answer_text.verdict_sentence(verdicts) if verdicts else None
+    if violation := data.manifest.get("violation"):
+        overall = answer_text.violation_sentence(str(violation))
     return {
-        "verdict": answer_text.verdict_sentence(verdicts) if verdicts else None,
+        "verdict": overall,
         "sentences": answer_text.opening_sentences(answer, verdicts),
         "results": results,
         "load_window": answer_text.load_window_sentence(answer),

@@ -109,7 +109,7 @@ class RunData:
     @property
     def interrupted(self) -> bool:
         """Whether runs are missing because the experiment was interrupted."""
-        return bool(self.manifest.get("status") != "finished")
+        return bool(self.manifest.get("status") not in ("finished", "failed"))
 
     @cached_property
     def duration_s(self) -> float:

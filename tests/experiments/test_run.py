@@ -113,10 +113,10 @@ def test_a_full_disk_leaves_nothing_half_written(queue: Path, tmp_path: Path, mo
 def _interrupting_in_run(number: int, monkeypatch: pytest.MonkeyPatch) -> None:
     ordinary = running.run_once
 
-    def interrupted(loaded: Any, run: int, reporter: Any, *more: Any) -> Any:
+    def interrupted(loaded: Any, run: int, reporter: Any, *more: Any, **options: Any) -> Any:
         if run == number:
             raise KeyboardInterrupt
-        return ordinary(loaded, run, reporter)
+        return ordinary(loaded, run, reporter, **options)
 
     monkeypatch.setattr(running, "run_once", interrupted)
 

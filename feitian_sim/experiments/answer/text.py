@@ -38,6 +38,11 @@ def verdict_sentence(verdicts: Sequence[Verdict]) -> tuple[str, str]:
     return overall, f"{statuses.count('PASS')} of {len(statuses)} expectations met"
 
 
+def violation_sentence(violation: str) -> tuple[str, str]:
+    """The verdict on an experiment that a violated invariant stopped, as a word and a sentence."""
+    return "FAILED", f"invariant violated: {violation}. The results end there; no expectation was evaluated."
+
+
 def found_text(verdict: Verdict) -> str:
     """Format an expectation's measured value; with several runs, add how many runs missed the expectation."""
     if verdict.found is None:

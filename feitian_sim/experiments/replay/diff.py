@@ -116,7 +116,9 @@ def _lines(
 @replaying()
 def _repeat(results: Results, number: int, recorder: EventRecorder, listener: Listener | None) -> None:
     loaded = reload_scenario(results)
-    run_once(loaded, number, ProgressReporter(listener, 1, loaded.scenario.duration / SECOND), 0, recorder)
+    run_once(
+        loaded, number, ProgressReporter(listener, 1, loaded.scenario.duration / SECOND), 0, recorder, keep_violated=True
+    )
 
 
 def _configuration(side: Results) -> tuple[list[str], Any]:

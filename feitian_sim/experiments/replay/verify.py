@@ -78,7 +78,7 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
         now, then = loaded.inputs, manifest.get("inputs", {})
         changed.update(dict.fromkeys(name for name, text in then.items() if now.get(name, text) != text))
         reporter = ProgressReporter(listener, len(results.digests), loaded.scenario.duration / SECOND)
-        done = run_once(loaded, run.number, reporter, position)
+        done = run_once(loaded, run.number, reporter, position, keep_violated=True)
         records.append(done.record)
         compared.append(Compared(position, run.digest, done.record.digest))
         if compared[-1].same:

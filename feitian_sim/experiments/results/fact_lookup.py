@@ -16,6 +16,7 @@ import numpy as np
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.kernel import ScenarioError, Unfinished
 from feitian_sim.kernel.tables import Column, read_columns
+from feitian_sim.kernel.unfinished import Violated
 from feitian_sim.runtime.lint import shortened, suggestion
 from feitian_sim.runtime.load_requests import has_requests, loads_of
 
@@ -80,8 +81,10 @@ class FactLookup:
         return found
 
     def examples(self) -> list[tuple[str, str]]:
-        """Suggest ``feitian why`` options: each load's slowest and first failed request, and the longest job."""
+        """Suggest ``feitian why`` options: a violation, each load's slowest and first failed request, the longest job."""
         found = []
+        if Violated.kind in self._kinds:
+            found.append((f"--fact {Violated.kind}:0", f"the violation: {self._columns(Violated.kind)['text'][0]}"))
         for load, kind, rows in self.requests():
             columns = self._columns(kind)
             lasted_s = columns["time_s"][rows] - columns["start_s"][rows]

@@ -84,7 +84,7 @@ class Results:
     @property
     def interrupted(self) -> bool:
         """Whether the experiment was stopped before all runs were finished."""
-        return bool(self.manifest.get("status") != "finished")
+        return bool(self.manifest.get("status") not in ("finished", "failed"))
 
     @cached_property
     def metrics(self) -> dict[str, float]:
@@ -103,9 +103,14 @@ class Results:
         return list(self.document.get("expectations", ()))
 
     @property
+    def violation(self) -> str:
+        """The violated invariant that stopped the last run, with its time; empty if there is none."""
+        return str(self.manifest.get("violation", ""))
+
+    @property
     def ok(self) -> bool:
-        """Whether every expectation held."""
-        return all(row["ok"] for row in self.expectations)
+        """Whether every expectation held, and no invariant was violated."""
+        return not self.violation and all(row["ok"] for row in self.expectations)
 
     @cached_property
     def summary(self) -> pd.DataFrame:

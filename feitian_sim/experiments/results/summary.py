@@ -51,16 +51,19 @@ class Summary:
     digest: str
     metrics: tuple[Estimate, ...]
     verdicts: tuple[Verdict, ...]
+    #: The violated invariant that stopped the experiment; empty if there is none.
+    violation: str = ""
 
     @property
     def held(self) -> bool:
-        """Whether every expectation held."""
-        return all(verdict.held for verdict in self.verdicts)
+        """Whether every expectation held, and no invariant was violated."""
+        return not self.violation and all(verdict.held for verdict in self.verdicts)
 
     def document(self, definitions: Mapping[str, str], warnings: Sequence[str] = ()) -> dict[str, Any]:
         """The content of summary.json."""
         return {
             "schema_version": SCHEMA_VERSION,
+            **({"violation": self.violation} if self.violation else {}),
             "scenario": self.name,
             "seed": self.seed,
             "runs": self.runs,

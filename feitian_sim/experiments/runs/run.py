@@ -2,11 +2,13 @@
 
 Runs use random substreams of one seed. Each finished run is written at once, its ``DONE`` file last. After the last run,
 the summary, the figures and the manifest are written, and the complete folder moves into place. An interruption keeps the
-finished runs in a separate folder, marked as interrupted.
+finished runs in a separate folder, marked as interrupted. A violated invariant ends the experiment: its results up to
+the violation are stored, marked as failed.
 """
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -27,7 +29,7 @@ from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.run_folder import run_folder, stored_tables, write_run
 from feitian_sim.experiments.runs.single_run import run_once
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import SECOND, InvariantError
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
@@ -76,6 +78,8 @@ class Experiment:
     query_answers: Mapping[Path, str] = field(default_factory=dict)
     #: The axes under ``sweep``, which a single experiment does not vary.
     ignored_axes: tuple[str, ...] = ()
+    #: The number of the run that violated an invariant; None if none did, or only the baseline.
+    violated_run: int | None = None
 
     @property
     def events(self) -> int:
@@ -83,11 +87,17 @@ class Experiment:
         return sum(record.events for record in self.records)
 
 
+class StoppedByViolation(InvariantError):
+    """An invariant was violated, and the experiment up to the violation is stored in ``directory``."""
+
+    experiment: Experiment
+
+
 def run(path: str | Origin, options: Options | None = None, listener: Listener | None = None) -> Experiment:
     """Load the scenario at ``path``, run it and store the results.
 
     Raises ScenarioError for mistakes in the scenario, EnvironmentFailure for problems such as a folder that cannot be
-    written.
+    written, and StoppedByViolation after storing a run that violated an invariant.
     """
     options = options or Options()
     given = [options.data] if options.data else []
@@ -104,12 +114,32 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
     with staged_folder(options.output, loaded.result_name) as folder:
         records: list[RunRecord] = []
         try:
-            _simulate(loaded, options, folder, records, listener)
+            stopped = _simulate(loaded, options, folder, records, listener)
             done = _experiment(loaded, folder, records, monotonic() - wall_s)
-            return _complete(loaded, options, folder, done, started)
+            if stopped is not None:
+                done = _failed(done, *stopped, folder)
+            done = _complete(loaded, options, folder, done, started)
         except KeyboardInterrupt as error:
             _keep(loaded, folder, records, started, error)
             raise
+    if stopped is None:
+        return done
+    failure = StoppedByViolation(done.summary.violation)
+    failure.experiment, failure.directory = done, done.directory
+    for note in getattr(stopped[0], "__notes__", ()):
+        failure.add_note(note)
+    failure.add_note(f"the results with seed {loaded.scenario.seed}, up to the violation, are in {done.directory}")
+    raise failure from stopped[0]
+
+
+def _failed(done: Experiment, error: InvariantError, number: int | None, folder: StagedFolder) -> Experiment:
+    """Mark an experiment as failed in run ``number`` (None: the baseline). Expectations are about complete runs."""
+    where = " (in the run without faults)" if number is None else f" (in run {number})" if number else ""
+    summary = replace(done.summary, runs=len(done.records), verdicts=(), violation=f"{error}{where}")
+    if number == 0:
+        about = (run_folder(folder.path / "runs" / BASE, 0) / "summary.json").read_text(encoding="utf-8")
+        done = replace(done, duration_s=json.loads(about)["duration_s"])
+    return replace(done, summary=summary, violated_run=number)
 
 
 def _experiment(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], wall_seconds: float) -> Experiment:
@@ -133,7 +163,8 @@ def _final(folder: StagedFolder, path: Path) -> Path:
 
 def _simulate(
     loaded: Loaded, options: Options, folder: StagedFolder, records: list[RunRecord], listener: Listener | None
-) -> None:
+) -> tuple[InvariantError, int | None] | None:
+    """Simulate and write the runs. Return the violation that stopped them, if any, and its run (None: the baseline)."""
     scenario = loaded.scenario
     runs = scenario.runs + (1 if scenario.baseline else 0)
     reporter = ProgressReporter(listener, runs, scenario.duration / SECOND)
@@ -142,15 +173,20 @@ def _simulate(
         copy_own_classes(loaded.policies, folder.path)
         copy_inputs(loaded.portable_inputs, folder.path)
     for number in range(scenario.runs):
-        done = run_once(loaded, number, reporter, None, recorder_for(options.events))
+        done = run_once(loaded, number, reporter, None, recorder_for(options.events), keep_violated=True)
         with wrapping_os_errors(folder.final):
             write_run(folder.path / "runs" / BASE, number, done)
         records.append(done.record)
+        if done.violation is not None:
+            return done.violation, number
     if scenario.baseline:
         faultless = replace(loaded, scenario=scenario.model_copy(update={"faults": ()}))
-        done = run_once(faultless, 0, reporter, scenario.runs)
+        done = run_once(faultless, 0, reporter, scenario.runs, keep_violated=True)
         with wrapping_os_errors(folder.final):
             write_run(folder.path / "runs" / BASELINE, 0, done)
+        if done.violation is not None:
+            return done.violation, None
+    return None
 
 
 def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
@@ -168,6 +204,8 @@ def _complete(loaded: Loaded, options: Options, folder: StagedFolder, done: Expe
     """Write the summary, figures and manifest, then move the results folder into place."""
     metrics, records = declared(loaded.scenario.used), list(done.records)
     errors: list[Exception] = []
+    violation = done.summary.violation
+    status = "failed" if violation else "finished"
     with wrapping_os_errors(folder.final):
         with _deferred(errors):
             first = run_folder(folder.path / "runs" / BASE, 0)
@@ -181,14 +219,14 @@ def _complete(loaded: Loaded, options: Options, folder: StagedFolder, done: Expe
             keep_drawings(folder, summary)
         write_json(folder.path / "summary.json", summary)
         # Written twice: the figures are drawn from a complete folder, and the second manifest lists them, too.
-        _write_manifest(loaded, folder, records, started, "finished")
+        _write_manifest(loaded, folder, records, started, status, violation)
         with _deferred(errors):
             if options.on_results is not None:
                 options.on_results(done)
         with _deferred(errors):
             if options.render is not None:
                 done = replace(done, figures=tuple(_final(folder, path) for path in options.render(folder.path)))
-        _write_manifest(loaded, folder, records, started, "finished")
+        _write_manifest(loaded, folder, records, started, status, violation)
     folder.commit()
     if errors:
         errors[0].add_note(f"the results in {folder.final} are complete; only the figures or the summary are missing")
@@ -246,8 +284,11 @@ def write_manifest(
     write_json(folder / "manifest.json", {**manifest, **extra, "files": file_hashes(folder)})
 
 
-def _write_manifest(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: str, status: str) -> None:
+def _write_manifest(
+    loaded: Loaded, folder: StagedFolder, records: list[RunRecord], started: str, status: str, violation: str = ""
+) -> None:
     extra = {
+        **({"violation": violation} if violation else {}),
         "fault_lines": list(loaded.fault_lines),
         "calibrated": list(loaded.scenario.calibrated),
         "warnings": _warnings(loaded, records),

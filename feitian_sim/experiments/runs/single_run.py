@@ -34,6 +34,8 @@ class Done:
     tables: Tables
     #: Its event trace, if one was requested.
     recorder: EventRecorder | None = None
+    #: The violation that stopped it, if any.
+    violation: InvariantError | None = None
 
 
 def run_once(
@@ -44,12 +46,14 @@ def run_once(
     recorder: EventRecorder | None = None,
     causes: Causes | None = None,
     subscribe: Callable[[FactBus], None] | None = None,
+    *,
+    keep_violated: bool = False,
 ) -> Done:
     """Simulate run number ``run`` of a scenario.
 
     ``position`` is the run's index for progress reports, if it differs from ``run``. ``recorder`` records the event
     trace, and ``causes`` records the causal links between events. ``subscribe`` is called before the first fact is
-    emitted.
+    emitted. A violated invariant raises InvariantError; with ``keep_violated`` the run up to it is returned instead.
     """
     global _unfreed_s  # The collector serves the whole process, too.
     if _unfreed_s >= _FREE_AFTER_S:
@@ -69,7 +73,7 @@ def run_once(
         sim = platform.sim
         sim.probes.append(notify)
         try:
-            ran = platform.run()
+            ran = platform.run(keep_violated=keep_violated)
         except InvariantError as error:
             error.add_note(
                 f"in run {run} with seed {loaded.scenario.seed} of {loaded.path}: running it again gives the same error"
@@ -90,4 +94,4 @@ def run_once(
         warnings=ran.warnings,
     )
     _unfreed_s += record.cpu_seconds
-    return Done(record, ran.facts, ran.tables, recorder)
+    return Done(record, ran.facts, ran.tables, recorder, ran.violation)

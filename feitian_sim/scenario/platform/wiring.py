@@ -39,6 +39,7 @@ from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
 from feitian_sim.kernel.metric import Tables, measure, measure_kinds
 from feitian_sim.kernel.stalled import format_text
+from feitian_sim.kernel.unfinished import Violated
 from feitian_sim.kuafu import NameResolver
 from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -86,11 +87,16 @@ class RunResult:
     loads: Sequence[Any] = ()
     #: The general kinds of load, and those of the subsystems that the scenario uses.
     load_kinds: tuple[LoadKind, ...] = KINDS
+    #: The violation that stopped the run, if any.
+    violation: InvariantError | None = None
 
     @property
     def warnings(self) -> tuple[str, ...]:
         """Warnings for the user: why the run ended early, stalled work, and loads that completed nothing."""
         early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
+        if self.violation is not None:
+            # Work that the violation cut short is no reason for a warning.
+            return self.left_out
         of_loads = load_warnings(self.loads, self.load_kinds, self.facts, self.tables)
         return (*self.left_out, *filter(None, [early]), *format_text(self.tables), *of_loads)
 
@@ -129,6 +135,7 @@ class Platform:
     left_out: tuple[str, ...] = ()
     # The number of events after which the heap is next moved into huge pages.
     _huge_pages_at = EVENTS_BETWEEN
+    _has_reported_unfinished = False
     # In the second phase of a check.
     _inspections: Inspections | None = None
     # None in the batched model, whose copies the hardware does not see.
@@ -262,11 +269,13 @@ class Platform:
         """A new object of the user's own class at ``key``; None where the scenario names none."""
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
 
-    def run(self) -> RunResult:
+    def run(self, *, keep_violated: bool = False) -> RunResult:
         """Run to the end of the scenario, sampling on the way.
 
-        Raises ScenarioError for an error in the user's own class, InvariantError if an invariant does not hold.
+        Raises ScenarioError for an error in the user's own class, InvariantError if an invariant does not hold. With
+        ``keep_violated``, a violation ends the run instead, and is part of its result.
         """
+        violation = None
         try:
             with blaming(tuple(part.own for part in self._loaded.policies)), less_collection():
                 # Keep the garbage collector from rescanning the platform while it runs.
@@ -274,12 +283,21 @@ class Platform:
                 self.simulate()
                 # Also keep it from scanning the objects of the run, as it would right afterwards.
                 gc.freeze()
+        except InvariantError as error:
+            if not keep_violated:
+                raise
+            violation = error
+            self._report_violation(error)
         finally:
             gc.unfreeze()
         scenario = self._loaded.scenario
         assert self.facts is not None, "a platform without tables can only be simulated"
         tables = Tables(self.facts.columns, duration_s=self.sim.now / SECOND, warmup_s=scenario.warmup / SECOND)
-        if scenario.warmup_rule == "mser-5":
+        if violation is not None:
+            # Rates need a window of positive length, however early the run was stopped.
+            warmup_s = tables.warmup_s if scenario.warmup < self.sim.now else 0.0
+            tables = Tables(self.facts.columns, duration_s=max(self.sim.now, 1) / SECOND, warmup_s=warmup_s)
+        elif scenario.warmup_rule == "mser-5":
             tables.warmup_s = detect_warmup_s(tables, scenario.warmup / SECOND)
         for subsystem in scenario.used:
             if subsystem.stalled is not None:
@@ -289,8 +307,29 @@ class Platform:
         loads = scenario.load if self.loads else ()
         kinds = load_kinds(scenario.used)
         return RunResult(
-            self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads, kinds
+            self.facts,
+            tables,
+            *digests,
+            scenario.measured,
+            self.sim.ended_because,
+            self.left_out,
+            loads,
+            kinds,
+            violation,
         )
+
+    def _report_violation(self, error: InvariantError) -> None:
+        """Emit the violation and the operations that it cut short. No probe runs: a model may be half updated."""
+        for invariant in self.checker.invariants if self.checker is not None else ():
+            invariant.is_evaluating = False
+        self.sim.emit(Violated(str(error)))
+        self._report_unfinished()
+
+    def _report_unfinished(self) -> None:
+        if not self._has_reported_unfinished:
+            self._has_reported_unfinished = True
+            for reported in self.sim.unfinished.facts():
+                self.sim.emit(reported)
 
     def simulate(self) -> None:
         """Run to the end of the scenario. Raises InvariantError for the first invariant that did not hold."""
@@ -330,8 +369,7 @@ class Platform:
             self._inspections.finish()
         for probe in sim.final_probes:
             probe()
-        for reported in sim.unfinished.facts():
-            sim.emit(reported)
+        self._report_unfinished()
         self.datacenter.emit_disk_use()
         if self.checker is not None:
             for notify in (self.kuafu.check, *self.context.at_end):
