@@ -8,7 +8,7 @@ from pydantic import Field, PrivateAttr, ValidationInfo, field_validator, model_
 
 from feitian_sim.hardware.disk_models import DISKS, DiskConfig, DiskGroup, known_disk
 from feitian_sim.hardware.inventory import Inventory, Kind, ListedMachines, inventory_of, problem_of_kinds
-from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork
+from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork, ZonesConfig
 from feitian_sim.hardware.power_models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.kernel import Bandwidth, Size, StrictModel
@@ -252,6 +252,12 @@ class ClusterConfig(StrictModel):
     machines_per_rack: int = Field(
         ge=1, description="Machines in each rack, at most (count); no default. Source: set by the experiment."
     )
+    zones: ZonesConfig | None = Field(
+        default=None,
+        description="Availability zones: their number, or a mapping (no unit); default none. Source: set by the "
+        "experiment.",
+        examples=[3],
+    )
     machine: MachineConfig = Field(
         default_factory=MachineConfig,
         description="What each machine is made of, unless its kind or machine_list says otherwise (no unit); default: "
@@ -303,6 +309,11 @@ class ClusterConfig(StrictModel):
     #: The machines of ``machine_list``, once the file was read.
     _listed: ListedMachines | None = PrivateAttr(default=None)
 
+    @field_validator("zones", mode="before")
+    @classmethod
+    def _zones_from_count(cls, zones: Any) -> Any:
+        return {"count": zones} if isinstance(zones, int) else zones
+
     @field_validator("machines", mode="before")
     @classmethod
     def _kinds_start_as_machine(cls, kinds: Any, about: ValidationInfo) -> Any:
@@ -339,6 +350,26 @@ class ClusterConfig(StrictModel):
     def inventory(self) -> Inventory:
         """Every server with its kind, rack by rack."""
         return inventory_of(self.racks, self.machines_per_rack, self.machine, self.machines, self._listed)
+
+    @property
+    def zone_names(self) -> tuple[str, ...]:
+        """The names of the zones; empty if the cluster has none."""
+        return tuple(f"z{zone}" for zone in range(self.zones.count or 0)) if self.zones else ()
+
+    @property
+    def rack_names(self) -> tuple[str, ...]:
+        """The names of the racks of servers, by index."""
+        return tuple(f"r{rack}" for rack in range(self.racks))
+
+    @property
+    def rack_zones(self) -> tuple[int, ...]:
+        """The zone index of each rack of servers; all 0 if the cluster has no zones."""
+        zones = len(self.zone_names)
+        return tuple(rack * zones // self.racks for rack in range(self.racks))
+
+    def client_zone(self, client: int) -> int:
+        """The zone index of a client machine, by its position among the clients: they take the zones in turn."""
+        return client % max(1, len(self.zone_names))
 
     @property
     def kinds(self) -> tuple[Kind, ...]:

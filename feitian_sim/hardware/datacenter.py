@@ -93,16 +93,17 @@ class DataCenter:
         self._listeners: dict[Callable[[Machine | None], object], None] = {}
         #: Racks of servers, by index, without the clients' rack.
         self.racks: tuple[Rack, ...] = tuple(
-            Rack(sim, f"r{index}", index, index // config.power.racks_per_domain) for index in range(config.racks)
+            Rack(sim, name, index, index // config.power.racks_per_domain) for index, name in enumerate(config.rack_names)
         )
         self.client_rack = Rack(sim, CLIENT_RACK, config.racks, NO_POWER_DOMAIN)
         #: Servers, by index.
         self.machines: tuple[Machine, ...] = ()
-        for rack, kinds in zip(self.racks, config.inventory.by_rack(), strict=True):
-            self.machines += self._fill(rack, len(self.machines), kinds)
+        for rack, kinds, zone in zip(self.racks, config.inventory.by_rack(), config.rack_zones, strict=True):
+            self.machines += self._fill(rack, len(self.machines), kinds, [zone] * len(kinds))
         #: Machines that run only clients; their indices follow those of the servers.
         clients = [Kind("", config.machine, config.client_config.machines)] * config.client_config.machines
-        self.client_machines = self._fill(self.client_rack, config.server_count, clients)
+        client_zones = [config.client_zone(client) for client in range(len(clients))]
+        self.client_machines = self._fill(self.client_rack, config.server_count, clients, client_zones)
         #: Whether machines keep accounts.
         self.measured = measured
         everywhere = (*self.machines, *self.client_machines)
@@ -125,7 +126,7 @@ class DataCenter:
             sim.probes.append(MachineUseSampling(self, config.sample_machines).sample)
         sim.final_probes.append(self.energy.emit_work)
 
-    def _fill(self, rack: Rack, first: int, kinds: Sequence[Kind]) -> tuple[Machine, ...]:
+    def _fill(self, rack: Rack, first: int, kinds: Sequence[Kind], zones: Sequence[int]) -> tuple[Machine, ...]:
         rack.machines = tuple(
             Machine(
                 self.sim,
@@ -136,6 +137,7 @@ class DataCenter:
                 kind,
                 rack.power_domain,
                 self.changed,
+                zones[position],
             )
             for position, kind in enumerate(kinds)
         )

@@ -59,6 +59,7 @@ class Machine:
         "storage_role",
         "up",
         "used_bytes",
+        "zone",
     )
 
     def __init__(
@@ -71,6 +72,7 @@ class Machine:
         kind: Kind,
         power_domain: int,
         changed: Callable[[Machine], None],
+        zone: int = 0,
     ) -> None:
         self.sim = sim
         self.name = name
@@ -79,6 +81,8 @@ class Machine:
         #: Index of its rack.
         self.rack = rack
         self.rack_name = rack_name
+        #: Index of its zone in ``ClusterConfig.zone_names``; 0 if the cluster has no zones.
+        self.zone = zone
         #: Index of its power domain; :data:`NO_POWER_DOMAIN` for client machines.
         self.power_domain = power_domain
         #: What it is made of, and the name of its kind (empty where the scenario names none).

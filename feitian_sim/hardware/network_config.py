@@ -37,6 +37,17 @@ class NetLatency(StrictModel):
     )
 
 
+class ZonesConfig(StrictModel):
+    """Availability zones: groups of racks that can fail or be cut off together. A number is short for ``count``."""
+
+    count: int | None = Field(
+        default=None,
+        ge=1,
+        description="Zones (count), called z0, z1, ..., each with an equal share of consecutive racks; default: those "
+        "that machine_list names. Source: set by the experiment.",
+    )
+
+
 class _Network(StrictModel):
     latency: NetLatency = Field(
         default_factory=NetLatency, description="Latencies (no unit); default: see each key. Source: see each key."

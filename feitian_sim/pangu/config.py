@@ -37,6 +37,28 @@ class HeartbeatConfig(StrictModel):
     )
 
 
+class SpreadConfig(StrictModel):
+    """The most replicas of a chunk, or pieces of a stripe, in one failure domain of each level."""
+
+    zone: int | None = Field(
+        default=None, ge=1, description="Most in one zone (count); default: no limit. Source: set by the experiment."
+    )
+    power_domain: int | None = Field(
+        default=None,
+        ge=1,
+        description="Most in one power domain (count); default: no limit. Source: set by the experiment.",
+    )
+    rack: int | None = Field(
+        default=None, ge=1, description="Most in one rack (count); default: no limit. Source: set by the experiment."
+    )
+    machine: int = Field(
+        default=1,
+        ge=1,
+        description="Most pieces of a stripe on one machine, each on its own disk (count); replicas never share a "
+        "machine; default 1. Source: the failure domain of Ceph's default rule is the host.",
+    )
+
+
 class RepairConfig(StrictModel):
     """Repair: how missing replicas are restored, and how much load that may cause."""
 
@@ -432,6 +454,12 @@ class PanguConfig(StrictModel):
     coding: CodingConfig = Field(default_factory=CodingConfig, description="Turning replicas into stripes.")
     chunk_size: Size = Field(
         default=written("64MiB"), gt=0, description="Largest chunk, in size units; default 64MiB. Source: P8; GFS."
+    )
+    spread: SpreadConfig | None = Field(
+        default=None,
+        description="Spread rule: the most replicas or pieces in one domain of each level (no unit); default: the "
+        "placement policy's own rule. Source: the failure domains of CRUSH rules, Weil et al., SC 2006.",
+        examples=[{"zone": 3, "rack": 1}],
     )
     placement: str | dict[str, Any] = Field(
         default="pangu",

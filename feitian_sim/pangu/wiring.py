@@ -258,13 +258,7 @@ class PanguCell:
 
     def _view(self) -> ClusterView:
         machines = self._datacenter.machines
-        return ClusterView(
-            names=tuple(machine.name for machine in machines),
-            rack=[machine.rack for machine in machines],
-            power_domain=[machine.power_domain for machine in machines],
-            capacity_bytes=[replicas.capacity_bytes for replicas in self.local_replicas.values()],
-            disks=[len(machine.disks) for machine in machines],
-        )
+        return ClusterView.of(machines, [replicas.capacity_bytes for replicas in self.local_replicas.values()])
 
     def _dataset_extents(self, chunk: int) -> tuple[Extent, ...] | None:
         if chunk >= self._dataset.chunk_count:

@@ -116,13 +116,7 @@ def survey_of(loaded: Loaded) -> Survey:
     # Machines that an operation adds later are switched off.
     operations.prepare(sim, datacenter, loaded.scenario.operations, roles(loaded.scenario))
     machines = datacenter.machines
-    view = ClusterView(
-        names=tuple(machine.name for machine in machines),
-        rack=[machine.rack for machine in machines],
-        power_domain=[machine.power_domain for machine in machines],
-        capacity_bytes=[sum(disk.capacity_bytes for disk in machine.disks) for machine in machines],
-        disks=[len(machine.disks) for machine in machines],
-    )
+    view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
     requested = config.survey or SurveyConfig()
     work: Callable[[], Survey] = lambda: survey(  # noqa: E731

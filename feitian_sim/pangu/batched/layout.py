@@ -78,13 +78,7 @@ class Layout:
 def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, config: PanguConfig) -> Layout:
     """Place the dataset on the machines that are up. Raises :class:`ScenarioError` when it cannot be placed."""
     machines, scheme = datacenter.machines, config.scheme
-    view = ClusterView(
-        names=[machine.name for machine in machines],
-        rack=[machine.rack for machine in machines],
-        power_domain=[machine.power_domain for machine in machines],
-        capacity_bytes=[machine.config.capacity_bytes for machine in machines],
-        disks=[len(machine.disks) for machine in machines],
-    )
+    view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
     prepare(sim, view, policy, scheme)
     files, chunks, lengths = _drawn(sim.stream("pangu.dataset"), config)

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 import numpy.typing as npt
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware.machine import Machine
 
 Ints = npt.NDArray[np.int64]
 #: Up to this many elements are faster to set one by one than as an array.
@@ -22,8 +26,11 @@ class ClusterView:
         power_domain: npt.ArrayLike,
         capacity_bytes: npt.ArrayLike,
         disks: npt.ArrayLike | None = None,
+        zone: npt.ArrayLike | None = None,
     ) -> None:
         self.names = tuple(names)
+        #: Zone of each server; all 0 in a cluster without zones. A rack lies in one zone.
+        self.zone = np.zeros(len(self.names), np.int32) if zone is None else np.array(zone, dtype=np.int32)
         self.rack = np.array(rack, dtype=np.int32)
         self.power_domain = np.array(power_domain, dtype=np.int32)
         self.capacity_bytes = np.array(capacity_bytes, dtype=np.int64)
@@ -39,6 +46,18 @@ class ClusterView:
         # By rack and power domain: mask of the servers that have neither.
         self._apart: dict[tuple[int, int], npt.NDArray[np.bool_]] = {}
 
+    @classmethod
+    def of(cls, machines: Sequence[Machine], capacity_bytes: Sequence[int] | None = None) -> ClusterView:
+        """Build the view of ``machines``, none alive yet. By default the capacity is that of all their disks."""
+        return cls(
+            names=[machine.name for machine in machines],
+            rack=[machine.rack for machine in machines],
+            power_domain=[machine.power_domain for machine in machines],
+            capacity_bytes=capacity_bytes or [machine.config.capacity_bytes for machine in machines],
+            disks=[len(machine.disks) for machine in machines],
+            zone=[machine.zone for machine in machines],
+        )
+
     @property
     def count(self) -> int:
         """The number of servers, including dead ones."""
@@ -46,7 +65,7 @@ class ClusterView:
 
     def copy(self) -> ClusterView:
         """An independent copy, for trial changes."""
-        duplicate = ClusterView(self.names, self.rack, self.power_domain, self.capacity_bytes, self.disks)
+        duplicate = ClusterView(self.names, self.rack, self.power_domain, self.capacity_bytes, self.disks, self.zone)
         duplicate.used_bytes[:] = self.used_bytes
         duplicate.alive[:] = self.alive
         duplicate.accepting[:] = self.accepting
