@@ -58,6 +58,11 @@ class Target(StrictModel):
 
     role: str | None = Field(default=None, description="Those that run this role: pangu.master, pangu.chunkserver.")
     leader: str | None = Field(default=None, description="The leader of this role when the fault is injected.")
+    application: str | None = Field(
+        default=None,
+        description="Machines that run a worker of this Fuxi service or job when the fault is injected: ots (the "
+        "value of ots.instance), or the name of your own.",
+    )
     rack: Names | None = Field(default=None, description="In these racks: r3, or [r3, r4].")
     power_domain: Names | None = Field(default=None, description="In these power domains: p0.")
     machine: Names | None = Field(default=None, description="These machines: r3/m12, or r3/*.")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import prod
 
@@ -37,6 +37,8 @@ class FaultContext:
     daemons: Sequence[Daemon]
     #: For each role that elects a leader: the machine that leads now, if there is one.
     leaders: Mapping[str, Callable[[], str | None]] = field(default_factory=dict)
+    #: Returns the machines that run workers now, by Fuxi application.
+    workers: Callable[[], Mapping[str, Collection[str]]] = dict
     holds: Holds = field(default_factory=Holds)
     #: Of machines, disks and processes, by name.
     slow_factors: Stack[float] = field(default_factory=Stack)

@@ -15,6 +15,14 @@ def _of_traces(kind: str, tables: Tables) -> float:
     return float(np.sum(np.isin(tables.column(kind, "fault").astype(str), traced)))
 
 
+def ineffective_faults(tables: Tables) -> list[str]:
+    """Return a warning for each fault that was injected and never had an effect, with its first reason."""
+    started = dict.fromkeys(tables.column("faults.started", "fault").tolist())
+    columns = (tables.column("faults.absorbed", name).tolist()[::-1] for name in ("fault", "target", "reason"))
+    first = {fault: (target, reason) for fault, target, reason in zip(*columns, strict=True) if fault not in started}
+    return [f"fault {fault} had no effect on {target}: {reason}" for fault, (target, reason) in sorted(first.items())]
+
+
 def _absorbed(tables: Tables) -> Measured:
     return _of_traces("faults.absorbed", tables) if tables.count(_READ) else None
 

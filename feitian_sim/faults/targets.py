@@ -140,6 +140,10 @@ def _key_problems(fault: Fault, target: Target) -> list[str]:
     given = [key for key in _ALL_KEYS if getattr(target, key) is not None]
     kind = getattr(fault, "kind", type(fault).__name__)
     wrong = [f"target.{key} does not go with {kind}: say {' or '.join(allowed)}" for key in given if key not in allowed]
+    if target.application is not None:
+        given.append("application")
+        if fault.unit not in ("machine", "disk", "role") or not hasattr(fault, "inject"):
+            wrong.append(f"target.application does not go with {kind}: say {' or '.join(allowed)}")
     if wrong:
         return wrong
     return [] if given else [f"target names nothing: say {', '.join(allowed[:-1])} or {allowed[-1]}"]
@@ -151,6 +155,8 @@ def _name_problems(target: Target, where: Places) -> list[str]:
         role = getattr(target, key)
         if role is not None and role not in where.roles:
             problems.append(unknown("role", role, tuple(where.roles)))
+    if target.application is not None and "fuxi.worker" not in where.roles:
+        problems.append("target.application names an application of Fuxi, and the scenario has no fuxi section")
     known = (
         ("rack", target.rack, where.racks),
         ("power_domain", target.power_domain, where.power_domains),

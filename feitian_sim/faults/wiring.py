@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 
+from feitian_sim.faults.cluster_names import machine_of
 from feitian_sim.faults.facts import FaultAbsorbed, FaultEnded, FaultStarted, SeverityDrawn, TraceDropped, TraceRead
 from feitian_sim.faults.fault import Fault, Target
 from feitian_sim.faults.fault_context import FaultContext, Undo
@@ -30,6 +31,7 @@ def install(
     leaders: Mapping[str, Callable[[], str | None]] | None = None,
     explicit_until_ns: float = math.inf,
     margin_ns: int | None = None,
+    workers: Callable[[], Mapping[str, Collection[str]]] = dict,
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
@@ -39,7 +41,7 @@ def install(
     ``explicit_until_ns``, elision resumes then; with ``margin_ns``, it is off only during each fault and that margin
     around it.
     """
-    context = FaultContext(sim, datacenter, daemons, leaders or {})
+    context = FaultContext(sim, datacenter, daemons, leaders or {}, workers)
     if any(fault.affects_messages for fault in faults):
         context.injector = injector = FaultyMessages(sim)
         datacenter.network.install_injector(injector, -1)
@@ -177,6 +179,15 @@ class InstalledFault:
             # Without a leader at this moment there is no target.
             return ()
         names = where.servers if target is None else candidates(target, fault.unit, where, leader)
+        if target is not None and target.application is not None:
+            running = context.workers()
+            hosts = running.get(target.application, ())
+            names = tuple(name for name in names if (machine_of(name) if fault.unit == "disk" else name) in hosts)
+            if not names:
+                others = ", ".join(sorted(running)[:8]) or "none"
+                reason = f"no matching machine runs a worker of it (applications with workers: {others})"
+                self._sim.emit(FaultAbsorbed(self.id, self._kind, target.application, reason))
+                return ()
         return fault.injection_targets(names, where, self._streams("", "target"))
 
     # --- what -------------------------------------------------------------------------------------

@@ -91,6 +91,7 @@ class FuxiCell:
         datacenter.on_change(hearts.review)
         context.daemons += [daemon for host in self.machines for daemon in host.daemons]
         context.leaders[MASTER_ROLE] = lambda: self.serving_machine
+        context.workers = self._machines_with_workers
         names = config.resources.dimensions.names
         capacities = [self.capacity_of(host.machine) for host in self.machines]
         self._sampling = sampling = Sampling(sim, self.active_master, self.machines, capacities, names)
@@ -134,6 +135,14 @@ class FuxiCell:
             nuwa.make(directory)
         nuwa.make(EPOCH, b"1")
         nuwa.make(DISABLED)
+
+    def _machines_with_workers(self) -> dict[str, list[str]]:
+        found: dict[str, list[str]] = {}
+        for host in self.machines:
+            for app in host.table.apps.values():
+                if any(worker.owner is not None for worker in app.workers.values()):
+                    found.setdefault(app.name, []).append(host.machine.name)
+        return found
 
     def _host(self, machine: Machine, nuwa: NuwaCell) -> MachineHost:
         pangu = self._pangu

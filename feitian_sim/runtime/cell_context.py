@@ -55,6 +55,8 @@ class CellContext:
         self.on_installed: list[Callable[[Daemon], object]] = []
         #: For each role that elects a leader: the name of the leader's machine, or None while there is no leader.
         self.leaders: dict[str, Callable[[], str | None]] = {}
+        #: Returns the names of the machines that run workers now, by Fuxi application.
+        self.workers: Callable[[], Mapping[str, Sequence[str]]] = dict
         #: Roles of which a majority must run.
         self.quorums: list[str] = []
         #: Called when all cells and loads are built, before the first event.

@@ -248,6 +248,37 @@ def fault_names_are_unique(draft: PartialScenario) -> Iterator[Problem]:
             seen[fault.name] = (*path, "name")
 
 
+def initial_data_fits(draft: PartialScenario) -> Iterator[Problem]:
+    """Check that Pangu's dataset, the loads' objects and the VM images fit on the disks together.
+
+    Other checks consider each of them alone.
+    """
+    pangu = draft.scenario.pangu
+    if pangu is None or not draft.is_valid(("pangu",), ("cluster",), ("ecs",)):
+        return
+    capacity_bytes = draft.cluster.capacity_bytes
+    sizes: list[tuple[KeyPath, int]] = [
+        ((*path, "size"), int(load.buckets * load.objects * load.size.expected()) * pangu.replicas)
+        for path, load in draft.items("load")
+        if load.kind == "objects" and load.file is None
+    ]
+    stored_bytes = pangu.dataset.bytes * pangu.scheme.width // pangu.scheme.data_count if pangu.dataset else 0
+    if max((stored_bytes, *(size for _, size in sizes))) > capacity_bytes:
+        return
+    ecs = draft.scenario.ecs
+    images = ecs.images if ecs is not None else {}
+    sizes += [(("ecs", "images", name, "size"), image.size * pangu.replicas) for name, image in images.items()]
+    for path, size_bytes in sizes:
+        stored_bytes += size_bytes
+        if stored_bytes > capacity_bytes:
+            yield draft.problem(
+                path,
+                f"pangu.dataset, the objects of loads and ecs.images need at least {rounded_size(stored_bytes)} with "
+                f"their replicas, and the disks hold {rounded_size(capacity_bytes)}: add disks, or store less",
+            )
+            return
+
+
 def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
     """Check that the target of every fault exists."""
     cluster = draft.scenario.cluster
@@ -257,6 +288,16 @@ def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
     for path, fault in draft.items("faults"):
         for message in check_target(fault, cluster, known) if draft.is_valid(*_target_depends_on(fault)) else ():
             yield draft.problem(_target_path(draft, path, message), message)
+
+
+def worker_faults_hit_workers(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if a fault picks among all machines by the role ``fuxi.worker``, since most may run no worker."""
+    for path, fault in draft.items("faults"):
+        target = getattr(fault, "target", None)
+        is_drawn = getattr(target, "mode", None) in ("one", "fixed") and getattr(target, "application", None) is None
+        if is_drawn and getattr(target, "role", None) == "fuxi.worker" and draft.scenario.ots is not None:
+            message = "every machine has this role, so the fault may hit no worker of OTS: add application: ots"
+            yield draft.problem((*path, "target", "role"), message)
 
 
 def _target_depends_on(fault: Fault) -> tuple[KeyPath, ...]:
@@ -540,6 +581,7 @@ CHECKS: tuple[Check, ...] = (
     sizes_are_within_limits,
     times_are_long_enough,
     fault_names_are_unique,
+    initial_data_fits,
     targets_exist,
     operations_make_sense,
     members_can_change,
@@ -559,6 +601,7 @@ WARNINGS: tuple[Check, ...] = (
     racks_are_to_spare,
     surveyed_disks_are_filled,
     drains_can_end,
+    worker_faults_hit_workers,
     _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:WARNINGS"),
     drawn_sizes_are_within_limits,
     requests_start_in_time,

@@ -19,6 +19,7 @@ from feitian_sim.authority.renewal import Renewals
 from feitian_sim.checking.checker import Checker
 from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults import wiring as faults
+from feitian_sim.faults.metrics import ineffective_faults
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.daemon import emit_roles
 from feitian_sim.hardware.machine_use import emit_installed
@@ -92,13 +93,19 @@ class RunResult:
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """Warnings for the user: why the run ended early, stalled work, and loads that completed nothing."""
+        """Warnings for the user: why the run ended early, stalled work, idle loads and ineffective faults."""
         early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
         if self.violation is not None:
             # Work that the violation cut short is no reason for a warning.
             return self.left_out
         of_loads = load_warnings(self.loads, self.load_kinds, self.facts, self.tables)
-        return (*self.left_out, *filter(None, [early]), *format_text(self.tables), *of_loads)
+        return (
+            *self.left_out,
+            *filter(None, [early]),
+            *format_text(self.tables),
+            *of_loads,
+            *ineffective_faults(self.tables),
+        )
 
     @property
     def metrics(self) -> dict[str, float]:
@@ -227,6 +234,7 @@ class Platform:
             loaded.base_dir,
             duration_ns=scenario.duration,
             leaders=self.context.leaders,
+            workers=self.context.workers,
             explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
             margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
         )

@@ -55,37 +55,6 @@ def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
                     )
 
 
-def initial_data_fits(draft: LintContext) -> Iterator[Problem]:
-    """Check that Pangu's dataset, the loads' objects and the VM images fit on the disks together.
-
-    Other checks consider each of them alone.
-    """
-    pangu = draft.config(PanguConfig)
-    if pangu is None or not draft.is_valid(("pangu",), ("cluster",), ("ecs",)):
-        return
-    capacity_bytes = draft.cluster.capacity_bytes
-    sizes: list[tuple[KeyPath, int]] = [
-        ((*path, "size"), int(load.buckets * load.objects * load.size.expected()) * pangu.replicas)
-        for path, load in draft.items("load")
-        if isinstance(load, ObjectsLoad) and load.file is None
-    ]
-    stored_bytes = pangu.dataset.bytes * pangu.scheme.width // pangu.scheme.data_count if pangu.dataset else 0
-    if max((stored_bytes, *(size for _, size in sizes))) > capacity_bytes:
-        return
-    ecs = draft.sections().get("ecs")
-    images = ecs.images if ecs is not None else {}
-    sizes += [(("ecs", "images", name, "size"), image.size * pangu.replicas) for name, image in images.items()]
-    for path, size_bytes in sizes:
-        stored_bytes += size_bytes
-        if stored_bytes > capacity_bytes:
-            yield draft.problem(
-                path,
-                f"pangu.dataset, the objects of loads and ecs.images need at least {rounded_size(stored_bytes)} with "
-                f"their replicas, and the disks hold {rounded_size(capacity_bytes)}: add disks, or store less",
-            )
-            return
-
-
 def _size_limits(draft: LintContext) -> Iterator[SizeLimit]:
     oss = draft.config(OssConfig)
     if oss is None or draft.config(PanguConfig) is None or not has_size_limits(draft, "oss"):
@@ -122,7 +91,6 @@ def upload_limits(draft: LintContext, path: KeyPath, what: str, size: int | Dist
 
 ERRORS: tuple[LintRule, ...] = (
     objects_are_possible,
-    initial_data_fits,
     lambda draft: size_errors(draft, _size_limits(draft)),
 )
 WARNINGS: tuple[LintRule, ...] = (lambda draft: size_warnings(draft, _size_limits(draft)),)
