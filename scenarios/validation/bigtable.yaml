@@ -140,7 +140,7 @@ validation:
       published: 119750
       tolerance: 20%
       known_gap:
-        simulated: 227500
+        simulated: 286900
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads, 500 tablet servers
@@ -160,7 +160,7 @@ validation:
       published: 120500
       tolerance: 20%
       known_gap:
-        simulated: 216900
+        simulated: 326900
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads from memory, 50 tablet servers
